@@ -343,7 +343,11 @@ final class GroupCommit {
             hints.remove();
             bytesSinceHints = 0;
             group.awaitsHint.set(false);
-            if (hint.commitIndex() > group.hintedIndex() && !group.isDropped()) {
+            if (group.isDropped()) {
+                // Its last commit index is never written down, so it would come round again for ever.
+                continue;
+            }
+            if (hint.commitIndex() > group.hintedIndex()) {
                 plan.addBefore(hint);
                 group.hinted(hint.commitIndex());
             }
