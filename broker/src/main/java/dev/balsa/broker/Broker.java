@@ -244,16 +244,14 @@ public final class Broker implements AutoCloseable {
 
     private MultiRaftHost host() {
         long seed = ports.seeds().getAsLong();
-        return ports.platform()
-                .host(
-                        settings.host(cores()),
-                        new HostPorts(
-                                storage.logs(),
-                                faults.inFrontOf(transport),
-                                ports.clock(),
-                                group -> new SplittableRandom(seed ^ group.value()),
-                                threads.coldReads(),
-                                fatal::accept));
+        HostPorts hostPorts = new HostPorts(
+                storage.logs(),
+                faults.inFrontOf(transport),
+                ports.clock(),
+                group -> new SplittableRandom(seed ^ group.value()),
+                threads.coldReads(),
+                fatal::accept);
+        return ports.platform().host(settings.host(cores()), hostPorts, network);
     }
 
     private PartitionPorts partitionPorts() {

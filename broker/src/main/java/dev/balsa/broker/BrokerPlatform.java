@@ -37,8 +37,11 @@ public interface BrokerPlatform {
     /** Opens what derived state is kept in. */
     StateStore state(FileIo files, Path directory) throws IOException;
 
-    /** @param settings the number of loops may be another in the end */
-    MultiRaftHost host(HostSettings settings, HostPorts ports);
+    /**
+     * @param settings the number of loops may be another in the end
+     * @param network made by this platform, and closed after the host: loops may run on its threads
+     */
+    MultiRaftHost host(HostSettings settings, HostPorts ports, BrokerNetwork network);
 
     BrokerNetwork network();
 }

@@ -61,8 +61,15 @@ final class MachinePlatform implements BrokerPlatform {
         return RocksStateStore.open(files, directory);
     }
 
+    /**
+     * One loop and one network thread, as on a machine with few cores, would mostly wake each other and wait for a processor: they are one
+     * thread. With several of either most messages change threads anyway, and there are cores for both.
+     */
     @Override
-    public MultiRaftHost host(HostSettings settings, HostPorts ports) {
+    public MultiRaftHost host(HostSettings settings, HostPorts ports, BrokerNetwork network) {
+        if (settings.loops() == 1 && network instanceof NettyNetwork(EventLoops loops) && loops.isOneThread()) {
+            return MultiRaftHost.sharing(loops.group().next(), settings, ports);
+        }
         return MultiRaftHost.threaded(settings, ports);
     }
 

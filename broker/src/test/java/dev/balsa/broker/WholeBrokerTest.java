@@ -22,15 +22,19 @@ import java.util.Set;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Whole brokers over real disks and sockets, spoken to with plain stubs. */
 class WholeBrokerTest {
     @TempDir
     Path directory;
 
-    @Test
-    void threeBrokersServeLoseOneGoOnAndTakeItBack() throws Exception {
-        try (LocalBrokers brokers = new LocalBrokers(directory, 3, 3)) {
+    /** Two loops have threads of their own on every machine. */
+    @ParameterizedTest(name = "raft.loops={0}")
+    @ValueSource(strings = {"1", "2"})
+    void threeBrokersServeLoseOneGoOnAndTakeItBack(String loops) throws Exception {
+        try (LocalBrokers brokers = new LocalBrokers(directory, 3, 3).option("raft.loops", loops)) {
             for (int id = 1; id <= 3; id++) {
                 brokers.start(id);
             }

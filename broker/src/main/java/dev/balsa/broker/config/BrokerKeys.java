@@ -135,7 +135,7 @@ public final class BrokerKeys {
             "raft.loops",
             ConfigType.number(0, 64),
             "0",
-            "Threads that drive the partitions. 0: half of the cores, at least 1.");
+            "Threads that drive the partitions. 0: half of the cores, at least 1. With fewer than four cores a single one serves the network, too.");
     public static final ConfigKey<Integer> ELECTION_TIMEOUT_MS = new ConfigKey<>(
             "election.timeout.ms",
             ConfigType.number(200, 60_000),

@@ -12,6 +12,7 @@ import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.StreamSupport;
 
 /**
  * The few network threads of one broker, shared by its listeners and its channels to others. Netty's own default is two for
@@ -45,6 +46,10 @@ public record EventLoops(
                 new MultiThreadIoEventLoopGroup(threads, names, NioIoHandler.newFactory()),
                 NioSocketChannel.class,
                 NioServerSocketChannel.class);
+    }
+
+    public boolean isOneThread() {
+        return StreamSupport.stream(group.spliterator(), false).count() == 1;
     }
 
     /** After everything that uses them was closed. Returns when the threads have ended or after 2 s. */

@@ -96,7 +96,7 @@ final class VirtualPlatform implements BrokerPlatform {
     }
 
     @Override
-    public MultiRaftHost host(HostSettings settings, HostPorts ports) {
+    public MultiRaftHost host(HostSettings settings, HostPorts ports, BrokerNetwork brokerNetwork) {
         MultiRaftHost made = MultiRaftHost.stepped(settings.withLoops(1), ports);
         loops = made;
         return made;

@@ -26,6 +26,7 @@ final class GroupLoop {
     private static final int MAX_ROUNDS = 8;
 
     private static final int EVENTS_BETWEEN_LOOKS = 32;
+    private static final int LAST_TURNS = 16;
 
     private final HostSettings settings;
     private final HostPorts ports;
@@ -132,13 +133,19 @@ final class GroupLoop {
      */
     boolean turn(long nowNanos) {
         // Before the mailbox: a heartbeat that waits there then restarts its follower's timeout after these ticks, so
-        // that the
-        // timeout is counted from its receipt on, as a leader that serves reads relies on.
+        // that the timeout is counted from its receipt on, as a leader that serves reads relies on.
         runDueTicks(nowNanos);
         takeDurable();
         drainMailbox();
         settle();
         return hasWork();
+    }
+
+    /** A few turns after the order to stop, for what the last commands cause. */
+    void lastTurns() {
+        for (int i = 0; i < LAST_TURNS && turn(ports.clock().nanos()); i++) {
+            Thread.onSpinWait();
+        }
     }
 
     /** Whether a turn would find something to do, apart from ticks. */

@@ -1,16 +1,10 @@
 package dev.balsa.raft.runtime;
 
-import java.lang.System.Logger.Level;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /** Drives one loop on a platform thread that parks when there is nothing to do. */
-final class LoopThread {
-    private static final System.Logger LOG = System.getLogger(LoopThread.class.getName());
-
-    /** Turns after the order to stop, for what the last commands cause. */
-    private static final int LAST_TURNS = 16;
-
+final class LoopThread implements LoopDriver {
     private final MonotonicClock clock;
     private final HostFailureListener failures;
     private final Thread thread;
@@ -24,21 +18,22 @@ final class LoopThread {
         this.thread = Thread.ofPlatform().name(name).unstarted(this::run);
     }
 
-    void start(GroupLoop body) {
+    @Override
+    public void start(GroupLoop body) {
         loop = body;
         thread.start();
     }
 
-    /** Any thread, after it has left something to do. Costs a system call only if the loop said that it sleeps. */
-    void wake() {
+    @Override
+    public void wake() {
         if (isParked) {
             isParked = false;
             LockSupport.unpark(thread);
         }
     }
 
-    /** Returns when the loop has ended. */
-    void stop() {
+    @Override
+    public void stop() {
         isStopping = true;
         LockSupport.unpark(thread);
         if (Thread.currentThread().equals(thread)) {
@@ -62,13 +57,9 @@ final class LoopThread {
                     park(body);
                 }
             }
-            for (int i = 0; i < LAST_TURNS && body.turn(clock.nanos()); i++) {
-                Thread.onSpinWait();
-            }
+            body.lastTurns();
         } catch (Throwable e) {
-            // Groups on a dead loop would look alive to their peers' transports for ever: the process has to go.
-            LOG.log(Level.ERROR, "the loop " + thread.getName() + " died", e);
-            failures.hostFailed("the loop " + thread.getName() + " died: " + e);
+            LoopDriver.reportDeath(e, failures);
         }
     }
 

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
@@ -19,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 public final class MultiRaftHost implements RaftHost {
     private final HostPorts ports;
     private final List<GroupLoop> loops = new ArrayList<>();
-    private final List<LoopThread> threads = new ArrayList<>();
+    private final List<LoopDriver> drivers = new ArrayList<>();
     private final Map<GroupId, HostedGroup> groups = new ConcurrentHashMap<>();
 
     private MultiRaftHost(HostPorts ports) {
@@ -30,12 +31,21 @@ public final class MultiRaftHost implements RaftHost {
     public static MultiRaftHost threaded(HostSettings settings, HostPorts ports) {
         MultiRaftHost host = new MultiRaftHost(reportingOnce(ports));
         for (int i = 0; i < settings.loops(); i++) {
-            LoopThread thread = new LoopThread("balsa-loop-" + i, ports.clock(), host.ports.failures());
-            host.loops.add(new GroupLoop(settings, host.ports, thread::wake));
-            host.threads.add(thread);
+            host.addLoop(settings, new LoopThread("balsa-loop-" + i, ports.clock(), host.ports.failures()));
         }
+        return host;
+    }
+
+    /**
+     * A host whose loops take their turns on somebody else's thread. If that is the network's, no thread has to be woken between a
+     * message and its answer; whatever blocks there holds up both.
+     *
+     * @param thread has exactly one thread, and takes tasks until {@link #close} has returned; the host does not shut it down
+     */
+    public static MultiRaftHost sharing(ScheduledExecutorService thread, HostSettings settings, HostPorts ports) {
+        MultiRaftHost host = new MultiRaftHost(reportingOnce(ports));
         for (int i = 0; i < settings.loops(); i++) {
-            host.threads.get(i).start(host.loops.get(i));
+            host.addLoop(settings, new LoopTasks(thread, ports.clock(), host.ports.failures()));
         }
         return host;
     }
@@ -55,8 +65,8 @@ public final class MultiRaftHost implements RaftHost {
      * @return whether there is more to do at the same time
      */
     public boolean turn(long nowNanos) {
-        if (!threads.isEmpty()) {
-            throw new IllegalStateException("the loops of this host have threads of their own");
+        if (!drivers.isEmpty()) {
+            throw new IllegalStateException("the loops of this host take their turns by themselves");
         }
         boolean isMore = false;
         for (GroupLoop loop : loops) {
@@ -164,7 +174,14 @@ public final class MultiRaftHost implements RaftHost {
     @Override
     public void close() {
         loops.forEach(loop -> loop.execute(loop::resignAll));
-        threads.forEach(LoopThread::stop);
+        drivers.forEach(LoopDriver::stop);
+    }
+
+    private void addLoop(HostSettings settings, LoopDriver driver) {
+        GroupLoop loop = new GroupLoop(settings, ports, driver::wake);
+        loops.add(loop);
+        drivers.add(driver);
+        driver.start(loop);
     }
 
     private GroupLoop loopOf(GroupId id) {

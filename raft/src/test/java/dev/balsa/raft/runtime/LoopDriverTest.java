@@ -18,16 +18,23 @@ import java.util.List;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Real threads: nothing is lost between those who leave work and a loop that parks. */
+/** Real threads: nothing is lost between those who leave work and a loop that rests. */
 @Timeout(30)
-class LoopThreadTest {
+@ParameterizedClass(name = "on a shared thread: {0}")
+@ValueSource(booleans = {false, true})
+class LoopDriverTest {
     private static final int THREADS = 4;
     private static final int PER_THREAD = 500;
     private static final HostSettings SETTINGS =
@@ -67,6 +74,7 @@ class LoopThreadTest {
         final CountDownLatch isLeader = new CountDownLatch(1);
         final CountDownLatch isDeposed = new CountDownLatch(1);
         final CountDownLatch committed = new CountDownLatch(THREADS * PER_THREAD);
+        final CountDownLatch ticked = new CountDownLatch(10);
         final AtomicInteger answered = new AtomicInteger();
 
         @Override
@@ -97,7 +105,9 @@ class LoopThreadTest {
         }
 
         @Override
-        public void tick(long nowNanos) {}
+        public void tick(long nowNanos) {
+            ticked.countDown();
+        }
 
         @Override
         public void halted(String reason) {
@@ -105,20 +115,73 @@ class LoopThreadTest {
         }
     }
 
+    private final ScheduledExecutorService shared = Executors.newSingleThreadScheduledExecutor();
+    private final boolean isShared;
+
+    LoopDriverTest(boolean isShared) {
+        this.isShared = isShared;
+    }
+
+    @AfterEach
+    void endThread() {
+        shared.shutdownNow();
+    }
+
+    private MultiRaftHost host(HostSettings settings, Journal journal, HostFailureListener failures) {
+        HostPorts ports =
+                new HostPorts(journal.store, NOBODY, System::nanoTime, group -> new Random(1), Runnable::run, failures);
+        return isShared ? MultiRaftHost.sharing(shared, settings, ports) : MultiRaftHost.threaded(settings, ports);
+    }
+
+    private static RaftGroup start(MultiRaftHost host, Journal journal, Counter counter) {
+        ReplicaId self = new ReplicaId(1, new UUID(1, 1));
+        GroupLog log = journal.store
+                .create(List.of(new GroupDescriptor(
+                        new GroupId(3), "t", new UUID(7, 7), 0, self, Configuration.ofVoters(List.of(self)))))
+                .getFirst();
+        return host.start(log, RaftSettings.DEFAULT, new TestEntries(), 0, handle -> counter);
+    }
+
+    @Test
+    void ticksGoOnWhileNothingHappens() throws Exception {
+        try (Journal journal = new Journal();
+                MultiRaftHost host = host(SETTINGS, journal, cause -> {})) {
+            Counter counter = new Counter();
+            start(host, journal, counter);
+            assertTrue(counter.ticked.await(10, TimeUnit.SECONDS));
+        }
+    }
+
+    @Test
+    void whatCameBeforeTheEndIsDoneAndWhatComesAfterItNeedsNoThread() {
+        try (Journal journal = new Journal()) {
+            MultiRaftHost host = host(SETTINGS, journal, cause -> {});
+            RaftGroup group = start(host, journal, new Counter());
+            AtomicInteger ran = new AtomicInteger();
+            int moreThanATurn = 2 * SETTINGS.maxTurnEvents();
+            group.execute(() -> {
+                for (int i = 0; i < moreThanATurn; i++) {
+                    group.execute(ran::incrementAndGet);
+                }
+                host.close();
+            });
+            host.close();
+            assertEquals(moreThanATurn, ran.get());
+
+            shared.close();
+            group.execute(ran::incrementAndGet);
+            host.close();
+            assertEquals(moreThanATurn, ran.get());
+        }
+    }
+
     @Test
     void everyProposalOfManyThreadsCommits() throws Exception {
         try (Journal journal = new Journal()) {
-            ReplicaId self = new ReplicaId(1, new UUID(1, 1));
             AtomicReference<String> failure = new AtomicReference<>();
-            HostPorts ports = new HostPorts(
-                    journal.store, NOBODY, System::nanoTime, group -> new Random(1), Runnable::run, failure::set);
-            MultiRaftHost host = MultiRaftHost.threaded(SETTINGS, ports);
+            MultiRaftHost host = host(SETTINGS, journal, failure::set);
             Counter counter = new Counter();
-            GroupLog log = journal.store
-                    .create(List.of(new GroupDescriptor(
-                            new GroupId(3), "t", new UUID(7, 7), 0, self, Configuration.ofVoters(List.of(self)))))
-                    .getFirst();
-            RaftGroup group = host.start(log, RaftSettings.DEFAULT, new TestEntries(), 0, handle -> counter);
+            RaftGroup group = start(host, journal, counter);
             assertTrue(counter.isLeader.await(10, TimeUnit.SECONDS));
             for (int t = 0; t < THREADS; t++) {
                 Thread.ofPlatform().start(() -> {
@@ -145,15 +208,8 @@ class LoopThreadTest {
         HostSettings rareTicks =
                 new HostSettings(1, 3_600_000_000_000L, 3, 64, 1_000_000L, 1 << 20, 4, 1 << 20, 1 << 20);
         try (Journal journal = new Journal()) {
-            ReplicaId self = new ReplicaId(1, new UUID(1, 1));
-            HostPorts ports = new HostPorts(
-                    journal.store, NOBODY, System::nanoTime, group -> new Random(1), Runnable::run, cause -> {});
-            MultiRaftHost host = MultiRaftHost.threaded(rareTicks, ports);
-            GroupLog log = journal.store
-                    .create(List.of(new GroupDescriptor(
-                            new GroupId(3), "t", new UUID(7, 7), 0, self, Configuration.ofVoters(List.of(self)))))
-                    .getFirst();
-            RaftGroup group = host.start(log, RaftSettings.DEFAULT, new TestEntries(), 0, handle -> new Counter());
+            MultiRaftHost host = host(rareTicks, journal, cause -> {});
+            RaftGroup group = start(host, journal, new Counter());
             AtomicInteger ran = new AtomicInteger();
             // Spinning leaves the next task just when the loop is about to park.
             for (int i = 1; i <= 20_000; i++) {
@@ -172,20 +228,8 @@ class LoopThreadTest {
     void aLoopThatDiesIsReported() throws Exception {
         try (Journal journal = new Journal()) {
             CountDownLatch failed = new CountDownLatch(1);
-            HostPorts ports = new HostPorts(
-                    journal.store,
-                    NOBODY,
-                    System::nanoTime,
-                    group -> new Random(1),
-                    Runnable::run,
-                    cause -> failed.countDown());
-            MultiRaftHost host = MultiRaftHost.threaded(SETTINGS, ports);
-            ReplicaId self = new ReplicaId(1, new UUID(1, 1));
-            GroupLog log = journal.store
-                    .create(List.of(new GroupDescriptor(
-                            new GroupId(3), "t", new UUID(7, 7), 0, self, Configuration.ofVoters(List.of(self)))))
-                    .getFirst();
-            RaftGroup group = host.start(log, RaftSettings.DEFAULT, new TestEntries(), 0, handle -> new Counter());
+            MultiRaftHost host = host(SETTINGS, journal, cause -> failed.countDown());
+            RaftGroup group = start(host, journal, new Counter());
             group.execute(() -> {
                 throw new StackOverflowError("the test wants the loop to die");
             });
