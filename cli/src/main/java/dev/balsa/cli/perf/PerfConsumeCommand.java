@@ -5,6 +5,7 @@ import dev.balsa.cli.Connection;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Terminal;
 import dev.balsa.client.TopicPartition;
+import dev.balsa.client.admin.AdminOptions;
 import dev.balsa.client.admin.BalsaAdmin;
 import java.io.IOException;
 import java.util.LinkedHashMap;
@@ -71,7 +72,7 @@ final class PerfConsumeCommand implements Callable<Integer> {
     }
 
     private List<TopicPartition> partitions(Map<String, String> options) {
-        try (BalsaAdmin admin = new BalsaAdmin(options)) {
+        try (BalsaAdmin admin = new BalsaAdmin(AdminOptions.among(options))) {
             return admin.describeTopic(topic).partitions().stream()
                     .map(partition -> new TopicPartition(topic, partition.partition()))
                     .toList();

@@ -2,6 +2,7 @@ package dev.balsa.cli.perf;
 
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.TopicPartition;
+import dev.balsa.client.admin.AdminOptions;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.NewTopic;
 import dev.balsa.client.admin.TopicDescription;
@@ -35,8 +36,7 @@ final class PerfTopic {
 
     /** Its partitions, once it is there. */
     List<TopicPartition> ensure(Map<String, String> options) {
-        try (BalsaAdmin admin =
-                new BalsaAdmin(Map.of("bootstrap.servers", options.getOrDefault("bootstrap.servers", "")))) {
+        try (BalsaAdmin admin = new BalsaAdmin(AdminOptions.among(options))) {
             return describe(admin).partitions().stream()
                     .map(partition -> new TopicPartition(name, partition.partition()))
                     .toList();

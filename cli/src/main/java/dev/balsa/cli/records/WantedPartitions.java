@@ -4,6 +4,7 @@ import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.Connection;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.client.TopicPartition;
+import dev.balsa.client.admin.AdminOptions;
 import dev.balsa.client.admin.BalsaAdmin;
 import java.io.IOException;
 import java.util.List;
@@ -21,7 +22,7 @@ final class WantedPartitions {
      */
     static List<TopicPartition> find(Connection connection, String topic, @Nullable Integer partition)
             throws IOException {
-        try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
+        try (BalsaAdmin admin = new BalsaAdmin(AdminOptions.among(connection.options()))) {
             List<TopicPartition> all = admin.describeTopic(topic).partitions().stream()
                     .map(part -> new TopicPartition(topic, part.partition()))
                     .toList();

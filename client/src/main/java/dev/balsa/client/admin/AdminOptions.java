@@ -5,8 +5,11 @@ import static dev.balsa.client.config.Option.label;
 import static dev.balsa.client.config.Option.requiredTexts;
 import static dev.balsa.client.config.Option.whole;
 
+import dev.balsa.client.config.Option;
 import dev.balsa.client.config.OptionTable;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
 /** The options of {@link BalsaAdmin}: names and meaning are Kafka's. */
 public final class AdminOptions {
@@ -26,4 +29,11 @@ public final class AdminOptions {
             whole(RETRY_BACKOFF_MAX_MS, 1_000, 0, Long.MAX_VALUE, "milliseconds before later retries, at most")));
 
     private AdminOptions() {}
+
+    /** Those of a producer's or consumer's options that an admin beside it has, too. It would warn of the others as unknown. */
+    public static <V> Map<String, V> among(Map<String, V> options) {
+        Map<String, V> shared = new HashMap<>(options);
+        shared.keySet().retainAll(TABLE.options().stream().map(Option::name).toList());
+        return shared;
+    }
 }
