@@ -39,7 +39,7 @@ final class ClientRun {
     private final String topic;
     private final double warmUpSeconds;
     private final double seconds;
-    private final List<Double> brokerCpu = new ArrayList<>();
+    private final List<ProcessUsage> usage = new ArrayList<>();
     private final List<Long> brokers;
 
     private ClientRun(String[] arguments) {
@@ -67,15 +67,15 @@ final class ClientRun {
         if (failure != null) {
             throw new IOException("a record failed, so this run measured nothing", failure);
         }
-        if (brokerCpu.size() < 2) {
+        if (usage.size() < 2) {
             throw new IOException("one send took longer than the whole run, so nothing was measured");
         }
-        return RunResult.of(meter.result(), brokerCpu.getLast() - brokerCpu.getFirst());
+        return RunResult.of(meter.result(), usage.getLast().since(usage.getFirst()));
     }
 
     private Meter meter(String... latencies) {
         Meter meter = new Meter(line -> {}, latencies);
-        meter.atBoundaries(() -> brokerCpu.add(ProcessCpu.seconds(brokers)));
+        meter.atBoundaries(() -> usage.add(ProcessUsage.of(brokers)));
         return meter;
     }
 

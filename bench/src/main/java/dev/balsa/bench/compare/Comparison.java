@@ -29,6 +29,10 @@ public final class Comparison {
      */
     private static final Set<Scenario> SLOW_TO_WARM = EnumSet.of(Scenario.READ, Scenario.TEN, Scenario.THOUSAND);
 
+    /** They keep code busy that large batches for few partitions hardly use: at a steady pace every record is a request and a sync. */
+    private static final Set<Scenario> WITH_CODE_OF_THEIR_OWN =
+            EnumSet.of(Scenario.THOUSAND, Scenario.STEADY, Scenario.READ);
+
     private static final int LONGER_WARM_UP = 3;
 
     /** Checkpoints come every few seconds with a thousand partitions, and take as long. They have to be in it as often as in the long run. */
@@ -135,8 +139,12 @@ public final class Comparison {
                         + " Debian's package of that name puts it into /usr/sbin");
             }
             Patience.pause(SETTLE);
-            warmUp(balsa, Contender.BALSA);
-            warmUp(kafka, Contender.KAFKA);
+            for (Contender contender : List.of(Contender.BALSA, Contender.KAFKA, Contender.NATS)) {
+                Cluster cluster = clusters.get(contender.maker());
+                if (cluster != null) {
+                    warmUp(cluster, contender);
+                }
+            }
             for (int round = 0; round < plan.rounds(); round++) {
                 for (Scenario scenario : plan.scenarios()) {
                     List<Contender> order = new ArrayList<>(scenario.contenders());
@@ -155,16 +163,11 @@ public final class Comparison {
         }
     }
 
-    /** Brokers whose code is not compiled yet would be measured as what they are not; a thousand partitions keep other code busy. */
+    /** Brokers whose code is not compiled yet would be measured as what they are not. */
     private void warmUp(Cluster cluster, Contender contender) throws IOException {
         List<Scenario> loads = new ArrayList<>(List.of(Scenario.KIB, Scenario.SMALL));
-        if (plan.scenarios().contains(Scenario.THOUSAND)
-                && Scenario.THOUSAND.contenders().contains(contender)) {
-            loads.add(Scenario.THOUSAND);
-        }
-        if (plan.scenarios().contains(Scenario.READ)) {
-            loads.add(Scenario.READ);
-        }
+        WITH_CODE_OF_THEIR_OWN.stream().filter(plan.scenarios()::contains).forEach(loads::add);
+        loads.removeIf(scenario -> !scenario.contenders().contains(contender));
         for (Scenario scenario : loads) {
             String topic = ("warm-up-" + scenario.name() + "-" + contender.name()).toLowerCase(Locale.ROOT);
             cluster.createTopic(topic, scenario.partitions(), contender.topicOptions());

@@ -27,7 +27,8 @@ final class MarkdownReport {
         lines.add(String.format(
                 Locale.ROOT,
                 "Machine during the run: %d processors, load average %.1f before a run (median), a 4 KiB write with sync %.2f ms,"
-                        + " a gRPC echo %.2f ms (after pauses of 50 ms %.2f and %.2f ms), copying in memory %.1f GB/s, CRC32C %.1f GB/s.",
+                        + " a gRPC echo %.2f ms (after pauses of 50 ms %.2f and %.2f ms), copying in memory %.1f GB/s, CRC32C %.1f GB/s,"
+                        + " three writers that sync each MiB %.0f MB/s together.",
                 Runtime.getRuntime().availableProcessors(),
                 found.load().orElse(0),
                 found.probe(Probes::syncMs).orElse(0),
@@ -35,7 +36,8 @@ final class MarkdownReport {
                 found.probe(Probes::idleSyncMs).orElse(0),
                 found.probe(Probes::idleEchoMs).orElse(0),
                 found.probe(Probes::copyGbPerSecond).orElse(0),
-                found.probe(Probes::checksumGbPerSecond).orElse(0)));
+                found.probe(Probes::checksumGbPerSecond).orElse(0),
+                found.probe(Probes::diskMbPerSecond).orElse(0)));
         lines.add("");
         lines.add("| ratio | measured | wanted | aim | holds |");
         lines.add("|---|---|---|---|---|");
@@ -49,8 +51,8 @@ final class MarkdownReport {
             lines.add("**" + scenario.label() + "**");
             lines.add("");
             lines.add(
-                    "| | records/s | MB/s | ack p50 ms | p99 ms | end to end p50 ms | brokers' CPU s/GB | client's CPU s/GB |");
-            lines.add("|---|---|---|---|---|---|---|---|");
+                    "| | records/s | MB/s | ack p50 ms | p99 ms | end to end p50 ms | brokers' CPU s/GB | client's CPU s/GB | brokers write MB/s |");
+            lines.add("|---|---|---|---|---|---|---|---|---|");
             scenario.contenders().forEach(contender -> lines.add(row(scenario, contender)));
         }
         return lines;
@@ -66,7 +68,8 @@ final class MarkdownReport {
                         text(scenario, contender, RunResult::ackP99, "%.2f"),
                         text(scenario, contender, RunResult::endToEndP50, "%.2f"),
                         text(scenario, contender, RunResult::brokerCpuPerGb, "%.1f"),
-                        text(scenario, contender, RunResult::clientCpuPerGb, "%.1f"))
+                        text(scenario, contender, RunResult::clientCpuPerGb, "%.1f"),
+                        text(scenario, contender, RunResult::writtenMegabytesPerSecond, "%.0f"))
                 + " |";
     }
 

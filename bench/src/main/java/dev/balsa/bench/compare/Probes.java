@@ -22,7 +22,12 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
 /**
@@ -34,6 +39,7 @@ import java.util.zip.CRC32C;
  * @param idleEchoMs the same call at that pace
  * @param copyGbPerSecond copying 64 MiB in memory
  * @param checksumGbPerSecond CRC32C of 64 KiB, which stays in the cache: how fast one core is
+ * @param diskMbPerSecond of three writers together, each of which appends to a file and syncs after every MiB
  */
 record Probes(
         double syncMs,
@@ -41,7 +47,8 @@ record Probes(
         double idleSyncMs,
         double idleEchoMs,
         double copyGbPerSecond,
-        double checksumGbPerSecond) {
+        double checksumGbPerSecond,
+        double diskMbPerSecond) {
     private static final Pace BUSY = new Pace(400, Duration.ZERO);
     private static final Pace IDLE = new Pace(60, Duration.ofMillis(50));
     private static final int WARM_UP = 2_000;
@@ -49,9 +56,19 @@ record Probes(
     private static final int FILE_BYTES = 4 << 20;
     private static final int COPY_BYTES = 64 << 20;
     private static final int CACHED_BYTES = 64 << 10;
+    private static final int WRITERS = 3;
+    private static final int APPENDS = 512;
+    private static final int APPEND_BYTES = 1 << 20;
 
     static Probes take(Path directory) throws IOException {
-        return new Probes(sync(directory, BUSY), echo(BUSY), sync(directory, IDLE), echo(IDLE), copy(), checksum());
+        return new Probes(
+                sync(directory, BUSY),
+                echo(BUSY),
+                sync(directory, IDLE),
+                echo(IDLE),
+                copy(),
+                checksum(),
+                disk(directory));
     }
 
     /** How often, and how long nothing happens before each time. */
@@ -81,6 +98,35 @@ record Probes(
             return medianMs(nanos);
         } finally {
             Files.delete(file);
+        }
+    }
+
+    private static double disk(Path directory) {
+        try (ExecutorService threads = Executors.newFixedThreadPool(WRITERS)) {
+            List<CompletableFuture<Long>> writers = Stream.generate(
+                            () -> CompletableFuture.supplyAsync(() -> appendNanos(directory), threads))
+                    .limit(WRITERS)
+                    .toList();
+            long nanos =
+                    writers.stream().mapToLong(CompletableFuture::join).max().orElseThrow();
+            return 1e3 * WRITERS * APPENDS * APPEND_BYTES / nanos;
+        }
+    }
+
+    private static long appendNanos(Path directory) {
+        ByteBuffer bytes = ByteBuffer.allocateDirect(APPEND_BYTES);
+        try (FileChannel channel = FileChannel.open(
+                Files.createTempFile(directory, "probe", ".bin"),
+                StandardOpenOption.WRITE,
+                StandardOpenOption.DELETE_ON_CLOSE)) {
+            long beganNanos = System.nanoTime();
+            for (int i = 0; i < APPENDS; i++) {
+                channel.write(bytes.clear());
+                channel.force(false);
+            }
+            return System.nanoTime() - beganNanos;
+        } catch (IOException e) {
+            throw new UncheckedIOException("the disk of " + directory + " cannot be probed", e);
         }
     }
 

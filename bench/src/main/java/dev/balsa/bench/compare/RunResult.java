@@ -15,6 +15,7 @@ import java.util.Properties;
  * What one client process has measured.
  *
  * @param brokerCpuPerGb CPU seconds of all brokers together for 10^9 bytes of keys and values
+ * @param writtenMegabytesPerSecond to files, by all brokers together
  * @param ackP50 milliseconds; 0 if there are none
  */
 record RunResult(
@@ -22,19 +23,21 @@ record RunResult(
         double megabytesPerSecond,
         double clientCpuPerGb,
         double brokerCpuPerGb,
+        double writtenMegabytesPerSecond,
         double ackP50,
         double ackP99,
         double ackP999,
         double endToEndP50,
         double endToEndP99) {
-    static RunResult of(PerfResult perf, double brokerCpuSeconds) {
+    static RunResult of(PerfResult perf, ProcessUsage brokers) {
         LatencySummary ack = perf.latencies().get(ProduceLoad.ACKNOWLEDGED);
         LatencySummary consumed = perf.latencies().get(EndToEndLoad.CONSUMED);
         return new RunResult(
                 perf.recordsPerSecond(),
                 perf.megabytesPerSecond(),
                 perf.cpuSecondsPerGb(),
-                perf.bytes() == 0 ? 0 : brokerCpuSeconds / (perf.bytes() / 1e9),
+                perf.bytes() == 0 ? 0 : brokers.cpuSeconds() / (perf.bytes() / 1e9),
+                perf.bytes() == 0 ? 0 : perf.megabytesPerSecond() * brokers.writtenBytes() / perf.bytes(),
                 ack == null ? 0 : ack.p50(),
                 ack == null ? 0 : ack.p99(),
                 ack == null ? 0 : ack.p999(),
@@ -48,6 +51,7 @@ record RunResult(
         put(all, "megabytesPerSecond", megabytesPerSecond);
         put(all, "clientCpuPerGb", clientCpuPerGb);
         put(all, "brokerCpuPerGb", brokerCpuPerGb);
+        put(all, "writtenMegabytesPerSecond", writtenMegabytesPerSecond);
         put(all, "ackP50", ackP50);
         put(all, "ackP99", ackP99);
         put(all, "ackP999", ackP999);
@@ -68,6 +72,7 @@ record RunResult(
                 get(all, "megabytesPerSecond"),
                 get(all, "clientCpuPerGb"),
                 get(all, "brokerCpuPerGb"),
+                get(all, "writtenMegabytesPerSecond"),
                 get(all, "ackP50"),
                 get(all, "ackP99"),
                 get(all, "ackP999"),

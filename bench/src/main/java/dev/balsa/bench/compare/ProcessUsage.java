@@ -1,0 +1,60 @@
+package dev.balsa.bench.compare;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * What processes have used together, as the kernel accounts it.
+ *
+ * @param cpuSeconds user and system
+ * @param writtenBytes to files; what goes through the page cache counts when it gets there, and may reach the disk much later
+ */
+record ProcessUsage(double cpuSeconds, long writtenBytes) {
+    /** What {@code /proc} counts in; the same on every Linux. */
+    private static final double TICKS_PER_SECOND = 100;
+
+    private static final int USER_FIELD = 11;
+    private static final int SYSTEM_FIELD = 12;
+    private static final String WRITTEN = "write_bytes: ";
+
+    /** Since they began. */
+    static ProcessUsage of(List<Long> pids) {
+        long ticks = 0;
+        long bytes = 0;
+        for (long pid : pids) {
+            try {
+                ticks += ticksOf(pid);
+                bytes += writtenBy(pid);
+            } catch (IOException e) {
+                throw new UncheckedIOException("process " + pid + " has ended", e);
+            }
+        }
+        return new ProcessUsage(ticks / TICKS_PER_SECOND, bytes);
+    }
+
+    ProcessUsage since(ProcessUsage before) {
+        return new ProcessUsage(cpuSeconds - before.cpuSeconds, writtenBytes - before.writtenBytes);
+    }
+
+    private static long ticksOf(long pid) throws IOException {
+        String stat = Files.readString(Path.of("/proc/" + pid + "/stat"));
+        // The name, in brackets, may hold blanks.
+        String[] fields = stat.substring(stat.lastIndexOf(')') + 2).strip().split(" ", -1);
+        return Long.parseLong(fields[USER_FIELD]) + Long.parseLong(fields[SYSTEM_FIELD]);
+    }
+
+    /** 0 with a kernel that does not count it. */
+    private static long writtenBy(long pid) throws IOException {
+        Path counters = Path.of("/proc/" + pid + "/io");
+        if (!Files.exists(counters)) {
+            return 0;
+        }
+        return Files.readAllLines(counters).stream()
+                .filter(line -> line.startsWith(WRITTEN))
+                .mapToLong(line -> Long.parseLong(line.substring(WRITTEN.length())))
+                .sum();
+    }
+}
