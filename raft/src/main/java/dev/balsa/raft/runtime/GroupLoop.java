@@ -12,6 +12,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -36,7 +38,12 @@ final class GroupLoop {
     private final TickRoster<HostedGroup> roster = new TickRoster<>();
     private final Map<LogJournal, WriteLane> lanes = new LinkedHashMap<>();
 
-    private final Mailbox<Runnable> mailbox = new Mailbox<>();
+    /**
+     * Bounded by whoever adds. This queue cuts the links of nodes that it is done with. Otherwise one that has got old while the loop rested would
+     * keep all later ones alive, and every young collection would walk that chain.
+     */
+    private final Queue<Runnable> mailbox = new ConcurrentLinkedQueue<>();
+
     private final AtomicLong offeredBytes = new AtomicLong();
     private final AtomicLong droppedMessages = new AtomicLong();
 
