@@ -15,12 +15,14 @@ import org.jspecify.annotations.Nullable;
 public final class RecordReader {
     private final RecordBatch batch;
     private final ByteBuffer payload;
+    private final int payloadEnd;
     private int recordsRead;
     private int lastOffsetDelta = -1;
 
     RecordReader(RecordBatch batch, ByteBuffer payload) throws InvalidBatchException {
         this.batch = batch;
         this.payload = payload;
+        this.payloadEnd = payload.limit();
         if (batch.recordCount() > payload.remaining() / BatchLayout.MIN_RECORD_BYTES) {
             throw new InvalidBatchException(
                     Problem.COUNT,
@@ -40,33 +42,34 @@ public final class RecordReader {
      * @throws IllegalStateException if there is none
      */
     public BatchRecord next() throws InvalidBatchException {
-        ByteBuffer body = nextBody();
-        long timestampMs = readTimestampMs(body);
-        long offset = batch.baseOffset() + readOffsetDelta(body);
-        ByteBuffer key = readBytes(body);
-        ByteBuffer value = readBytes(body);
-        List<Header> headers = readHeaders(body);
-        finish(body);
+        begin();
+        long timestampMs = readTimestampMs();
+        long offset = batch.baseOffset() + readOffsetDelta();
+        ByteBuffer key = readBytes();
+        ByteBuffer value = readBytes();
+        List<Header> headers = readHeaders();
+        finish();
         return new BatchRecord(offset, timestampMs, key, value, headers);
     }
 
     /** Reads the next record's lengths and deltas only and returns its timestamp; allocates nothing of the record's size. */
     long skip() throws InvalidBatchException {
-        ByteBuffer body = nextBody();
-        long timestampMs = readTimestampMs(body);
-        readOffsetDelta(body);
-        skipBytes(body, readLength(body));
-        skipBytes(body, readLength(body));
-        int count = readHeaderCount(body);
+        begin();
+        long timestampMs = readTimestampMs();
+        readOffsetDelta();
+        skipBytes(readLength());
+        skipBytes(readLength());
+        int count = readHeaderCount();
         for (int i = 0; i < count; i++) {
-            skipBytes(body, readHeaderKeyLength(body));
-            skipBytes(body, readLength(body));
+            skipBytes(readHeaderKeyLength());
+            skipBytes(readLength());
         }
-        finish(body);
+        finish();
         return timestampMs;
     }
 
-    private ByteBuffer nextBody() throws InvalidBatchException {
+    /** Limits the payload to the next record: a buffer of its own for each would be most of what a small one costs. */
+    private void begin() throws InvalidBatchException {
         if (!hasNext()) {
             throw new IllegalStateException("no record is left");
         }
@@ -76,23 +79,21 @@ public final class RecordReader {
                     Problem.RECORD,
                     "record " + recordsRead + " claims " + lengthBytes + " of " + payload.remaining() + " bytes");
         }
-        ByteBuffer body = payload.slice(payload.position(), lengthBytes);
-        payload.position(payload.position() + lengthBytes);
+        payload.limit(payload.position() + lengthBytes);
         // Record attributes: no bit has a meaning yet, writers put zero, readers ignore them.
-        if (!body.hasRemaining()) {
+        if (!payload.hasRemaining()) {
             throw new InvalidBatchException(Problem.RECORD, "record " + recordsRead + " is empty");
         }
-        body.get();
-        return body;
+        payload.get();
     }
 
-    private long readTimestampMs(ByteBuffer body) throws InvalidBatchException {
-        long timestampMs = batch.baseTimestampMs() + Varints.readLong(body);
+    private long readTimestampMs() throws InvalidBatchException {
+        long timestampMs = batch.baseTimestampMs() + Varints.readLong(payload);
         return batch.hasLogAppendTime() ? batch.maxTimestampMs() : timestampMs;
     }
 
-    private int readOffsetDelta(ByteBuffer body) throws InvalidBatchException {
-        int delta = Varints.readInt(body);
+    private int readOffsetDelta() throws InvalidBatchException {
+        int delta = Varints.readInt(payload);
         if (delta <= lastOffsetDelta || delta > batch.lastOffsetDelta()) {
             throw new InvalidBatchException(
                     Problem.RECORD,
@@ -103,72 +104,74 @@ public final class RecordReader {
         return delta;
     }
 
-    private int readLength(ByteBuffer body) throws InvalidBatchException {
-        int lengthBytes = Varints.readInt(body);
-        if (lengthBytes < -1 || lengthBytes > body.remaining()) {
+    private int readLength() throws InvalidBatchException {
+        int lengthBytes = Varints.readInt(payload);
+        if (lengthBytes < -1 || lengthBytes > payload.remaining()) {
             throw new InvalidBatchException(
                     Problem.RECORD,
-                    "record " + recordsRead + " has a field of " + lengthBytes + " bytes where " + body.remaining()
+                    "record " + recordsRead + " has a field of " + lengthBytes + " bytes where " + payload.remaining()
                             + " are left");
         }
         return lengthBytes;
     }
 
-    private @Nullable ByteBuffer readBytes(ByteBuffer body) throws InvalidBatchException {
-        int lengthBytes = readLength(body);
+    private @Nullable ByteBuffer readBytes() throws InvalidBatchException {
+        int lengthBytes = readLength();
         if (lengthBytes < 0) {
             return null;
         }
-        ByteBuffer bytes = body.slice(body.position(), lengthBytes);
-        body.position(body.position() + lengthBytes);
+        ByteBuffer bytes = payload.slice(payload.position(), lengthBytes);
+        payload.position(payload.position() + lengthBytes);
         return bytes;
     }
 
-    private static void skipBytes(ByteBuffer body, int lengthBytes) {
+    private void skipBytes(int lengthBytes) {
         if (lengthBytes > 0) {
-            body.position(body.position() + lengthBytes);
+            payload.position(payload.position() + lengthBytes);
         }
     }
 
-    private int readHeaderCount(ByteBuffer body) throws InvalidBatchException {
-        int count = Varints.readInt(body);
+    private int readHeaderCount() throws InvalidBatchException {
+        int count = Varints.readInt(payload);
         // A header takes two bytes at least: without this check a lie of five bytes would size a list of two billion.
-        if (count < 0 || count > body.remaining() / 2) {
+        if (count < 0 || count > payload.remaining() / 2) {
             throw new InvalidBatchException(
                     Problem.RECORD,
-                    "record " + recordsRead + " claims " + count + " headers in " + body.remaining() + " bytes");
+                    "record " + recordsRead + " claims " + count + " headers in " + payload.remaining() + " bytes");
         }
         return count;
     }
 
-    private int readHeaderKeyLength(ByteBuffer body) throws InvalidBatchException {
-        int lengthBytes = readLength(body);
+    private int readHeaderKeyLength() throws InvalidBatchException {
+        int lengthBytes = readLength();
         if (lengthBytes < 0) {
             throw new InvalidBatchException(Problem.RECORD, "record " + recordsRead + " has a header without a name");
         }
         return lengthBytes;
     }
 
-    private List<Header> readHeaders(ByteBuffer body) throws InvalidBatchException {
-        int count = readHeaderCount(body);
+    private List<Header> readHeaders() throws InvalidBatchException {
+        int count = readHeaderCount();
         if (count == 0) {
             return List.of();
         }
         List<Header> headers = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
-            int keyBytes = readHeaderKeyLength(body);
-            ByteBuffer key = body.slice(body.position(), keyBytes);
-            body.position(body.position() + keyBytes);
-            headers.add(new Header(StandardCharsets.UTF_8.decode(key).toString(), readBytes(body)));
+            int keyBytes = readHeaderKeyLength();
+            ByteBuffer key = payload.slice(payload.position(), keyBytes);
+            payload.position(payload.position() + keyBytes);
+            headers.add(new Header(StandardCharsets.UTF_8.decode(key).toString(), readBytes()));
         }
         return List.copyOf(headers);
     }
 
-    private void finish(ByteBuffer body) throws InvalidBatchException {
-        if (body.hasRemaining()) {
+    private void finish() throws InvalidBatchException {
+        if (payload.hasRemaining()) {
             throw new InvalidBatchException(
-                    Problem.RECORD, "record " + recordsRead + " leaves " + body.remaining() + " of its bytes unused");
+                    Problem.RECORD,
+                    "record " + recordsRead + " leaves " + payload.remaining() + " of its bytes unused");
         }
+        payload.limit(payloadEnd);
         recordsRead++;
         if (!hasNext() && payload.hasRemaining()) {
             throw new InvalidBatchException(
