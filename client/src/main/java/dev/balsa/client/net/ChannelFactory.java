@@ -12,4 +12,9 @@ public interface ChannelFactory {
      * @throws IllegalArgumentException if it is not of that form
      */
     ManagedChannel open(String endpoint);
+
+    /** The same channels, with their sockets in this loop if they have any. Only the loop's owner opens them. */
+    default ChannelFactory servedBy(SocketLoop sockets) {
+        return this;
+    }
 }

@@ -5,7 +5,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,7 +14,17 @@ import org.jspecify.annotations.Nullable;
 public final class Inbox implements Executor {
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean awake = new AtomicBoolean();
-    private volatile @Nullable Thread waiting;
+    private final Waiting waiting;
+    private volatile @Nullable Thread waiter;
+
+    /** For an owner that sleeps while it waits. */
+    public Inbox() {
+        this(Waiting.PARKED);
+    }
+
+    public Inbox(Waiting waiting) {
+        this.waiting = waiting;
+    }
 
     /** Puts in a task and wakes the owner. */
     @Override
@@ -27,9 +36,9 @@ public final class Inbox implements Executor {
     /** Ends the current or next {@link #await}. */
     public void wake() {
         if (awake.compareAndSet(false, true)) {
-            Thread thread = waiting;
+            Thread thread = waiter;
             if (thread != null) {
-                LockSupport.unpark(thread);
+                waiting.wake(thread);
             }
         }
     }
@@ -48,18 +57,17 @@ public final class Inbox implements Executor {
 
     /** Owner only: waits until {@link #wake}, a task, an interrupt (whose flag stays), or the end of the time. */
     public void await(long timeoutMs) {
-        long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
-        waiting = Thread.currentThread();
+        long restNanos = TimeUnit.MILLISECONDS.toNanos(Math.max(0, timeoutMs));
+        long deadlineNanos = System.nanoTime() + restNanos;
+        waiter = Thread.currentThread();
         try {
-            while (!awake.get() && !Thread.currentThread().isInterrupted()) {
-                long restNanos = deadlineNanos - System.nanoTime();
-                if (restNanos <= 0) {
-                    return;
-                }
-                LockSupport.parkNanos(this, restNanos);
-            }
+            // Once at least: an owner that always has something to do would never get to its sockets.
+            do {
+                waiting.await(awake.get() ? 0 : restNanos);
+                restNanos = deadlineNanos - System.nanoTime();
+            } while (restNanos > 0 && !awake.get() && !Thread.currentThread().isInterrupted());
         } finally {
-            waiting = null;
+            waiter = null;
         }
     }
 }

@@ -57,6 +57,15 @@ public final class NettyChannelFactory implements ChannelFactory {
 
     @Override
     public ManagedChannel open(String endpoint) {
+        return builder(endpoint).build();
+    }
+
+    @Override
+    public ChannelFactory servedBy(SocketLoop sockets) {
+        return endpoint -> sockets.open(builder(endpoint));
+    }
+
+    private NettyChannelBuilder builder(String endpoint) {
         Endpoint parsed = Endpoint.parse(endpoint);
         return NettyChannelBuilder.forAddress(parsed.host(), parsed.port())
                 .usePlaintext()
@@ -71,7 +80,6 @@ public final class NettyChannelFactory implements ChannelFactory {
                 .keepAliveTimeout(KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .keepAliveWithoutCalls(true)
                 // All callbacks only fill an inbox.
-                .directExecutor()
-                .build();
+                .directExecutor();
     }
 }

@@ -15,6 +15,7 @@ import dev.balsa.client.net.Endpoint;
 import dev.balsa.client.net.Inbox;
 import dev.balsa.client.net.MetadataCache;
 import dev.balsa.client.net.NettyChannelFactory;
+import dev.balsa.client.net.SocketLoop;
 import dev.balsa.client.serialization.Serializer;
 import dev.balsa.wire.record.RecordBatch;
 import java.time.Duration;
@@ -50,7 +51,7 @@ public final class BalsaProducer<K, V> implements AutoCloseable {
     private final Optional<Partitioner> partitioner;
     private final StickyChoice sticky;
     private final MetadataCache metadata = new MetadataCache();
-    private final Inbox inbox = new Inbox();
+    private final Inbox inbox;
     private final ProducerMeter meter = new ProducerMeter();
     private final MemoryBudget budget;
     private final BatchAccumulator accumulator;
@@ -114,11 +115,14 @@ public final class BalsaProducer<K, V> implements AutoCloseable {
                 ? valueSerializer
                 : (Serializer<? super V>) named(values, ProducerOptions.VALUE_SERIALIZER);
         this.partitioner = values.instance(ProducerOptions.PARTITIONER_CLASS, Partitioner.class);
+        // Behind all that may refuse an option: only the sender's thread closes it.
+        SocketLoop sockets = new SocketLoop();
+        this.inbox = new Inbox(sockets);
         this.budget = new MemoryBudget(settings.bufferBytes(), inbox::wake);
         this.accumulator = new BatchAccumulator(
                 new BatchSize(settings.batchBytes(), settings.maxRequestBytes()), clock, budget, meter, inbox::wake);
         this.sticky = new StickyChoice(settings.batchBytes(), topic -> partition -> load(topic, partition), random);
-        this.dataChannels = new BrokerChannels(channelFactory);
+        this.dataChannels = new BrokerChannels(channelFactory.servedBy(sockets));
         this.controlChannels = new BrokerChannels(channelFactory);
         String name = settings.clientId().isEmpty() ? "producer-" + COUNTER.incrementAndGet() : settings.clientId();
         this.sender = new Sender(
@@ -133,7 +137,7 @@ public final class BalsaProducer<K, V> implements AutoCloseable {
                 budget,
                 meter,
                 name);
-        this.thread = new SenderThread(name + "-sender", sender, inbox, clock, this::senderEnded);
+        this.thread = new SenderThread(name + "-sender", sender, inbox, sockets, clock, this::senderEnded);
         sender.warmUp();
         thread.start();
     }

@@ -115,6 +115,8 @@ final class Sender implements SenderContext.Coordination {
 
     /** Does all there is to do now and returns when there will be more, unless the inbox is woken before. */
     long runOnce() {
+        // Answers that come while a slow callback runs are still in their sockets, and must not be taken for missing.
+        long heardUntilMs = clock.nowMs();
         inbox.drain();
         long nowMs = clock.nowMs();
         for (PartitionLane lane = accumulator.nextAnnounced(); lane != null; lane = accumulator.nextAnnounced()) {
@@ -128,8 +130,8 @@ final class Sender implements SenderContext.Coordination {
             hurryAtMs = nowMs + Math.max(HURRY_MS, patience.ms() / 4);
             List.copyOf(active).forEach(partition -> partition.evaluate(nowMs));
         }
-        if (nowMs >= sweepAtMs) {
-            sweep(nowMs);
+        if (heardUntilMs >= sweepAtMs) {
+            sweep(heardUntilMs);
         }
         long nextMs = active.isEmpty() ? Long.MAX_VALUE : isPressing ? hurryAtMs : sweepAtMs;
         for (BrokerSender broker : List.copyOf(brokers.values())) {

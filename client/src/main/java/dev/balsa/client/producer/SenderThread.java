@@ -3,11 +3,12 @@ package dev.balsa.client.producer;
 import dev.balsa.client.net.BrokerFailure;
 import dev.balsa.client.net.ClientClock;
 import dev.balsa.client.net.Inbox;
+import dev.balsa.client.net.SocketLoop;
 import io.grpc.Status;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs a {@link Sender} until it is closed. */
+/** Runs a {@link Sender} until it is closed, and between its turns the sockets that carry records. */
 final class SenderThread {
     private static final Logger LOG = LoggerFactory.getLogger(SenderThread.class);
     private static final long MAX_WAIT_MS = 10_000;
@@ -20,12 +21,12 @@ final class SenderThread {
     private volatile long closeByMs = Long.MAX_VALUE;
 
     /** @param afterwards what to close when the sender has ended */
-    SenderThread(String name, Sender sender, Inbox inbox, ClientClock clock, Runnable afterwards) {
+    SenderThread(String name, Sender sender, Inbox inbox, SocketLoop sockets, ClientClock clock, Runnable afterwards) {
         this.sender = sender;
         this.inbox = inbox;
         this.clock = clock;
         this.afterwards = afterwards;
-        this.thread = new Thread(this::run, name);
+        this.thread = sockets.newOwner(name, this::run);
         // A producer that nobody closed must not keep its process alive.
         thread.setDaemon(true);
     }
@@ -55,10 +56,13 @@ final class SenderThread {
         try {
             while (!isOver()) {
                 long waitMs = sender.runOnce() - clock.nowMs();
-                if (waitMs > 0 && !isOver()) {
+                if (!isOver()) {
                     await(Math.min(waitMs, MAX_WAIT_MS));
                 }
             }
+            // Records whose answers came during the last callback are written, and must not be given up.
+            inbox.await(0);
+            inbox.drain();
             reason = BrokerFailure.ofClient(
                     Status.Code.CANCELLED, "the producer was closed before the record was written");
         } catch (RuntimeException | Error e) {
@@ -80,9 +84,7 @@ final class SenderThread {
 
     private void await(long waitMs) {
         long restMs = closeByMs == Long.MAX_VALUE ? waitMs : Math.min(waitMs, closeByMs - clock.nowMs());
-        if (restMs > 0) {
-            inbox.await(restMs);
-        }
+        inbox.await(restMs);
         // Nobody has business interrupting this thread, but a callback may have left the flag set.
         if (Thread.interrupted()) {
             LOG.debug("the sender was interrupted and goes on");
