@@ -66,6 +66,10 @@ class SharedThreadTest {
                     assertEquals(-1, socket.getInputStream().read());
                 }
             }
+            // A loop that has died would be no obstacle.
+            CompletableFuture<Void> alive = new CompletableFuture<>();
+            host.received(List.of(), () -> alive.complete(null));
+            alive.get();
         }
     }
 
