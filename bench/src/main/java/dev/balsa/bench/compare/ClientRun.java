@@ -40,6 +40,7 @@ final class ClientRun {
     private final double warmUpSeconds;
     private final double seconds;
     private final List<ProcessUsage> usage = new ArrayList<>();
+    private final List<MachineTime> machine = new ArrayList<>();
     private final List<Long> brokers;
 
     private ClientRun(String[] arguments) {
@@ -70,12 +71,15 @@ final class ClientRun {
         if (usage.size() < 2) {
             throw new IOException("one send took longer than the whole run, so nothing was measured");
         }
-        return RunResult.of(meter.result(), usage.getLast().since(usage.getFirst()));
+        return RunResult.of(meter.result(), usage.getLast().since(usage.getFirst()), machine.getLast().since(machine.getFirst()));
     }
 
     private Meter meter(String... latencies) {
         Meter meter = new Meter(line -> {}, latencies);
-        meter.atBoundaries(() -> usage.add(ProcessUsage.of(brokers)));
+        meter.atBoundaries(() -> {
+usage.add(ProcessUsage.of(brokers));
+machine.add(MachineTime.sinceBoot());
+});
         return meter;
     }
 

@@ -30,7 +30,7 @@ public final class Comparison {
     private static final Set<Scenario> SLOW_TO_WARM = EnumSet.of(Scenario.READ, Scenario.TEN, Scenario.THOUSAND);
 
     /** They keep code busy that large batches for few partitions hardly use: at a steady pace every record is a request and a sync. */
-    private static final Set<Scenario> WITH_CODE_OF_THEIR_OWN =
+    private static final Set<Scenario> NEED_OWN_WARM_UP =
             EnumSet.of(Scenario.THOUSAND, Scenario.STEADY, Scenario.READ);
 
     private static final int LONGER_WARM_UP = 3;
@@ -166,7 +166,7 @@ public final class Comparison {
     /** Brokers whose code is not compiled yet would be measured as what they are not. */
     private void warmUp(Cluster cluster, Contender contender) throws IOException {
         List<Scenario> loads = new ArrayList<>(List.of(Scenario.KIB, Scenario.SMALL));
-        WITH_CODE_OF_THEIR_OWN.stream().filter(plan.scenarios()::contains).forEach(loads::add);
+        NEED_OWN_WARM_UP.stream().filter(plan.scenarios()::contains).forEach(loads::add);
         loads.removeIf(scenario -> !scenario.contenders().contains(contender));
         for (Scenario scenario : loads) {
             String topic = ("warm-up-" + scenario.name() + "-" + contender.name()).toLowerCase(Locale.ROOT);
@@ -207,7 +207,7 @@ public final class Comparison {
             found.add(scenario, contender, result);
             System.err.printf(
                     Locale.ROOT,
-                    "round %d  %-12s %-20s %,9.0f records/s  p50 %8.2f ms  p99 %8.2f ms  CPU s/GB: brokers %.1f, client %.1f%n",
+                    "round %d  %-12s %-20s %,9.0f records/s  p50 %8.2f ms  p99 %8.2f ms  CPU s/GB: brokers %.1f, client %.1f  stolen %.1f %%%n",
                     round + 1,
                     scenario,
                     contender,
@@ -215,7 +215,7 @@ public final class Comparison {
                     result.ackP50(),
                     result.ackP99(),
                     result.brokerCpuPerGb(),
-                    result.clientCpuPerGb());
+                    result.clientCpuPerGb(), result.stolenPercent());
         } else {
             System.err.printf("round %d  %s %s failed, see %s.log%n", round + 1, scenario, contender, topic);
         }

@@ -51,8 +51,8 @@ final class MarkdownReport {
             lines.add("**" + scenario.label() + "**");
             lines.add("");
             lines.add(
-                    "| | records/s | MB/s | ack p50 ms | p99 ms | end to end p50 ms | brokers' CPU s/GB | client's CPU s/GB | brokers write MB/s |");
-            lines.add("|---|---|---|---|---|---|---|---|---|");
+                    "| | records/s | MB/s | ack p50 ms | p99 ms | end to end p50 ms | brokers' CPU s/GB | client's CPU s/GB | brokers write MB/s | stolen % |");
+            lines.add("|---|---|---|---|---|---|---|---|---|---|");
             scenario.contenders().forEach(contender -> lines.add(row(scenario, contender)));
         }
         return lines;
@@ -69,7 +69,8 @@ final class MarkdownReport {
                         text(scenario, contender, RunResult::endToEndP50, "%.2f"),
                         text(scenario, contender, RunResult::brokerCpuPerGb, "%.1f"),
                         text(scenario, contender, RunResult::clientCpuPerGb, "%.1f"),
-                        text(scenario, contender, RunResult::writtenMegabytesPerSecond, "%.0f"))
+                        text(scenario, contender, RunResult::writtenMegabytesPerSecond, "%.0f"),
+ text(scenario, contender, RunResult::stolenPercent, "%.1f"))
                 + " |";
     }
 

@@ -23,6 +23,7 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -114,7 +115,10 @@ record Probes(
     }
 
     private static long appendNanos(Path directory) {
-        ByteBuffer bytes = ByteBuffer.allocateDirect(APPEND_BYTES);
+        // A virtual disk may take zeros faster than records.
+        byte[] noise = new byte[APPEND_BYTES];
+        new Random(1).nextBytes(noise);
+        ByteBuffer bytes = ByteBuffer.allocateDirect(APPEND_BYTES).put(noise);
         try (FileChannel channel = FileChannel.open(
                 Files.createTempFile(directory, "probe", ".bin"),
                 StandardOpenOption.WRITE,

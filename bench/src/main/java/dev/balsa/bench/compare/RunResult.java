@@ -16,6 +16,7 @@ import java.util.Properties;
  *
  * @param brokerCpuPerGb CPU seconds of all brokers together for 10^9 bytes of keys and values
  * @param writtenMegabytesPerSecond to files, by all brokers together
+ * @param stolenPercent of the time of all processors, which the host of a virtual machine has kept from it
  * @param ackP50 milliseconds; 0 if there are none
  */
 record RunResult(
@@ -24,12 +25,13 @@ record RunResult(
         double clientCpuPerGb,
         double brokerCpuPerGb,
         double writtenMegabytesPerSecond,
+        double stolenPercent,
         double ackP50,
         double ackP99,
         double ackP999,
         double endToEndP50,
         double endToEndP99) {
-    static RunResult of(PerfResult perf, ProcessUsage brokers) {
+    static RunResult of(PerfResult perf, ProcessUsage brokers, MachineTime machine) {
         LatencySummary ack = perf.latencies().get(ProduceLoad.ACKNOWLEDGED);
         LatencySummary consumed = perf.latencies().get(EndToEndLoad.CONSUMED);
         return new RunResult(
@@ -38,6 +40,7 @@ record RunResult(
                 perf.cpuSecondsPerGb(),
                 perf.bytes() == 0 ? 0 : brokers.cpuSeconds() / (perf.bytes() / 1e9),
                 perf.bytes() == 0 ? 0 : perf.megabytesPerSecond() * brokers.writtenBytes() / perf.bytes(),
+                machine.stolenPercent(),
                 ack == null ? 0 : ack.p50(),
                 ack == null ? 0 : ack.p99(),
                 ack == null ? 0 : ack.p999(),
@@ -52,6 +55,7 @@ record RunResult(
         put(all, "clientCpuPerGb", clientCpuPerGb);
         put(all, "brokerCpuPerGb", brokerCpuPerGb);
         put(all, "writtenMegabytesPerSecond", writtenMegabytesPerSecond);
+        put(all, "stolenPercent", stolenPercent);
         put(all, "ackP50", ackP50);
         put(all, "ackP99", ackP99);
         put(all, "ackP999", ackP999);
@@ -73,6 +77,7 @@ record RunResult(
                 get(all, "clientCpuPerGb"),
                 get(all, "brokerCpuPerGb"),
                 get(all, "writtenMegabytesPerSecond"),
+                get(all, "stolenPercent"),
                 get(all, "ackP50"),
                 get(all, "ackP99"),
                 get(all, "ackP999"),
