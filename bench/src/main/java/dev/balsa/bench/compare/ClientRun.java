@@ -71,15 +71,18 @@ final class ClientRun {
         if (usage.size() < 2) {
             throw new IOException("one send took longer than the whole run, so nothing was measured");
         }
-        return RunResult.of(meter.result(), usage.getLast().since(usage.getFirst()), machine.getLast().since(machine.getFirst()));
+        return RunResult.of(
+                meter.result(),
+                usage.getLast().since(usage.getFirst()),
+                machine.getLast().since(machine.getFirst()));
     }
 
     private Meter meter(String... latencies) {
         Meter meter = new Meter(line -> {}, latencies);
         meter.atBoundaries(() -> {
-usage.add(ProcessUsage.of(brokers));
-machine.add(MachineTime.sinceBoot());
-});
+            usage.add(ProcessUsage.of(brokers));
+            machine.add(MachineTime.sinceBoot());
+        });
         return meter;
     }
 

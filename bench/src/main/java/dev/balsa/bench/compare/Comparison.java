@@ -30,8 +30,7 @@ public final class Comparison {
     private static final Set<Scenario> SLOW_TO_WARM = EnumSet.of(Scenario.READ, Scenario.TEN, Scenario.THOUSAND);
 
     /** They keep code busy that large batches for few partitions hardly use: at a steady pace every record is a request and a sync. */
-    private static final Set<Scenario> NEED_OWN_WARM_UP =
-            EnumSet.of(Scenario.THOUSAND, Scenario.STEADY, Scenario.READ);
+    private static final Set<Scenario> NEED_OWN_WARM_UP = EnumSet.of(Scenario.THOUSAND, Scenario.STEADY, Scenario.READ);
 
     private static final int LONGER_WARM_UP = 3;
 
@@ -215,7 +214,8 @@ public final class Comparison {
                     result.ackP50(),
                     result.ackP99(),
                     result.brokerCpuPerGb(),
-                    result.clientCpuPerGb(), result.stolenPercent());
+                    result.clientCpuPerGb(),
+                    result.stolenPercent());
         } else {
             System.err.printf("round %d  %s %s failed, see %s.log%n", round + 1, scenario, contender, topic);
         }

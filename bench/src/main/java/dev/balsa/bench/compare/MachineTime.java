@@ -18,8 +18,11 @@ record MachineTime(long ticks, long stolenTicks) {
 
     static MachineTime sinceBoot() {
         try {
-            String[] columns = Files.readAllLines(Path.of("/proc/stat")).getFirst().split(" +", -1);
-            long all = Arrays.stream(columns, 1, STOLEN_COLUMN + 1).mapToLong(Long::parseLong).sum();
+            String[] columns =
+                    Files.readAllLines(Path.of("/proc/stat")).getFirst().split(" +", -1);
+            long all = Arrays.stream(columns, 1, STOLEN_COLUMN + 1)
+                    .mapToLong(Long::parseLong)
+                    .sum();
             return new MachineTime(all, Long.parseLong(columns[STOLEN_COLUMN]));
         } catch (IOException e) {
             throw new UncheckedIOException("the comparison needs the /proc of Linux", e);

@@ -70,7 +70,7 @@ final class MarkdownReport {
                         text(scenario, contender, RunResult::brokerCpuPerGb, "%.1f"),
                         text(scenario, contender, RunResult::clientCpuPerGb, "%.1f"),
                         text(scenario, contender, RunResult::writtenMegabytesPerSecond, "%.0f"),
- text(scenario, contender, RunResult::stolenPercent, "%.1f"))
+                        text(scenario, contender, RunResult::stolenPercent, "%.1f"))
                 + " |";
     }
 
