@@ -175,7 +175,9 @@ final class Sender implements SenderContext.Coordination {
         for (PartitionLane lane : accumulator.lanes()) {
             usedAtMs.merge(lane.partition().topic(), lane.lastBatchAtMs(), Math::max);
         }
-        active.forEach(partition -> usedAtMs.put(partition.partition().topic(), nowMs));
+        active.stream()
+                .filter(PartitionSender::hasWork)
+                .forEach(partition -> usedAtMs.put(partition.partition().topic(), nowMs));
         awaitedTopics.keySet().forEach(topic -> usedAtMs.put(topic, nowMs));
         usedAtMs.forEach((topic, lastMs) -> {
             if (nowMs - lastMs >= maxIdleMs && topics.remove(topic) != null) {

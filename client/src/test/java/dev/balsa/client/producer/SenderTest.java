@@ -1,6 +1,7 @@
 package dev.balsa.client.producer;
 
 import static dev.balsa.client.producer.ProducerFixture.TOPIC;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -32,6 +33,7 @@ class SenderTest {
         }
     };
     private final Inbox inbox = new Inbox();
+    private final MetadataCache metadata = new MetadataCache();
     private final ProducerMeter meter = new ProducerMeter();
     private final MemoryBudget budget = new MemoryBudget(1 << 20, inbox::wake);
     private final BatchAccumulator accumulator =
@@ -43,8 +45,7 @@ class SenderTest {
         try (FakeCluster cluster = new FakeCluster(1);
                 BrokerChannels channels = new BrokerChannels(cluster.channels())) {
             Sender sender = sender(cluster, channels);
-            DeliveryFuture delivery =
-                    accumulator.append(TOPIC, 0, new OutgoingRecord(0, null, new byte[1], List.of(), null));
+            DeliveryFuture delivery = append();
             sender.runOnce();
 
             inbox.execute(() -> timeMs += HOUR_MS);
@@ -54,6 +55,29 @@ class SenderTest {
             sender.runOnce();
             assertTrue(delivery.isDone());
         }
+    }
+
+    @Test
+    void anIdleTopicIsForgottenInTheTurnOfASlowCallback() {
+        try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
+                BrokerChannels channels = new BrokerChannels(cluster.channels())) {
+            Sender sender = sender(cluster, channels);
+            accumulator.beginFlush();
+            DeliveryFuture delivery = append();
+            await().pollInSameThread().until(() -> {
+                sender.runOnce();
+                return delivery.isDone();
+            });
+            assertTrue(metadata.partitionCount(TOPIC) > 0);
+
+            inbox.execute(() -> timeMs += HOUR_MS);
+            sender.runOnce();
+            assertFalse(metadata.partitionCount(TOPIC) > 0);
+        }
+    }
+
+    private DeliveryFuture append() {
+        return accumulator.append(TOPIC, 0, new OutgoingRecord(0, null, new byte[1], List.of(), null));
     }
 
     private Sender sender(FakeCluster cluster, BrokerChannels channels) {
@@ -67,7 +91,7 @@ class SenderTest {
                 inbox,
                 channels,
                 channels,
-                new MetadataCache(),
+                metadata,
                 accumulator,
                 budget,
                 meter,
