@@ -239,12 +239,14 @@ class ProducerLimitsTest {
 
     @Test
     void noBrokerTimesOutWithAdvice() {
-        try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
-                BalsaProducer<String, String> producer =
-                        ProducerFixture.producer(cluster, Map.of(ProducerOptions.MAX_BLOCK_MS, 100))) {
+        try (FakeCluster cluster = ProducerFixture.cluster(1, 1)) {
+            // Before the producer's first call: an in-process server that ends just then throws at its caller.
             cluster.kill(1, null);
-            BalsaException failure = failure(producer.send(new ProducerRecord<>(TOPIC, "one")));
-            assertTrue(message(failure).contains("bootstrap.servers"), failure.getMessage());
+            try (BalsaProducer<String, String> producer =
+                    ProducerFixture.producer(cluster, Map.of(ProducerOptions.MAX_BLOCK_MS, 100))) {
+                BalsaException failure = failure(producer.send(new ProducerRecord<>(TOPIC, "one")));
+                assertTrue(message(failure).contains("bootstrap.servers"), failure.getMessage());
+            }
         }
     }
 
