@@ -29,6 +29,16 @@ sealed interface ControlRequest {
         };
     }
 
+    /** Whether it says something about this group. */
+    default boolean isAbout(GroupStorage group) {
+        return switch (this) {
+            case Create create -> create.group() == group;
+            case Drop drop -> drop.group() == group;
+            case Checkpoint ignored -> false;
+            case State state -> state.group() == group;
+        };
+    }
+
     /** All of it is durable, the last of it in frame {@code lsn}. */
     default void durable(long lsn) {
         done().complete(null);

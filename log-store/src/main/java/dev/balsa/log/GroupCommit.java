@@ -376,8 +376,8 @@ final class GroupCommit {
 
     private void write() throws IOException {
         syncs.begin();
-        if (controlInPlan.isEmpty() && !background.isDiskFull()) {
-            inPlace.takeFrom(plan, parts);
+        if (!background.isDiskFull()) {
+            inPlace.takeFrom(plan, parts, controlInPlan);
         }
         long lsn = journal.append(plan.groups(), plan.records(), plan.bytes());
         syncs.end();

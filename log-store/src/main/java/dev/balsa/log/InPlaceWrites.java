@@ -49,18 +49,25 @@ final class InPlaceWrites {
         return written.contains(group);
     }
 
-    /** Takes entries out of a frame and leaves word of where they are. They are durable on return. */
-    void takeFrom(FramePlan plan, List<PendingWrite.Part> parts) throws IOException {
+    /**
+     * Takes entries out of a frame and leaves word of where they are. They are durable on return.
+     *
+     * @param control what else is in the frame. Its groups keep their entries there: places are chosen by what was known before the frame
+     */
+    void takeFrom(FramePlan plan, List<PendingWrite.Part> parts, List<ControlRequest> control) throws IOException {
         if (!isWorthwhile(plan)) {
             return;
         }
         List<PlaceWriter> writers = new ArrayList<>();
         try {
             for (Map.Entry<GroupStorage, List<Entry>> one : appends(parts).entrySet()) {
-                PlaceWriter writer = isLarge(one.getValue()) ? places(one.getKey()) : null;
+                GroupStorage group = one.getKey();
+                boolean isCandidate =
+                        isLarge(one.getValue()) && control.stream().noneMatch(request -> request.isAbout(group));
+                PlaceWriter writer = isCandidate ? places(group) : null;
                 if (writer != null) {
                     writers.add(writer);
-                    write(one.getKey(), one.getValue(), writer, plan);
+                    write(group, one.getValue(), writer, plan);
                 }
             }
             syncs.force(writers);

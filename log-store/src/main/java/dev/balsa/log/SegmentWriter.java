@@ -21,7 +21,7 @@ final class SegmentWriter {
     static final long URGENT_BYTES = 128 << 10;
 
     private static final long BATCH_BYTES = 1 << 20;
-    /** Forced after so many bytes, so that a checkpoint or a roll is never a long burst of writes. */
+    /** Forced after so many bytes, so that a checkpoint or a roll is never a long burst of writes. Those that were placed are on disk already. */
     private static final long UNFORCED_BYTES = 4 << 20;
 
     /** What storing leads to and others have to do. */
@@ -135,9 +135,11 @@ final class SegmentWriter {
             upkeep.begin(group, anchor);
             earlyWriting.forget(group);
         }
-        if (readOnly.getAsBoolean() && group.unforcedBytes > 0) {
+        if (readOnly.getAsBoolean() && group.unforcedBytes + group.placedBytes > 0) {
             force(group);
         }
+        // Here and not with the next sync, which may be far off: a new leader would write past the memory until then.
+        group.segments().serveReaders(group.servesReaders);
         EntryTail.Front front = group.storable(BATCH_BYTES);
         while (!front.entries().isEmpty()) {
             move(group, front);
@@ -145,10 +147,10 @@ final class SegmentWriter {
             for (Entry entry : front.entries()) {
                 bytes += entry.sizeBytes();
             }
-            group.unforcedBytes += bytes;
             if (front.arePlaced()) {
                 group.placedBytes += bytes;
             } else {
+                group.unforcedBytes += bytes;
                 earlyWriting.stored(group, bytes);
             }
             // On a full disk what still has to be written for a checkpoint is written while there is room for it.
@@ -189,7 +191,6 @@ final class SegmentWriter {
     }
 
     void force(GroupStorage group) throws IOException {
-        group.segments().serveReaders(group.servesReaders);
         group.segments().force();
         group.unforcedBytes = 0;
         earlyWriting.forget(group);

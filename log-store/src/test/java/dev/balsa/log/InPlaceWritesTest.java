@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.log.crash.DiskOperation;
 import dev.balsa.log.journal.JournalDamagedException;
 import dev.balsa.log.segment.SegmentInspection;
 import dev.balsa.log.segment.SegmentSettings;
@@ -33,11 +34,17 @@ class InPlaceWritesTest {
 
     InPlaceWritesTest(boolean servesReaders) throws IOException {
         log.upkeep().serveReaders(servesReaders);
-        // Entries go to the journal until a checkpoint knows the segment.
+        lastIndex = fillUntilCheckpoint(rig, log, ENTRY_BYTES);
+    }
+
+    /** Entries go to the journal until a checkpoint knows the segment. Returns the last index. */
+    private static long fillUntilCheckpoint(StoreRig rig, PartitionLog log, int entryBytes) {
+        long index = 0;
         while (rig.store().stats().checkpoints() == 0) {
-            lastIndex++;
-            rig.fill(log, lastIndex, lastIndex, ENTRY_BYTES);
+            index++;
+            rig.fill(log, index, index, entryBytes);
         }
+        return index;
     }
 
     private Entry append() {
@@ -84,6 +91,42 @@ class InPlaceWritesTest {
             assertArrayEquals(
                     uncommitted.get(5 - i).frame(), tail.get(tail.size() - i).frame());
         }
+    }
+
+    @Test
+    void whatAFrameSaysOfAnotherGroupDoesNotKeepThemInIt() throws IOException {
+        long before = rig.store().stats().bodyBytes();
+        Entry entry = rig.data(lastIndex + 1, ENTRY_BYTES);
+        rig.writer().append(log, rig.write(entry));
+        rig.create(2);
+        assertEquals(entry.index(), rig.listener.durableTicket);
+        long journalBytes = rig.store().stats().bodyBytes() - before;
+        assertTrue(journalBytes < ENTRY_BYTES / 2, journalBytes + " bytes in the journal");
+        rig.disk = rig.disk.afterPowerCut(rig.random);
+        rig.open();
+        assertArrayEquals(entry.frame(), rig.log(1).recovered().tail().getLast().frame());
+    }
+
+    @Test
+    void theyAreNotSyncedAgainBeforeACheckpoint() throws IOException {
+        int entryBytes = 512 << 10;
+        int entries = 12;
+        StoreRig large = new StoreRig(new LogStoreSettings(8 << 20, 3, SegmentSettings.DEFAULT));
+        PartitionLog busy = large.create(1);
+        long index = fillUntilCheckpoint(large, busy, entryBytes);
+        long before = large.disk.count(DiskOperation.FORCE);
+        large.fill(busy, index + 1, index + entries, entryBytes);
+        assertEquals(2 * entries, large.disk.count(DiskOperation.FORCE) - before, "segment and journal, once each");
+    }
+
+    @Test
+    void aNewLeaderWritesThroughMemoryWithoutWaitingForACheckpoint() {
+        log.upkeep().serveReaders(true);
+        log.committed(append().index());
+        rig.settle();
+        long before = rig.disk.count(DiskOperation.WRITE);
+        append();
+        assertEquals(2, rig.disk.count(DiskOperation.WRITE) - before, "segment and journal, in one piece each");
     }
 
     @Test
