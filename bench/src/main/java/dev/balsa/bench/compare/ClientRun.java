@@ -31,6 +31,12 @@ final class ClientRun {
     /** Of a client that is warm already, with connections that are new. */
     private static final double SETTLE_SECONDS = 3;
 
+    /**
+     * So many clients share the warm-up, one after the other. Compiled code is thrown away when it first meets the end of a connection or a
+     * new one, which must not be the one that is measured.
+     */
+    private static final int WARM_UP_CLIENTS = 4;
+
     private static final double WARM_UP_PER_SECOND = 5_000;
 
     private final Scenario scenario;
@@ -91,11 +97,12 @@ final class ClientRun {
     }
 
     /**
-     * It counts like the measured load: code that is needed for the first time when the measurement begins would have everything around it
+     * One client's part. It settles and counts like the measured load: code that is needed for the first time when the measurement begins would have everything around it
      * compiled again. Twenty records a second would measure an interpreter, so a slow pace is a faster one here.
      */
     private Workload warmUp() {
-        return workload(0, warmUpSeconds, scenario.isPaced() ? Math.max(WARM_UP_PER_SECOND, scenario.perSecond()) : 0);
+        double half = warmUpSeconds / WARM_UP_CLIENTS / 2;
+        return workload(half, half, scenario.isPaced() ? Math.max(WARM_UP_PER_SECOND, scenario.perSecond()) : 0);
     }
 
     private Workload workload(double warmUp, double duration, double perSecond) {
@@ -111,7 +118,9 @@ final class ClientRun {
     }
 
     private Meter produce() {
-        produce(warmUp(), unmeasured());
+        for (int i = 0; i < WARM_UP_CLIENTS; i++) {
+            produce(warmUp(), unmeasured());
+        }
         return produce(measured(), meter(ProduceLoad.ACKNOWLEDGED));
     }
 
@@ -122,7 +131,9 @@ final class ClientRun {
     }
 
     private Meter endToEnd() throws InterruptedException {
-        endToEnd(warmUp(), unmeasured());
+        for (int i = 0; i < WARM_UP_CLIENTS; i++) {
+            endToEnd(warmUp(), unmeasured());
+        }
         return endToEnd(measured(), meter(ProduceLoad.ACKNOWLEDGED, EndToEndLoad.CONSUMED));
     }
 
