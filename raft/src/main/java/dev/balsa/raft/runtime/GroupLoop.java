@@ -105,19 +105,25 @@ final class GroupLoop {
     }
 
     void stored(GroupLog log, long index) {
-        execute(() ->
-                stepAfterDurable(log, new Input.Stored(index, settings.cacheBytes() / Math.max(1, groups.size()))));
+        execute(() -> release(log, index, new Input.Stored(index, settings.cacheBytes() / Math.max(1, groups.size()))));
     }
 
     void logStarts(GroupLog log, Anchor anchor) {
-        execute(() -> stepAfterDurable(log, new Input.LogStarts(anchor)));
+        execute(() -> release(log, anchor.id().index(), new Input.LogStarts(anchor)));
     }
 
-    /** What stands in segments, or did, was durable before; the core has to hear that first. */
-    private void stepAfterDurable(GroupLog log, Input input) {
+    /**
+     * Tells a core that entries up to the index stand in segments, or did. It has to hear first that they are durable, and its listener to get them
+     * while they are in memory: for the replica that syncs last all this comes in one turn, and it would read back what it has just written.
+     */
+    private void release(GroupLog log, long index, Input input) {
         takeDurable();
         HostedGroup group = groups.get(log.descriptor().group());
         if (group != null && group.log().equals(log)) {
+            Anchor applied = group.appliedAnchor();
+            if (applied == null || applied.id().index() < index) {
+                settle();
+            }
             group.step(input);
         }
     }

@@ -10,6 +10,7 @@ import dev.balsa.raft.GroupId;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.log.Entry;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -60,6 +61,22 @@ class GroupReadsTest {
                 5_000,
                 () -> lagging.listener(GROUP).texts().equals(texts));
         assertTrue(leader.store.log(GROUP).reads() > readsBefore, "it was read from segments");
+    }
+
+    /** What others have committed meanwhile becomes durable and goes to segments between two turns. */
+    @Test
+    void theReplicaThatSyncsLastDeliversFromMemory() {
+        TestWorld world = world(11);
+        TestWorld.Broker leader = world.awaitLeader(GROUP);
+        world.run(200);
+        leader.isDiskStalled = true;
+        List<String> texts = Collections.nCopies(10, "x".repeat(100));
+        world.propose(leader, GROUP, 1, texts.toArray(String[]::new));
+        TestListener other = follower(world, leader).listener(GROUP);
+        world.runUntil("the others commit", 500, () -> other.texts().equals(texts));
+        leader.isDiskStalled = false;
+        world.runUntil("delivery", 100, () -> leader.listener(GROUP).texts().equals(texts));
+        assertEquals(0, leader.store.log(GROUP).reads());
     }
 
     @Test
