@@ -97,8 +97,8 @@ final class ClientRun {
     }
 
     /**
-     * One client's part. It settles and counts like the measured load: code that is needed for the first time when the measurement begins would have everything around it
-     * compiled again. Twenty records a second would measure an interpreter, so a slow pace is a faster one here.
+     * One client's part. It settles and counts like the measured load: code that is needed for the first time when the measurement begins would have
+     * everything around it compiled again. Twenty records a second would measure an interpreter, so a slow pace is a faster one here.
      */
     private Workload warmUp() {
         double half = warmUpSeconds / WARM_UP_CLIENTS / 2;

@@ -1,15 +1,19 @@
 package dev.balsa.chaos.memory;
 
+import static org.awaitility.Awaitility.await;
+
 import dev.balsa.broker.config.PortBlock;
 import dev.balsa.chaos.cluster.SingleBroker;
 import dev.balsa.cli.process.BrokerMain;
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.admin.BalsaAdmin;
+import dev.balsa.client.admin.BrokerDescription;
 import dev.balsa.client.admin.NewTopic;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -33,7 +37,7 @@ final class WatchedBroker implements AutoCloseable {
         this.process = process;
     }
 
-    /** Returns when it serves. */
+    /** Returns at once; it serves when {@link #createTopic} has returned. */
     static WatchedBroker start(Path home, List<String> configs) throws IOException {
         PortBlock ports = PortBlock.take();
         Path data = home.resolve("data");
@@ -69,6 +73,10 @@ final class WatchedBroker implements AutoCloseable {
 
     void createTopic(String name, int partitions) throws IOException {
         try (BalsaAdmin admin = new BalsaAdmin(Map.of("bootstrap.servers", bootstrap()))) {
+            // Its controller answers a moment before the broker has registered with it.
+            await("the broker is registered")
+                    .atMost(Duration.ofMinutes(1))
+                    .until(() -> admin.describeCluster().brokers().stream().anyMatch(BrokerDescription::alive));
             admin.createTopic(new NewTopic(name, partitions, 1));
         } catch (BalsaException e) {
             throw new IllegalStateException("the broker does not make a topic; it says: " + log(), e);
