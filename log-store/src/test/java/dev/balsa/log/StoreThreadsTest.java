@@ -30,7 +30,8 @@ import org.junit.jupiter.api.io.TempDir;
 class StoreThreadsTest {
     private static final ReplicaId SELF = new ReplicaId(1, new UUID(3, 4));
     private static final int GROUPS = 8;
-    private static final int ENTRIES = 300;
+    /** Each takes a block of the journal at least, even where all are written in their place: four times what it holds. */
+    private static final int ENTRIES = 2_048;
 
     /** Keeps a few writes of each of its groups under way, as a core does. */
     private static final class Loop implements WriterListener, Runnable {
