@@ -107,6 +107,16 @@ class InPlaceWritesTest {
         assertArrayEquals(entry.frame(), rig.log(1).recovered().tail().getLast().frame());
     }
 
+    /** A group's state is written when it has placed as much as a journal file holds, and shares its frame with the next entry. */
+    @Test
+    void theyStayInAFrameThatHoldsTheStateOfTheirGroup() {
+        long before = rig.store().stats().bodyBytes();
+        for (int i = 0; i < StoreRig.JOURNAL_FILE_BYTES / ENTRY_BYTES + 3; i++) {
+            log.committed(append().index());
+        }
+        assertEquals(1, (rig.store().stats().bodyBytes() - before) / ENTRY_BYTES, "entries in the journal");
+    }
+
     @Test
     void theyAreNotSyncedAgainBeforeACheckpoint() throws IOException {
         int entryBytes = 512 << 10;
