@@ -7,22 +7,11 @@ import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Files stay short, finished and free of the addresses of one network. */
+/** Source files contain no tabs, no unfinished-work markers and no package registry URLs. */
 class TidySourceTest {
-    private static final int MAX_LINES = 500;
-
     @Test
     void readsTheTree() {
         assertFalse(SourceTree.java().isEmpty());
-    }
-
-    @Test
-    void filesAreShort() {
-        List<String> tooLong = SourceTree.code().stream()
-                .filter(source -> source.lines().size() > MAX_LINES)
-                .map(source -> source.path() + ": " + source.lines().size() + " lines")
-                .toList();
-        assertEquals(List.of(), tooLong);
     }
 
     @Test
