@@ -17,7 +17,10 @@ import dev.balsa.broker.leadership.LeadershipTable;
 import dev.balsa.broker.lifecycle.LifecyclePorts;
 import dev.balsa.broker.lifecycle.ReplicaLifecycle;
 import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.metadata.FeatureLevel;
+import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.metadata.MetadataDelta;
+import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataPublisher;
 import dev.balsa.broker.movement.ArrivedReplicas;
 import dev.balsa.broker.movement.ControllerSeats;
@@ -44,6 +47,7 @@ import dev.balsa.broker.store.StoredProducers;
 import dev.balsa.broker.transport.GrpcPeerTransport;
 import dev.balsa.broker.transport.PeerIdentity;
 import dev.balsa.broker.transport.TransportSettings;
+import dev.balsa.log.journal.JournalFormat;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftStatus;
@@ -153,6 +157,7 @@ public final class Broker implements AutoCloseable {
             publisher.listen(topics);
             publisher.listen(lifecycle);
             publisher.listen(this::metadataChanged);
+            enableFormats(storage.loaded());
             lifecycle.startExisting(storage.loaded());
             controller = startController();
 
@@ -358,7 +363,14 @@ public final class Broker implements AutoCloseable {
         leaderships.observe(GroupId.METADATA, status.term(), leader == null ? Leadership.UNKNOWN : leader.brokerId());
     }
 
+    private void enableFormats(MetadataImage image) {
+        if (image.featureLevel() >= FeatureLevel.OPERATIONS) {
+            storage.logs().stores().forEach(store -> store.useJournalFormat(JournalFormat.V4));
+        }
+    }
+
     private void metadataChanged(MetadataDelta delta) {
+        enableFormats(delta.image());
         delta.deleted()
                 .forEach(deleted -> leaderships.forget(deleted.partition().group()));
         if (delta.brokersChanged()) {
@@ -373,7 +385,8 @@ public final class Broker implements AutoCloseable {
                 clientEndpoint().toString(),
                 peerEndpoint().toString(),
                 settings.rack(),
-                settings.isControllerOnly());
+                settings.isControllerOnly(),
+                FeatureRange.SUPPORTED);
     }
 
     private BrokerVitals vitals() {

@@ -4,6 +4,7 @@ import dev.balsa.log.file.FileIo;
 import dev.balsa.log.file.SideBySide;
 import dev.balsa.log.journal.Journal;
 import dev.balsa.log.journal.JournalCounters;
+import dev.balsa.log.journal.JournalFormat;
 import dev.balsa.log.segment.DamagedRange;
 import dev.balsa.log.segment.SegmentAnchor;
 import dev.balsa.log.segment.SegmentPool;
@@ -496,5 +497,10 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
                 group.segments().close();
             }
         }
+    }
+
+    /** Sets the format of later journal writes. A store opens with the oldest format, which older versions can read. Thread-safe. */
+    public void useJournalFormat(JournalFormat format) {
+        journal.useFormat(format);
     }
 }

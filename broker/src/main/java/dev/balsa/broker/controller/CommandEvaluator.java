@@ -6,7 +6,9 @@ import dev.balsa.broker.controller.ControllerCommand.AlterTopic;
 import dev.balsa.broker.controller.ControllerCommand.CreateInternalTopic;
 import dev.balsa.broker.controller.ControllerCommand.CreateTopic;
 import dev.balsa.broker.controller.ControllerCommand.DeleteTopic;
+import dev.balsa.broker.controller.ControllerCommand.FenceDirectories;
 import dev.balsa.broker.controller.ControllerCommand.MovePartition;
+import dev.balsa.broker.controller.ControllerCommand.RaiseFeatureLevel;
 import dev.balsa.broker.controller.ControllerCommand.RegisterBroker;
 import dev.balsa.broker.controller.ControllerCommand.ReportReplicas;
 import dev.balsa.broker.error.ErrorReason;
@@ -16,6 +18,7 @@ import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataFact;
 import dev.balsa.broker.metadata.MetadataFact.BrokerRegistered;
+import dev.balsa.broker.metadata.MetadataFact.DirectoriesFenced;
 import dev.balsa.broker.metadata.MetadataFact.PartitionCreated;
 import dev.balsa.broker.metadata.MetadataFact.ProducerIdsAllocated;
 import dev.balsa.broker.metadata.MetadataFact.TopicConfigured;
@@ -26,6 +29,7 @@ import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.topic.TopicName;
 import dev.balsa.raft.GroupId;
+import dev.balsa.raft.ReplicaId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
@@ -59,6 +63,12 @@ final class CommandEvaluator {
      * @throws FailureException if the command cannot be carried out; nothing changes then
      */
     Decision evaluate(MetadataImage image, ControllerCommand command) throws FailureException {
+        Decision decision = decide(image, command);
+        FeatureControl.checkEnabled(image, decision.facts());
+        return decision;
+    }
+
+    private Decision decide(MetadataImage image, ControllerCommand command) throws FailureException {
         return switch (command) {
             case RegisterBroker register -> register(image, register.registration());
             case CreateTopic create -> createTopic(image, create);
@@ -69,10 +79,27 @@ final class CommandEvaluator {
             case AllocateProducerIds allocate -> allocateProducerIds(image, allocate.brokerId());
             case MovePartition move -> moves.move(image, move);
             case ReportReplicas report -> PartitionMoves.reported(image, report);
+            case RaiseFeatureLevel raise -> FeatureControl.raise(image, raise.level());
+            case FenceDirectories fence -> fence(image, fence.directories());
         };
     }
 
+    private static Decision fence(MetadataImage image, List<ReplicaId> directories) {
+        return new Decision(
+                image.fenced().containsAll(directories)
+                        ? List.of()
+                        : new DirectoriesFenced(directories).withFeatureLevel(),
+                new CommandResult.ClusterChanged());
+    }
+
     private Decision register(MetadataImage image, BrokerRegistration wanted) throws FailureException {
+        if (image.fenced().contains(wanted.replicaId())) {
+            throw failure(
+                    ErrorReason.INVALID_CONFIG,
+                    "`balsa cluster recover` declared this data directory of broker " + wanted.id()
+                            + " lost; move it aside and start the broker with an empty one");
+        }
+        List<MetadataFact> records = new ArrayList<>(FeatureControl.admit(image, wanted));
         BrokerRegistration known = image.broker(wanted.id());
         if (wanted.equals(known)) {
             return new Decision(List.of(), new CommandResult.BrokerRegistered());
@@ -83,7 +110,8 @@ final class CommandEvaluator {
                     "broker id " + wanted.id() + " is in use by a broker at " + known.peerEndpoint()
                             + " with another data directory; give this broker an id of its own, or stop the other one");
         }
-        return new Decision(List.of(new BrokerRegistered(wanted)), new CommandResult.BrokerRegistered());
+        records.add(new BrokerRegistered(wanted));
+        return new Decision(records, new CommandResult.BrokerRegistered());
     }
 
     private Decision createTopic(MetadataImage image, CreateTopic wanted) throws FailureException {

@@ -23,4 +23,6 @@ public sealed interface CommandResult {
     record PartitionMoving(PartitionImage partition) implements CommandResult {}
 
     record ReplicasReported() implements CommandResult {}
+
+    record ClusterChanged() implements CommandResult {}
 }

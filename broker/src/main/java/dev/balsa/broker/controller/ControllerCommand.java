@@ -67,4 +67,14 @@ public sealed interface ControllerCommand {
             replicas = List.copyOf(replicas);
         }
     }
+
+    /** Raises the feature level, if every registered broker supports the new one. */
+    record RaiseFeatureLevel(int level) implements ControllerCommand {}
+
+    /** Records data directories that a recovery declared lost. */
+    record FenceDirectories(List<ReplicaId> directories) implements ControllerCommand {
+        public FenceDirectories {
+            directories = List.copyOf(directories);
+        }
+    }
 }

@@ -2,6 +2,8 @@ package dev.balsa.broker.metadata;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.balsa.broker.metadata.MetadataFact.BrokerRegistered;
+import dev.balsa.broker.metadata.MetadataFact.DirectoriesFenced;
+import dev.balsa.broker.metadata.MetadataFact.FeatureLevelRaised;
 import dev.balsa.broker.metadata.MetadataFact.PartitionCreated;
 import dev.balsa.broker.metadata.MetadataFact.PartitionMoveDecided;
 import dev.balsa.broker.metadata.MetadataFact.ProducerIdsAllocated;
@@ -22,7 +24,7 @@ import java.util.UUID;
 /** Facts as bytes, see {@code metadata_log.proto}. */
 public final class FactCodec {
     /** The newest version of the format that this broker writes and understands. */
-    static final int VERSION = 2;
+    static final int VERSION = 3;
 
     private FactCodec() {}
 
@@ -60,6 +62,10 @@ public final class FactCodec {
                 new ReplicasChanged(
                         group(message.getReplicasChanged().getGroupId()),
                         replicas(message.getReplicasChanged().getReplicasList()));
+            case FEATURE_LEVEL_RAISED ->
+                featureLevel(message.getFeatureLevelRaised().getLevel());
+            case DIRECTORIES_FENCED ->
+                new DirectoriesFenced(replicas(message.getDirectoriesFenced().getDirectoriesList()));
             case FACT_NOT_SET ->
                 throw new MetadataFormatException(
                         "the metadata log holds a fact of a kind that this version does not know; run a newer version");
@@ -91,6 +97,14 @@ public final class FactCodec {
                 message.getPartitionMoveDecidedBuilder()
                         .setGroupId(move.group().value())
                         .addAllBrokers(move.brokers());
+            case FeatureLevelRaised raised ->
+                message.setVersion(3).getFeatureLevelRaisedBuilder().setLevel(raised.level());
+            case DirectoriesFenced fenced ->
+                message.setVersion(3)
+                        .getDirectoriesFencedBuilder()
+                        .addAllDirectories(fenced.directories().stream()
+                                .map(FactCodec::toMessage)
+                                .toList());
             case ReplicasChanged changed -> {
                 var changedMessage = message.getReplicasChangedBuilder()
                         .setGroupId(changed.group().value());
@@ -109,6 +123,8 @@ public final class FactCodec {
                 .setPeerEndpoint(broker.peerEndpoint())
                 .setRack(broker.rack())
                 .setControllerOnly(broker.controllerOnly())
+                .setMinFeatureLevel(broker.features().min())
+                .setMaxFeatureLevel(broker.features().max())
                 .build();
     }
 
@@ -159,7 +175,8 @@ public final class FactCodec {
                 message.getEndpoint(),
                 message.getPeerEndpoint(),
                 message.getRack(),
-                message.getControllerOnly()));
+                message.getControllerOnly(),
+                new FeatureRange(message.getMinFeatureLevel(), message.getMaxFeatureLevel())));
     }
 
     private static MetadataFact topic(dev.balsa.proto.internal.v1.TopicCreated message) {
@@ -210,5 +227,13 @@ public final class FactCodec {
 
     private static MetadataFact producerIds(dev.balsa.proto.internal.v1.ProducerIdsAllocated message) {
         return new ProducerIdsAllocated(message.getFirstProducerId(), message.getCount(), message.getBrokerId());
+    }
+
+    private static MetadataFact featureLevel(int level) throws MetadataFormatException {
+        if (level > FeatureLevel.LATEST) {
+            throw new MetadataFormatException("the cluster is at feature level " + level
+                    + ", but this version of Balsa supports " + FeatureRange.SUPPORTED + "; run a newer version");
+        }
+        return new FeatureLevelRaised(level);
     }
 }

@@ -1,6 +1,8 @@
 package dev.balsa.broker.metadata;
 
 import dev.balsa.broker.metadata.MetadataFact.BrokerRegistered;
+import dev.balsa.broker.metadata.MetadataFact.DirectoriesFenced;
+import dev.balsa.broker.metadata.MetadataFact.FeatureLevelRaised;
 import dev.balsa.broker.metadata.MetadataFact.PartitionCreated;
 import dev.balsa.broker.metadata.MetadataFact.PartitionMoveDecided;
 import dev.balsa.broker.metadata.MetadataFact.ProducerIdsAllocated;
@@ -13,7 +15,9 @@ import dev.balsa.raft.ReplicaId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 
 /**
@@ -22,6 +26,9 @@ import java.util.UUID;
  * several threads.
  */
 public final class ImageBuilder {
+    private static final long SKIPPED_GROUP_IDS = 1L << 20;
+    private static final long SKIPPED_PRODUCER_IDS = 1L << 32;
+
     private final List<PartitionAssignment> created = new ArrayList<>();
     private final List<PartitionAssignment> deleted = new ArrayList<>();
     private final List<ReplicaMove> moves = new ArrayList<>();
@@ -34,6 +41,8 @@ public final class ImageBuilder {
     private NavigableMap<String, TopicImage> topics;
     private NavigableMap<UUID, String> topicNames;
     private NavigableMap<GroupId, PartitionAssignment> partitions;
+    private int featureLevel;
+    private SortedSet<ReplicaId> fenced;
 
     public ImageBuilder(MetadataImage base) {
         this.version = base.version();
@@ -43,6 +52,8 @@ public final class ImageBuilder {
         this.topics = base.topics();
         this.topicNames = base.topicNames();
         this.partitions = base.partitions();
+        this.featureLevel = base.featureLevel();
+        this.fenced = base.fenced();
     }
 
     /** Sets the Raft index up to which the log is applied. */
@@ -69,12 +80,15 @@ public final class ImageBuilder {
             case ProducerIdsAllocated ids -> applyProducerIds(ids);
             case PartitionMoveDecided move -> applyMove(move);
             case ReplicasChanged changed -> applyReplicas(changed);
+            case FeatureLevelRaised raised -> featureLevel = Math.max(featureLevel, raised.level());
+            case DirectoriesFenced lost -> applyFence(lost.directories());
         }
         return this;
     }
 
     public MetadataImage image() {
-        return new MetadataImage(version, nextGroupId, nextProducerId, brokers, topics, topicNames, partitions);
+        return new MetadataImage(
+                version, nextGroupId, nextProducerId, brokers, topics, topicNames, partitions, featureLevel, fenced);
     }
 
     public MetadataDelta delta() {
@@ -189,6 +203,17 @@ public final class ImageBuilder {
                 ids.firstProducerId() >= nextProducerId && ids.count() > 0,
                 "producer ids from " + ids.firstProducerId() + " on were given out before");
         nextProducerId = ids.firstProducerId() + ids.count();
+    }
+
+    /**
+     * Lost metadata entries may have allocated ids that surviving partitions and clients still use. A reused producer id would make new
+     * records look like duplicates. The gap grows with each recovery, in case the previous recovery's record was lost as well.
+     */
+    private void applyFence(List<ReplicaId> directories) {
+        fenced = new TreeSet<>(fenced);
+        fenced.addAll(directories);
+        nextGroupId += fenced.size() * SKIPPED_GROUP_IDS;
+        nextProducerId += fenced.size() * SKIPPED_PRODUCER_IDS;
     }
 
     private TopicImage topicOf(UUID topicId) {

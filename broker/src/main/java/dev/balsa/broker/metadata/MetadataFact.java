@@ -11,6 +11,11 @@ import java.util.UUID;
  * same on every broker and at every replay.
  */
 public sealed interface MetadataFact {
+    /** The lowest {@link FeatureLevel} at which the controller may write this record. */
+    default int featureLevel() {
+        return FeatureLevel.BASELINE;
+    }
+
     /** Replaces what was known of the broker. */
     record BrokerRegistered(BrokerRegistration registration) implements MetadataFact {}
 
@@ -41,6 +46,26 @@ public sealed interface MetadataFact {
     record ReplicasChanged(GroupId group, List<ReplicaId> replicas) implements MetadataFact {
         public ReplicasChanged {
             replicas = List.copyOf(replicas);
+        }
+    }
+
+    /** Raises the cluster's feature level; has no effect if the level is already as high. */
+    record FeatureLevelRaised(int level) implements MetadataFact {}
+
+    /** A recovery declared these data directories lost. They never register or take part in a Raft group again. */
+    record DirectoriesFenced(List<ReplicaId> directories) implements MetadataFact {
+        public DirectoriesFenced {
+            directories = List.copyOf(directories);
+        }
+
+        /** Returns this record preceded by the level it needs. Recovery checks beforehand that every surviving broker supports it. */
+        public List<MetadataFact> withFeatureLevel() {
+            return List.of(new FeatureLevelRaised(featureLevel()), this);
+        }
+
+        @Override
+        public int featureLevel() {
+            return FeatureLevel.OPERATIONS;
         }
     }
 }

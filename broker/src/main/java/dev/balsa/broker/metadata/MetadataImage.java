@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.SortedSet;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +22,8 @@ import org.jspecify.annotations.Nullable;
  * @param topics by name
  * @param topicNames topic id to name
  * @param partitions of all topics, by group
+ * @param featureLevel the cluster's {@link FeatureLevel}
+ * @param fenced data directories that a recovery declared lost
  */
 public record MetadataImage(
         long version,
@@ -29,7 +32,9 @@ public record MetadataImage(
         NavigableMap<Integer, BrokerRegistration> brokers,
         NavigableMap<String, TopicImage> topics,
         NavigableMap<UUID, String> topicNames,
-        NavigableMap<GroupId, PartitionAssignment> partitions) {
+        NavigableMap<GroupId, PartitionAssignment> partitions,
+        int featureLevel,
+        SortedSet<ReplicaId> fenced) {
     /** Group 0 is the metadata group itself; id 0 is left out for producers so that a forgotten field is no producer. */
     public static final MetadataImage EMPTY = new MetadataImage(
             0,
@@ -38,13 +43,16 @@ public record MetadataImage(
             Collections.emptyNavigableMap(),
             Collections.emptyNavigableMap(),
             Collections.emptyNavigableMap(),
-            Collections.emptyNavigableMap());
+            Collections.emptyNavigableMap(),
+            FeatureLevel.BASELINE,
+            Collections.emptySortedSet());
 
     public MetadataImage {
         brokers = Collections.unmodifiableNavigableMap(brokers);
         topics = Collections.unmodifiableNavigableMap(topics);
         topicNames = Collections.unmodifiableNavigableMap(topicNames);
         partitions = Collections.unmodifiableNavigableMap(partitions);
+        fenced = Collections.unmodifiableSortedSet(fenced);
     }
 
     public @Nullable BrokerRegistration broker(int id) {
@@ -101,6 +109,7 @@ public record MetadataImage(
     }
 
     public MetadataImage withVersion(long newVersion) {
-        return new MetadataImage(newVersion, nextGroupId, nextProducerId, brokers, topics, topicNames, partitions);
+        return new MetadataImage(
+                newVersion, nextGroupId, nextProducerId, brokers, topics, topicNames, partitions, featureLevel, fenced);
     }
 }

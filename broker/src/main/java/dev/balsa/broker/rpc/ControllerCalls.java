@@ -13,6 +13,8 @@ import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.metadata.FeatureLevel;
+import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.session.BrokerVitals;
@@ -86,6 +88,10 @@ public final class ControllerCalls {
             return failed(
                     ErrorReason.UNKNOWN_BROKER,
                     "broker " + request.getBrokerId() + " is not registered with this data directory");
+        }
+        if (known.features().max() != Math.max(request.getMaxFeatureLevel(), FeatureLevel.BASELINE)) {
+            return failed(
+                    ErrorReason.UNKNOWN_BROKER, "broker " + known.id() + " is registered with other feature levels");
         }
         liveness.heard(
                 request.getBrokerId(),
@@ -164,7 +170,8 @@ public final class ControllerCalls {
                     Endpoint.parse(request.getEndpoint()).toString(),
                     Endpoint.parse(request.getPeerEndpoint()).toString(),
                     request.getRack(),
-                    request.getControllerOnly());
+                    request.getControllerOnly(),
+                    new FeatureRange(request.getMinFeatureLevel(), request.getMaxFeatureLevel()));
         } catch (IllegalArgumentException e) {
             throw Failure.of(ErrorReason.INVALID_REQUEST, "a registration cannot be read: " + e.getMessage())
                     .toException();

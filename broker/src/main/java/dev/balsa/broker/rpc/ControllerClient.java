@@ -69,6 +69,8 @@ public final class ControllerClient implements ControllerLink {
                 .setPeerEndpoint(registration.peerEndpoint())
                 .setRack(registration.rack())
                 .setControllerOnly(registration.controllerOnly())
+                .setMinFeatureLevel(registration.features().min())
+                .setMaxFeatureLevel(registration.features().max())
                 .build();
         return call(
                         () -> local.register(request, TimeUnit.MILLISECONDS.toNanos(CALL_TIMEOUT_MS)),
@@ -82,6 +84,7 @@ public final class ControllerClient implements ControllerLink {
         BrokerHeartbeatRequest request = BrokerHeartbeatRequest.newBuilder()
                 .setBrokerId(registration.id())
                 .setIncarnation(registration.incarnation().toString())
+                .setMaxFeatureLevel(registration.features().max())
                 .setMetadataVersion(metadataVersion)
                 .setLeaders(vitals.leaders())
                 .setDisk(vitals.disk())

@@ -2,10 +2,13 @@ package dev.balsa.broker.store;
 
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.FactCodec;
+import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.ImageStore;
 import dev.balsa.broker.metadata.MetadataDelta;
 import dev.balsa.broker.metadata.MetadataFact;
 import dev.balsa.broker.metadata.MetadataFact.BrokerRegistered;
+import dev.balsa.broker.metadata.MetadataFact.DirectoriesFenced;
+import dev.balsa.broker.metadata.MetadataFact.FeatureLevelRaised;
 import dev.balsa.broker.metadata.MetadataFact.PartitionCreated;
 import dev.balsa.broker.metadata.MetadataFact.PartitionMoveDecided;
 import dev.balsa.broker.metadata.MetadataFact.ProducerIdsAllocated;
@@ -43,8 +46,11 @@ public final class StoredImage implements ImageStore {
     private static final byte BROKERS = 3;
     private static final byte TOPICS = 4;
     private static final byte PARTITIONS = 5;
+    private static final byte CLUSTER = 6;
     private static final int NEXT_GROUP_ID = 1;
     private static final int NEXT_PRODUCER_ID = 2;
+    private static final int FEATURE_LEVEL = 1;
+    private static final int FENCED = 2;
 
     /** Precedes the group in the keys of tasks. */
     private static final byte TASKS = 1;
@@ -78,6 +84,16 @@ public final class StoredImage implements ImageStore {
                 case TopicDeleted topic -> deleteTopic(batch, topic.topicId());
                 case PartitionMoveDecided move -> putPartition(batch, after.partition(move.group()));
                 case ReplicasChanged changed -> putPartition(batch, after.partition(changed.group()));
+                case FeatureLevelRaised _ ->
+                    put(
+                            batch,
+                            StateKeys.row(GROUP, CLUSTER, FEATURE_LEVEL),
+                            new FeatureLevelRaised(after.featureLevel()));
+                case DirectoriesFenced _ ->
+                    put(
+                            batch,
+                            StateKeys.row(GROUP, CLUSTER, FENCED),
+                            new DirectoriesFenced(List.copyOf(after.fenced())));
                 case ProducerIdsAllocated ids -> {}
             }
         }
@@ -191,6 +207,9 @@ public final class StoredImage implements ImageStore {
                             placed.getOrDefault(id, List.of())));
             names.put(id, topic.name());
         });
+        MetadataImage cluster = new ImageBuilder(MetadataImage.EMPTY)
+                .applyAll(facts(rows, CLUSTER))
+                .image();
         return new MetadataImage(
                 ByteBuffer.wrap(version).getLong(),
                 counter(rows, NEXT_GROUP_ID, MetadataImage.EMPTY.nextGroupId()),
@@ -198,7 +217,9 @@ public final class StoredImage implements ImageStore {
                 brokers,
                 topics,
                 names,
-                partitions);
+                partitions,
+                cluster.featureLevel(),
+                cluster.fenced());
     }
 
     private static List<MetadataFact> facts(StateRows rows, byte table) throws IOException {

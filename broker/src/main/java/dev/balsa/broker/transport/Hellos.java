@@ -7,7 +7,6 @@ import org.jspecify.annotations.Nullable;
 
 /** How two brokers make sure that they belong together before anything else is said. */
 final class Hellos {
-    static final int PROTOCOL_VERSION = 2;
 
     private Hellos() {}
 
@@ -18,7 +17,8 @@ final class Hellos {
                 .setIncarnationHigh(self.incarnation().getMostSignificantBits())
                 .setIncarnationLow(self.incarnation().getLeastSignificantBits())
                 .setLane(lane.code())
-                .setProtocolVersion(PROTOCOL_VERSION)
+                .setProtocolVersion(ProtocolVersions.SUPPORTED.min())
+                .setMaxProtocolVersion(ProtocolVersions.SUPPORTED.max())
                 .build();
     }
 
@@ -58,9 +58,11 @@ final class Hellos {
 
     private static @Nullable Status common(PeerHello hello, PeerIdentity self) {
         // First of all: other fields of another version may mean something else.
-        if (hello.getProtocolVersion() != PROTOCOL_VERSION) {
-            return Status.FAILED_PRECONDITION.withDescription("peer protocol " + hello.getProtocolVersion()
-                    + " is not spoken here, only " + PROTOCOL_VERSION + ": run the same version on both brokers");
+        ProtocolVersions offered = ProtocolVersions.of(hello);
+        if (ProtocolVersions.SUPPORTED.negotiate(offered).isEmpty()) {
+            return Status.FAILED_PRECONDITION.withDescription(
+                    "the peer supports protocol versions " + offered + ", broker " + self.brokerId() + " supports "
+                            + ProtocolVersions.SUPPORTED + ": run the same version on both brokers");
         }
         if (!hello.getClusterId().equals(self.clusterId())) {
             return Status.FAILED_PRECONDITION.withDescription("broker " + hello.getBrokerId() + " belongs to cluster "

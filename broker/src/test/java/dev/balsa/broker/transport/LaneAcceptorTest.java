@@ -111,7 +111,7 @@ class LaneAcceptorTest {
     void refusesAnotherVersion() throws Exception {
         refused(
                 Hellos.of(PEER, LaneKind.CONTROL).toBuilder()
-                        .setProtocolVersion(Hellos.PROTOCOL_VERSION + 1)
+                        .setProtocolVersion(ProtocolVersions.SUPPORTED.max() + 1)
                         .build(),
                 "run the same version");
     }

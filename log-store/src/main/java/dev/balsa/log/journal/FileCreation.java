@@ -41,7 +41,14 @@ final class FileCreation {
         int blocks = Math.min(blanks.capacity() / JournalBlock.BYTES, blockCount - written);
         for (int i = 0; i < blocks; i++) {
             JournalBlock.stamp(
-                    blanks, i * JournalBlock.BYTES, owner, JournalBlock.Frame.BLANK, blockCount, written + i, 0);
+                    blanks,
+                    i * JournalBlock.BYTES,
+                    owner,
+                    JournalBlock.Frame.BLANK,
+                    blockCount,
+                    written + i,
+                    0,
+                    JournalFormat.OLDEST);
         }
         handle.write(blanks.slice(0, blocks * JournalBlock.BYTES), (long) written * JournalBlock.BYTES);
         written += blocks;

@@ -92,9 +92,15 @@ final class FileScan {
             return new FileScan(file, kinds, frames());
         }
 
-        private void look(ByteBuffer chunk, int at, int block) {
+        private void look(ByteBuffer chunk, int at, int block) throws IOException {
             if (!JournalBlock.isValid(chunk, at, owner, block)) {
                 return;
+            }
+            int format = JournalBlock.format(chunk, at);
+            if (format > JournalFormat.LATEST.number()) {
+                throw new IOException(file.path() + " has journal format " + format
+                        + ", but this version of Balsa reads formats up to " + JournalFormat.LATEST.number()
+                        + "; run the newer version that wrote it");
             }
             expectBlocks(JournalBlock.fileBlocks(chunk, at));
             long generation = JournalBlock.generation(chunk, at);

@@ -27,6 +27,7 @@ final class FrameWriter implements RecordCodec.Sink, AutoCloseable {
     private int blockAt;
     private int payloadFill;
     private @Nullable Target target;
+    private volatile JournalFormat format = JournalFormat.OLDEST;
 
     FrameWriter(FileIo io, long owner, int stagingBytes) {
         if (stagingBytes < JournalBlock.BYTES || stagingBytes % JournalBlock.BYTES != 0) {
@@ -36,6 +37,11 @@ final class FrameWriter implements RecordCodec.Sink, AutoCloseable {
         this.io = io;
         this.owner = owner;
         this.staging = FileIo.aligned(stagingBytes, Math.min(Integer.highestOneBit(stagingBytes), LARGE_PAGE_BYTES));
+    }
+
+    /** May be called from any thread. */
+    void useFormat(JournalFormat newFormat) {
+        format = newFormat;
     }
 
     long owner() {
@@ -95,7 +101,8 @@ final class FrameWriter implements RecordCodec.Sink, AutoCloseable {
 
     private void finishBlock() throws IOException {
         int block = stagedFrom + blockAt / JournalBlock.BYTES;
-        JournalBlock.stamp(staging, blockAt, owner, frame, target().file().blockCount(), block, block - firstBlock);
+        JournalBlock.stamp(
+                staging, blockAt, owner, frame, target().file().blockCount(), block, block - firstBlock, format);
         blockAt += JournalBlock.BYTES;
         payloadFill = 0;
         if (blockAt == staging.capacity()) {

@@ -182,6 +182,11 @@ public final class Journal implements AutoCloseable {
         return isShort() && (files.liveCount() > 1 || usedBlocksInCurrent > files.blocksPerFile() / HURRY_SHARE);
     }
 
+    /** Sets the format of the blocks written from now on. Thread-safe. */
+    public void useFormat(JournalFormat format) {
+        writer.useFormat(format);
+    }
+
     public JournalCounters counters() {
         return counters;
     }

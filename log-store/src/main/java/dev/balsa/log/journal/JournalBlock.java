@@ -20,7 +20,7 @@ import java.util.zip.CRC32C;
  * 52 bodyLength u32     of the frame, over all its blocks
  * 56 fileBlocks u32     blocks of the whole file: a file that was cut short is told from a shorter one
  * 60 flags u16          {@link #REWRITTEN}, {@link #SEAL}, {@link #CATALOG}
- * 62 format u16         1
+ * 62 format u16         {@link JournalFormat}
  * 64 payload            the next 4032 bytes of the body, zeros behind its end
  * </pre>
  *
@@ -41,7 +41,6 @@ final class JournalBlock {
     static final int CATALOG = 4;
 
     static final int MAGIC = 0x424A4231;
-    static final short FORMAT = 3;
 
     private static final int CHECKSUM_AT = 4;
     private static final int COVERED_AT = 8;
@@ -70,7 +69,14 @@ final class JournalBlock {
 
     /** Stamps the block at {@code at}, whose payload is already there. */
     static void stamp(
-            ByteBuffer buffer, int at, long owner, Frame frame, int fileBlocks, int blockInFile, int blockInFrame) {
+            ByteBuffer buffer,
+            int at,
+            long owner,
+            Frame frame,
+            int fileBlocks,
+            int blockInFile,
+            int blockInFrame,
+            JournalFormat format) {
         buffer.putInt(at, MAGIC);
         buffer.putLong(at + COVERED_AT, owner);
         buffer.putLong(at + GENERATION_AT, frame.generation());
@@ -82,7 +88,7 @@ final class JournalBlock {
         buffer.putInt(at + BODY_LENGTH_AT, frame.bodyLength());
         buffer.putInt(at + FILE_BLOCKS_AT, fileBlocks);
         buffer.putShort(at + FLAGS_AT, (short) frame.flags());
-        buffer.putShort(at + FORMAT_AT, FORMAT);
+        buffer.putShort(at + FORMAT_AT, format.number());
         buffer.putInt(at + CHECKSUM_AT, checksum(buffer, at));
     }
 
@@ -92,7 +98,11 @@ final class JournalBlock {
                 && buffer.getInt(at + CHECKSUM_AT) == checksum(buffer, at)
                 && buffer.getLong(at + COVERED_AT) == owner
                 && buffer.getInt(at + BLOCK_IN_FILE_AT) == blockInFile
-                && buffer.getShort(at + FORMAT_AT) == FORMAT;
+                && format(buffer, at) >= JournalFormat.OLDEST.number();
+    }
+
+    static int format(ByteBuffer buffer, int at) {
+        return Short.toUnsignedInt(buffer.getShort(at + FORMAT_AT));
     }
 
     static Frame frame(ByteBuffer buffer, int at) {

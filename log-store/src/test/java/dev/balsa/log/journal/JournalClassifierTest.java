@@ -97,7 +97,8 @@ class JournalClassifierTest {
                 first.stamp(),
                 JournalPictures.FILE_BLOCKS,
                 first.firstBlock(),
-                0);
+                0,
+                JournalFormat.LATEST);
         JournalVerdict verdict = original.picture()
                 .with(first.file().generation(), content)
                 .image(chunk)
@@ -356,7 +357,8 @@ class JournalClassifierTest {
                     new JournalBlock.Frame(generation, random.nextLong(1, 50), 0, 3, 9000, 0),
                     JournalPictures.FILE_BLOCKS,
                     place.block(),
-                    random.nextInt(3));
+                    random.nextInt(3),
+                    JournalFormat.LATEST);
             stale.add(place);
             damaged.remove(place);
         }

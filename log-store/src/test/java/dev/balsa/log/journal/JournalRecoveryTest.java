@@ -2,18 +2,22 @@ package dev.balsa.log.journal;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.crash.DiskOperation;
 import dev.balsa.log.crash.PowerCut;
 import dev.balsa.log.crash.PowerCutException;
+import dev.balsa.log.file.FileHandle;
 import dev.balsa.log.file.SideBySide;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 
 /** Recovery that is itself cut short, at every operation, again and again. */
@@ -144,5 +148,36 @@ class JournalRecoveryTest {
         assertTrue(journal.prepareFreed());
         assertFalse(journal.isShort());
         assertEquals(4, journal.fileCount());
+    }
+
+    @Test
+    void journalThatMixesFormatsIsReplayed() throws IOException {
+        CrashFs disk = disk(1);
+        SplittableRandom random = new SplittableRandom(1);
+        Journal journal = open(disk).resume();
+        long first = JournalPictures.append(journal, JournalPictures.records(1, random));
+        journal.useFormat(JournalFormat.V4);
+        long second = JournalPictures.append(journal, JournalPictures.records(1, random));
+
+        assertEquals(List.of(first, second), frames(open(disk.afterKill())));
+    }
+
+    @Test
+    void newerFormatIsNotReportedAsCorruption() throws IOException {
+        CrashFs disk = disk(1);
+        open(disk).resume().close();
+        try (FileHandle file = disk.open(JournalPictures.DIRECTORY.resolve(
+                disk.list(JournalPictures.DIRECTORY).getFirst()))) {
+            ByteBuffer block = ByteBuffer.allocate(JournalBlock.BYTES);
+            file.read(block, 0);
+            block.putShort(62, (short) 99);
+            CRC32C checksum = new CRC32C();
+            checksum.update(block.array(), 8, JournalBlock.BYTES - 8);
+            file.write(block.putInt(4, (int) checksum.getValue()).clear(), 0);
+        }
+
+        String message =
+                String.valueOf(assertThrows(IOException.class, () -> open(disk)).getMessage());
+        assertTrue(message.contains("journal format 99") && message.contains("run the newer version"), message);
     }
 }

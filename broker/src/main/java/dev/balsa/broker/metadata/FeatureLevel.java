@@ -1,0 +1,18 @@
+package dev.balsa.broker.metadata;
+
+/**
+ * The cluster feature levels. A broker writes a disk or peer format only once the level that introduced it is committed in the metadata
+ * log, so a cluster can be upgraded one broker at a time. The level never decreases.
+ */
+public final class FeatureLevel {
+    /** The level of a cluster whose metadata log has no feature level record. */
+    public static final int BASELINE = 1;
+
+    /** Adds journal format 4 and the metadata records for feature levels and cluster recovery. */
+    public static final int OPERATIONS = 2;
+
+    /** The highest level that this version supports; new clusters start at it. */
+    public static final int LATEST = OPERATIONS;
+
+    private FeatureLevel() {}
+}

@@ -1,0 +1,112 @@
+package dev.balsa.broker.controller;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.balsa.broker.controller.ControllerCommand.FenceDirectories;
+import dev.balsa.broker.controller.ControllerCommand.RaiseFeatureLevel;
+import dev.balsa.broker.controller.ControllerCommand.RegisterBroker;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.metadata.FactBatch;
+import dev.balsa.broker.metadata.FeatureLevel;
+import dev.balsa.broker.metadata.FeatureRange;
+import dev.balsa.broker.metadata.ImageBuilder;
+import dev.balsa.broker.metadata.MetadataDelta;
+import dev.balsa.broker.metadata.MetadataFact;
+import dev.balsa.broker.metadata.MetadataFact.DirectoriesFenced;
+import dev.balsa.broker.metadata.MetadataFact.FeatureLevelRaised;
+import dev.balsa.broker.metadata.MetadataFormatException;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.store.MemoryStateStore;
+import dev.balsa.broker.store.StoredImage;
+import dev.balsa.raft.ReplicaId;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+class FeatureControlTest {
+    private final CommandEvaluator evaluator =
+            new CommandEvaluator(ControllerSettings.DEFAULT, _ -> true, UUID::randomUUID, List.of(1, 2));
+    private final StoredImage store = new StoredImage(new MemoryStateStore(), directory(1));
+    private MetadataImage image = MetadataImage.EMPTY;
+
+    private static ReplicaId directory(int id) {
+        return new ReplicaId(id, new UUID(id, id));
+    }
+
+    private static RegisterBroker register(int id, FeatureRange features) {
+        return new RegisterBroker(
+                new BrokerRegistration(id, directory(id).incarnation(), "h:1", "p:1", "", false, features));
+    }
+
+    /** Passes the records through the codec and the store, as a follower that restarts would. */
+    private void apply(ControllerCommand command) throws Exception {
+        List<MetadataFact> records = FactBatch.decode(
+                FactBatch.encode(evaluator.evaluate(image, command).facts(), 0));
+        MetadataDelta delta = new ImageBuilder(image)
+                .version(image.version() + 1)
+                .applyAll(records)
+                .delta();
+        store.apply(image, records, delta);
+        image = store.load();
+        assertEquals(delta.image(), image);
+    }
+
+    private void assertRejected(String cause, ControllerCommand command) {
+        String message = assertThrows(FailureException.class, () -> evaluator.evaluate(image, command))
+                .failure()
+                .message();
+        assertTrue(message.contains(cause), message);
+    }
+
+    @Test
+    void newClusterStartsAtTheLatestLevelAndRejectsOlderBrokers() throws Exception {
+        apply(register(1, FeatureRange.SUPPORTED));
+
+        assertEquals(FeatureLevel.LATEST, image.featureLevel());
+        assertRejected("broker 2 supports 1", register(2, FeatureRange.BASELINE));
+        assertRejected("cannot be lowered", new RaiseFeatureLevel(FeatureLevel.BASELINE));
+        assertRejected("the controller supports", new RaiseFeatureLevel(FeatureLevel.LATEST + 1));
+    }
+
+    @Test
+    void levelRisesOnlyOnRequestAndAfterEveryBrokerIsUpgraded() throws Exception {
+        apply(register(1, FeatureRange.BASELINE));
+        apply(register(2, FeatureRange.BASELINE));
+        apply(register(1, FeatureRange.SUPPORTED));
+        assertRejected("brokers [2]", new RaiseFeatureLevel(FeatureLevel.LATEST));
+
+        apply(register(2, FeatureRange.SUPPORTED));
+        assertEquals(FeatureLevel.BASELINE, image.featureLevel());
+        apply(new RaiseFeatureLevel(FeatureLevel.LATEST));
+        assertEquals(FeatureLevel.LATEST, image.featureLevel());
+    }
+
+    @Test
+    void recordAboveTheClusterLevelIsRejected() {
+        List<MetadataFact> records = List.of(new DirectoriesFenced(List.of(directory(2))));
+        FailureException rejected =
+                assertThrows(FailureException.class, () -> FeatureControl.checkEnabled(image, records));
+        assertEquals(ErrorReason.UNSUPPORTED_VERSION, rejected.failure().reason());
+    }
+
+    @Test
+    void brokerDoesNotApplyALevelThatItDoesNotSupport() {
+        ByteBuffer batch = FactBatch.encode(List.of(new FeatureLevelRaised(99)), 0);
+        String message = assertThrows(MetadataFormatException.class, () -> FactBatch.decode(batch))
+                .toString();
+        assertTrue(message.contains("feature level 99"), message);
+    }
+
+    @Test
+    void fencedDirectoryCannotRegisterAgain() throws Exception {
+        apply(register(2, FeatureRange.SUPPORTED));
+        apply(new FenceDirectories(List.of(directory(2))));
+
+        assertRejected("declared this data directory of broker 2 lost", register(2, FeatureRange.SUPPORTED));
+    }
+}
