@@ -24,7 +24,7 @@ final class FollowerRole implements RoleState {
         FollowerRole role = new FollowerRole(state);
         int first = state.settings.firstElectionTicks();
         if (first > 0) {
-            role.deadlineTick = state.tick() + first;
+            role.deadlineTick = Math.max(state.tick() + first, state.priorLeaseEndTick());
         }
         return role;
     }

@@ -11,6 +11,7 @@ import dev.balsa.raft.log.LogView;
 import dev.balsa.raft.log.RecoveredLog;
 import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.membership.ConfigurationHistory;
+import java.util.List;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +38,9 @@ final class GroupState {
 
     private long leaderContactTick;
     private boolean leaderSuspected;
+    /** Before this tick, a leader that this replica no longer tracks may hold a read lease that counts on this replica. */
+    private long priorLeaseEndTick;
+
     private DiskState disk = DiskState.HEALTHY;
 
     GroupState(
@@ -68,6 +72,10 @@ final class GroupState {
         // What stands in segments is committed. The hint only spares waiting for a leader, so it is never trusted
         // further.
         this.commitIndex = Math.max(log.storedIndex(), Math.min(recovered.commitHint(), log.lastIndex()));
+        // The previous process may have acknowledged a heartbeat just before it stopped.
+        if (term > 0 && !configuration().voters().equals(List.of(self))) {
+            this.priorLeaseEndTick = settings.electionTicksMin();
+        }
     }
 
     int term() {
@@ -176,6 +184,18 @@ final class GroupState {
         leader = currentLeader;
         leaderContactTick = tick;
         leaderSuspected = false;
+        priorLeaseEndTick = 0;
+    }
+
+    /** Called before adopting a higher term from {@code sender}: the current leader has not seen that term and keeps its lease. */
+    void preserveLease(ReplicaId sender) {
+        if (leader != null && !leader.equals(self) && isStickyAgainst(sender)) {
+            priorLeaseEndTick = leaderContactTick + settings.electionTicksMin();
+        }
+    }
+
+    long priorLeaseEndTick() {
+        return priorLeaseEndTick;
     }
 
     void forgetLeader() {
@@ -201,7 +221,10 @@ final class GroupState {
      * section 4.2.3). A leader asking for its own re-election is never held off by its own life.
      */
     boolean isStickyAgainst(ReplicaId candidate) {
-        if (leader == null || leader.equals(candidate)) {
+        if (leader == null) {
+            return tick < priorLeaseEndTick;
+        }
+        if (leader.equals(candidate)) {
             return false;
         }
         return leader.equals(self) || (!leaderSuspected && ticksSinceLeaderContact() < settings.electionTicksMin());

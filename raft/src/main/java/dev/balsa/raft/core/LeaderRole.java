@@ -110,6 +110,10 @@ final class LeaderRole implements RoleState {
         }
         expireObservers(out);
         transfer.tick(out);
+        if (transfer.hasSentTimeoutNow() && !transfer.isUnderWay()) {
+            // TimeoutNow may still be in flight. Only a new term invalidates it and makes a read lease safe again.
+            return Campaign.beginIfAllowed(state, out);
+        }
         if (state.tick() >= nextHeartbeatTick) {
             beginTimedRound(out);
         }
@@ -462,8 +466,11 @@ final class LeaderRole implements RoleState {
         }
     }
 
-    /** Tick at which the newest heartbeat round that a majority has answered was sent. */
+    /** Returns the start of the read lease; see {@link RaftStatus#quorumTick}. */
     long quorumTick() {
+        if (transfer.hasSentTimeoutNow()) {
+            return -1;
+        }
         long round = tracker.answeredRound(rounds.latest());
         // Before the first answers, and in place of answers too old to be told apart, the election is what is certain.
         return rounds.isKnown(round) ? rounds.sentTick(round) : campaignTick;

@@ -6,9 +6,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hands leadership to another voter (thesis, section 3.10). Nothing new is appended meanwhile, so that the target can catch
- * up; once it has the whole log on its disk it is told to campaign. If it has not deposed this leader within an election timeout
- * the leader goes on as if nothing had been asked: a target that wakes up later costs an election, never an entry.
+ * Transfers leadership to another voter (Raft thesis, section 3.10). The leader rejects proposals so that the target can catch
+ * up, and sends TimeoutNow once the target has persisted the whole log. The transfer fails after one election timeout.
  */
 final class LeadershipTransfer {
     private record UnderWay(long token, ReplicaId target, long deadlineTick) {}
@@ -25,6 +24,11 @@ final class LeadershipTransfer {
 
     boolean isUnderWay() {
         return underWay != null;
+    }
+
+    /** Whether TimeoutNow was sent. From then on the target can win an election at any time, regardless of the read lease. */
+    boolean hasSentTimeoutNow() {
+        return isTold;
     }
 
     void begin(Input.Transfer request, Effects out) {

@@ -261,6 +261,9 @@ public final class RaftCore {
             out.mark("message-of-earlier-term-dropped");
             return role;
         }
+        if (message.term() > state.term()) {
+            state.preserveLease(from);
+        }
         RoleState next = message.term() > state.term() ? entered(message.term(), out) : role;
         return next.received(from, message, out);
     }

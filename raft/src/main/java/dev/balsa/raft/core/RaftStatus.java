@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A snapshot of a core for tests, metrics and publishing.
  *
- * @param quorumTick tick at which the newest heartbeat round that a majority has answered was sent; meaningful on a leader only.
+ * @param quorumTick on a leader, the send tick of the latest heartbeat round that a majority acknowledged, or -1 after
+ *     a leadership transfer revoked the read lease.
  *     A leader may serve reads until {@code quorumTick + electionTicksMin}.
  * @param committedInTerm an entry of the current term has committed; before that a new leader must not serve reads
  */

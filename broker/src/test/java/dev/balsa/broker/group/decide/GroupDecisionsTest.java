@@ -71,6 +71,19 @@ class GroupDecisionsTest {
     }
 
     @Test
+    void rejectsCommitExactlyOneEpochBeforeTheAssignment() throws FailureException {
+        coordinator.handle(join("a", "t"));
+        coordinator.handle(join("b", "t"));
+        coordinator.handle(coordinator.confirm("a"));
+        coordinator.handle(leave("b"));
+        long assignedEpoch = coordinator.member("a").assigned().get(coordinator.partition("t", 3));
+        assertNull(partFailure(coordinator.commit("a", assignedEpoch, 1, "t", 3, 8)));
+        assertEquals(
+                ErrorReason.STALE_MEMBER_EPOCH, partFailure(coordinator.commit("a", assignedEpoch - 1, 2, "t", 3, 5)));
+        assertEquals(8, offset(3));
+    }
+
+    @Test
     void anOldEpochIsGoodForWhatTheMemberHadEverSince() throws FailureException {
         coordinator.handle(join("a", "t"));
         GroupRequest.Commit kept =
