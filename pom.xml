@@ -45,8 +45,10 @@
     <!-- The one that gRPC and protobuf bring along. -->
     <gson.version>2.14.0</gson.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
+    <hppc.version>0.10.0</hppc.version>
     <jmh.version>1.37</jmh.version>
     <jspecify.version>1.0.1</jspecify.version>
+    <jte.version>3.2.5</jte.version>
     <junit.version>6.1.3</junit.version>
     <kafka.version>4.4.0</kafka.version>
     <logback.version>1.6.6</logback.version>
@@ -151,6 +153,16 @@
             <artifactId>error_prone_annotations</artifactId>
           </exclusion>
         </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>com.carrotsearch</groupId>
+        <artifactId>hppc</artifactId>
+        <version>${hppc.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>gg.jte</groupId>
+        <artifactId>jte-runtime</artifactId>
+        <version>${jte.version}</version>
       </dependency>
       <dependency>
         <groupId>com.google.re2j</groupId>

@@ -50,4 +50,9 @@ public enum Anomaly {
     public String promise() {
         return promise;
     }
+
+    /** Whether this anomaly is an incorrect result (safety), as opposed to a slow or stopped broker (liveness). */
+    public boolean violatesSafety() {
+        return this != SLOW_RECOVERY && this != UNEXPECTED_EXIT;
+    }
 }

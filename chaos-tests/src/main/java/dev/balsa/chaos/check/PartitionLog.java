@@ -1,12 +1,13 @@
 package dev.balsa.chaos.check;
 
+import com.carrotsearch.hppc.LongIntHashMap;
 import java.util.Arrays;
 
 /** Which record is known to stand at which offset of one partition. Offsets that nobody has seen a record at do not count. */
 final class PartitionLog {
     private final String name;
     private final Steps steps;
-    private final LongIntMap recordAt;
+    private final LongIntHashMap recordAt = new LongIntHashMap();
     private long[] sortedOffsets = {};
     private long drainedEnd = -1;
     private long drainedLine;
@@ -15,7 +16,6 @@ final class PartitionLog {
     PartitionLog(String name, Steps steps) {
         this.name = name;
         this.steps = steps;
-        this.recordAt = new LongIntMap(steps);
     }
 
     String name() {
@@ -24,16 +24,20 @@ final class PartitionLog {
 
     /** The first to name a record of an offset decides; others will be found to disagree. */
     void known(long offset, int record) {
+        steps.add(1);
         recordAt.putIfAbsent(offset, record);
     }
 
     /** No more offsets become known. */
     void complete() {
-        sortedOffsets = recordAt.sortedKeys();
+        sortedOffsets = recordAt.keys().toArray();
+        Arrays.sort(sortedOffsets);
+        steps.add(sortedOffsets.length);
     }
 
     int recordAt(long offset) {
-        return recordAt.get(offset);
+        steps.add(1);
+        return recordAt.getOrDefault(offset, Records.NONE);
     }
 
     /** How many known offsets are smaller; only of a known one, and after {@link #complete}. */

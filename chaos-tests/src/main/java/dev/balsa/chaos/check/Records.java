@@ -1,5 +1,6 @@
 package dev.balsa.chaos.check;
 
+import com.carrotsearch.hppc.LongIntHashMap;
 import dev.balsa.chaos.history.AckLevel;
 import dev.balsa.chaos.history.Answer;
 import dev.balsa.chaos.history.Request;
@@ -8,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Every record that was sent, as columns; a record's number is its place in them. About seventy bytes each. */
 final class Records {
-    static final int NONE = LongIntMap.ABSENT;
+    static final int NONE = -1;
     private static final long NO_OFFSET = Answer.NONE;
 
     private static final byte OK = 1;
@@ -16,7 +17,8 @@ final class Records {
     private static final byte IDEMPOTENT = 4;
     private static final byte IN_FINAL_READ = 8;
 
-    private final LongIntMap byValue;
+    private final Steps steps;
+    private final LongIntHashMap byValue = new LongIntHashMap();
     private int count;
     private long[] values = new long[1024];
     private int[] partitions = new int[1024];
@@ -31,7 +33,7 @@ final class Records {
     private @Nullable AckLevel[] reached = new @Nullable AckLevel[1024];
 
     Records(Steps steps) {
-        this.byValue = new LongIntMap(steps);
+        this.steps = steps;
     }
 
     int count() {
@@ -40,12 +42,13 @@ final class Records {
 
     /** {@link #NONE} if nobody has sent it. */
     int ofValue(long value) {
-        return value < 0 ? NONE : byValue.get(value);
+        steps.add(1);
+        return byValue.getOrDefault(value, NONE);
     }
 
     /** Returns false if the value was sent before. */
     boolean sent(long value, int partition, long line, Request.Send send) {
-        if (byValue.putIfAbsent(value, count) != LongIntMap.ABSENT) {
+        if (!byValue.putIfAbsent(value, count)) {
             return false;
         }
         if (count == values.length) {

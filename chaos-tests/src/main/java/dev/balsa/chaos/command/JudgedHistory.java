@@ -1,11 +1,14 @@
 package dev.balsa.chaos.command;
 
 import dev.balsa.chaos.check.Anomaly;
+import dev.balsa.chaos.check.Finding;
 import dev.balsa.chaos.check.Judge;
 import dev.balsa.chaos.check.Judgement;
+import dev.balsa.chaos.check.Verdict;
 import dev.balsa.chaos.history.Excerpt;
 import dev.balsa.chaos.history.History;
 import dev.balsa.chaos.history.HistoryFile;
+import dev.balsa.chaos.report.Banner;
 import dev.balsa.chaos.report.ReportPage;
 import dev.balsa.chaos.report.ResultsJson;
 import dev.balsa.cli.ExitCode;
@@ -62,12 +65,13 @@ final class JudgedHistory {
                 judgement.figures().faultCount(),
                 judgement.figures().elections(),
                 seconds));
-        judgement.voidReasons().forEach(reason -> terminal.line("void: " + reason));
-        judgement.found().forEach(found -> {
-            terminal.line(found.anomaly().text() + ", " + found.count() + " times: it is promised that "
-                    + found.anomaly().promise());
-            terminal.line("  " + found.examples().getFirst().what() + "; lines "
-                    + found.examples().getFirst().lines());
-        });
+        for (Banner.Section section : Banner.of(judgement).sections()) {
+            terminal.line(section.headline());
+            section.details().forEach(detail -> terminal.line("  " + detail));
+        }
+        for (Verdict.Found found : judgement.found()) {
+            Finding first = found.examples().getFirst();
+            terminal.line("first " + found.anomaly().text() + ": " + first.what() + "; history lines " + first.lines());
+        }
     }
 }

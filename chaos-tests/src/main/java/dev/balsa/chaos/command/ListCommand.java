@@ -22,7 +22,8 @@ final class ListCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         for (Scenario scenario : Scenario.values()) {
-            terminal.line(scenario.text() + ": " + scenario.description());
+            terminal.line(scenario.text() + ": " + scenario.description()
+                    + (scenario.kinds(Nemesis.kinds()).stream().anyMatch(Nemesis::needsRoot) ? " (needs root)" : ""));
             terminal.line("  "
                     + scenario.kinds(Nemesis.kinds()).stream()
                             .map(FaultKind::text)

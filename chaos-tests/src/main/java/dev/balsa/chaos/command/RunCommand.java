@@ -8,12 +8,14 @@ import dev.balsa.chaos.history.HistoryHeader;
 import dev.balsa.chaos.lab.LabCapability;
 import dev.balsa.chaos.lab.LabSettings;
 import dev.balsa.chaos.nemesis.Nemesis;
+import dev.balsa.chaos.plan.FaultKind;
 import dev.balsa.chaos.plan.Plan;
 import dev.balsa.chaos.plan.PlanFormatException;
 import dev.balsa.chaos.plan.PlanGenerator;
 import dev.balsa.chaos.plan.PlanMinimizer;
 import dev.balsa.chaos.plan.PlanOptions;
 import dev.balsa.chaos.plan.PlanText;
+import dev.balsa.chaos.plan.PlanValidator;
 import dev.balsa.chaos.run.ChaosRun;
 import dev.balsa.chaos.run.ConvictionWatch;
 import dev.balsa.chaos.run.PlanShrinker;
@@ -25,6 +27,7 @@ import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Terminal;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.EnumSet;
@@ -45,8 +48,8 @@ import picocli.CommandLine.Parameters;
         mixinStandardHelpOptions = true,
         description = {
             "Starts a cluster of its own, breaks it for a while under load, and judges what it did.",
-            "Each broker gets a network namespace, a volume and a clock, so this needs Linux and root. Nothing else on this machine is"
-                    + " touched, and everything is removed at the end."
+            "Process faults (scenario kills) run on plain processes and need no privileges.",
+            "Network, disk, clock and resource faults need Linux and root: each broker gets a network namespace and a volume, which are removed at the end."
         },
         footer = {
             "",
@@ -148,10 +151,13 @@ final class RunCommand implements Callable<Integer> {
         Plan plan = plan(load.kinds());
         Path directory = (output != null ? output : Path.of("chaos-" + plan.seed())).toAbsolutePath();
         Files.createDirectories(directory);
-        String missing = LabCapability.missing(directory.resolve("probe"));
+        List<String> privileged = privilegedFaults(plan);
+        String missing = privileged.isEmpty() ? "" : LabCapability.missing(directory.resolve("probe"));
         if (!missing.isEmpty()) {
             throw new CommandFailure(
-                    ExitCode.FAILED, "this machine cannot host the cluster: " + missing, "as root, on Linux");
+                    ExitCode.FAILED,
+                    "cannot inject " + String.join(", ", privileged) + " on this machine. Missing: " + missing,
+                    "balsa chaos run kills, which needs no privileges, or run as root on Linux");
         }
         Path planCopy = directory.resolve("plan.txt");
         Files.write(planCopy, PlanText.lines(plan));
@@ -167,13 +173,21 @@ final class RunCommand implements Callable<Integer> {
         return JudgedHistory.exitCode(judgement);
     }
 
+    private static List<String> privilegedFaults(Plan plan) {
+        return PlanGenerator.kindsOf(plan).stream()
+                .filter(Nemesis::needsRoot)
+                .map(FaultKind::text)
+                .toList();
+    }
+
     private String replay(Path planFile) {
         return "balsa chaos run --plan " + planFile + " --brokers " + brokers + " --rate " + rate + " --load "
                 + load.text();
     }
 
     private RunOptions options(Plan plan, Path home, String replay) {
-        LabSettings lab = LabSettings.of(home, brokers, network);
+        LabSettings lab =
+                LabSettings.of(home, brokers, privilegedFaults(plan).isEmpty() ? LabSettings.PLAIN_PROCESSES : network);
         return new RunOptions(
                 scenario,
                 plan.durationMs() <= SHORT_MS ? lab.shortLived() : lab,
@@ -222,28 +236,40 @@ final class RunCommand implements Callable<Integer> {
     }
 
     private Plan plan(Set<LoadKind> kinds) throws IOException {
+        List<String> partitions = IntStream.range(0, PARTITIONS)
+                .mapToObj(number -> RunOptions.TOPIC + "-" + number)
+                .toList();
+        List<String> groups = LoadKind.groups(kinds, RunOptions.GROUP);
+        PlanValidator validator = new PlanValidator(brokers, partitions, groups);
         Path file = planFile;
         if (file != null) {
-            try {
-                return PlanText.parse(Files.readAllLines(file));
-            } catch (PlanFormatException e) {
-                throw new CommandFailure(ExitCode.USAGE, file + ": " + e.getMessage(), "a plan.txt of an earlier run");
-            }
+            return read(file, validator);
         }
         Scenario chosen = Scenario.ofText(scenario)
                 .orElseThrow(() ->
                         new CommandFailure(ExitCode.USAGE, "there is no scenario " + scenario, "balsa chaos list"));
-        List<String> partitions = IntStream.range(0, PARTITIONS)
-                .mapToObj(number -> RunOptions.TOPIC + "-" + number)
-                .toList();
         long chosenSeed = seed != null ? seed : ThreadLocalRandom.current().nextInt(1, Integer.MAX_VALUE);
-        return PlanGenerator.generate(
-                chosenSeed,
-                PlanOptions.of(
-                        seconds * 1_000L,
-                        chosen.kinds(Nemesis.kinds()),
-                        partitions,
-                        LoadKind.groups(kinds, RunOptions.GROUP)));
+        return validator.retainValid(PlanGenerator.generate(
+                chosenSeed, PlanOptions.of(seconds * 1_000L, chosen.kinds(Nemesis.kinds()), partitions, groups)));
+    }
+
+    private static Plan read(Path file, PlanValidator validator) throws IOException {
+        try {
+            Plan plan = PlanText.parse(Files.readAllLines(file));
+            List<String> errors = validator.errors(plan);
+            if (!errors.isEmpty()) {
+                throw new CommandFailure(
+                        ExitCode.USAGE,
+                        file + ": " + String.join("\n", errors),
+                        "correct the plan, or pass the --brokers and --load that it was written for");
+            }
+            return plan;
+        } catch (NoSuchFileException e) {
+            throw new CommandFailure(
+                    ExitCode.NOT_FOUND, "plan file " + file + " does not exist", "a plan.txt of an earlier run");
+        } catch (PlanFormatException e) {
+            throw new CommandFailure(ExitCode.USAGE, file + ": " + e.getMessage(), "a plan.txt of an earlier run");
+        }
     }
 
     private static void check(String option, int value, int min, int max) {

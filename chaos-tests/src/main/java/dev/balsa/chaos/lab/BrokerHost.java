@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * exclude each other, so that two faults cannot start one broker twice.
  */
 public final class BrokerHost implements AutoCloseable {
-    private static final String MAIN = "dev.balsa.cli.process.BrokerMain";
+    private static final String MAIN = LabBrokerMain.class.getName();
     private static final long STOP_PATIENCE_SECONDS = 30;
 
     /** How a broker ends that was not able to start, and what it says if its journal lacks what it has promised. */
@@ -59,7 +60,7 @@ public final class BrokerHost implements AutoCloseable {
     private final Path home;
     private final BrokerDisk disk;
     private final @Nullable FaultPage faults;
-    private final ControlGroup limits;
+    private final @Nullable ControlGroup limits;
     private final LabSettings settings;
     private final List<String> launcher;
     private final Map<String, String> environment;
@@ -106,7 +107,7 @@ public final class BrokerHost implements AutoCloseable {
             Path home,
             BrokerDisk disk,
             @Nullable FaultPage faults,
-            ControlGroup limits,
+            @Nullable ControlGroup limits,
             LabSettings settings,
             List<String> launcher,
             Map<String, String> environment,
@@ -140,7 +141,7 @@ public final class BrokerHost implements AutoCloseable {
 
     /** Memory and processor time of its process. */
     public ControlGroup limits() {
-        return limits;
+        return Objects.requireNonNull(limits, "a plain process has no control group");
     }
 
     public Path log() {
@@ -198,7 +199,7 @@ public final class BrokerHost implements AutoCloseable {
         if (current != null && current.process.isAlive()) {
             return;
         }
-        List<String> command = new ArrayList<>(limits.launcher());
+        List<String> command = new ArrayList<>(limits == null ? List.of() : limits.launcher());
         command.addAll(launcher);
         command.addAll(settings.java());
         command.addAll(List.of(MAIN, config().toString()));
@@ -301,7 +302,8 @@ public final class BrokerHost implements AutoCloseable {
     }
 
     private static void signal(Run run, String name) throws IOException {
-        Shell.run("kill", "-" + name, Long.toString(run.process.pid()));
+        // The shell built-in, because minimal systems have no kill program.
+        Shell.run("sh", "-c", "kill -" + name + " " + run.process.pid());
     }
 
     private Path config() {
@@ -317,6 +319,8 @@ public final class BrokerHost implements AutoCloseable {
         isClosed = true;
         kill();
         disk.close();
-        limits.close();
+        if (limits != null) {
+            limits.close();
+        }
     }
 }

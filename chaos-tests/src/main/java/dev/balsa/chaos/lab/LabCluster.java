@@ -5,6 +5,7 @@ import dev.balsa.chaos.disk.BrokerDisk;
 import dev.balsa.chaos.disk.FaultPage;
 import dev.balsa.chaos.disk.FaultyLibc;
 import dev.balsa.chaos.net.BrokerNetwork;
+import dev.balsa.chaos.net.Loopback;
 import dev.balsa.chaos.net.NetworkLab;
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.admin.BalsaAdmin;
@@ -32,13 +33,13 @@ public final class LabCluster implements AutoCloseable {
     private static final long SHORT_PATIENCE_MS = 2_000;
 
     private final LabSettings settings;
-    private final NetworkLab network;
+    private final BrokerNetwork network;
     private final String clusterId = UUID.randomUUID().toString();
     private final Map<Integer, BrokerHost> hosts = new LinkedHashMap<>();
     private final List<String> controllers = new ArrayList<>();
     private final Thread endsWithJvm;
 
-    private LabCluster(LabSettings settings, NetworkLab network) {
+    private LabCluster(LabSettings settings, BrokerNetwork network) {
         this.settings = settings;
         this.network = network;
         this.endsWithJvm = Thread.ofPlatform().name("balsa-lab").unstarted(this::end);
@@ -48,7 +49,9 @@ public final class LabCluster implements AutoCloseable {
     /** Makes networks, disks and data directories, and starts nothing. */
     public static LabCluster create(LabSettings settings, BrokerHost.ExitListener exits) throws IOException {
         removeDisks(settings.home());
-        NetworkLab network = NetworkLab.create(settings.network(), settings.brokers(), settings.home());
+        BrokerNetwork network = settings.isPlain()
+                ? Loopback.onFreePorts(settings.brokers())
+                : NetworkLab.create(settings.network(), settings.brokers(), settings.home());
         LabCluster cluster = new LabCluster(settings, network);
         try {
             cluster.build(exits);
@@ -61,19 +64,20 @@ public final class LabCluster implements AutoCloseable {
 
     private static void removeDisks(Path home) throws IOException {
         if (Files.exists(home)) {
-            for (String line : Files.readAllLines(Path.of("/proc/mounts"))) {
+            Path mounts = Path.of("/proc/mounts");
+            for (String line : Files.exists(mounts) ? Files.readAllLines(mounts) : List.<String>of()) {
                 String mountPoint = line.split(" ", -1)[1];
                 if (Path.of(mountPoint).startsWith(home)) {
                     Shell.run("umount", "-l", mountPoint);
                 }
             }
-            Shell.run("rm", "-rf", "--one-file-system", home.toString());
+            Shell.run("find", home.toString(), "-xdev", "-delete");
         }
         Files.createDirectories(home);
     }
 
     private void build(BrokerHost.ExitListener exits) throws IOException {
-        FaultyLibc libc = FaultyLibc.compile(settings.home());
+        FaultyLibc libc = settings.isPlain() ? null : FaultyLibc.compile(settings.home());
         Map<Integer, UUID> incarnations = new LinkedHashMap<>();
         for (int id = 1; id <= settings.brokers(); id++) {
             incarnations.put(id, UUID.randomUUID());
@@ -85,22 +89,33 @@ public final class LabCluster implements AutoCloseable {
             int id = broker.getKey();
             Path home = settings.home().resolve("broker-" + id);
             Files.createDirectories(home);
-            BrokerDisk disk = BrokerDisk.volume(home, settings.diskBytes());
-            FaultPage faults = FaultPage.create(home.resolve("faults"));
-            BrokerHost host = new BrokerHost(
-                    id,
-                    home,
-                    disk,
-                    faults,
-                    ControlGroup.create("balsa" + settings.network() + "-" + id),
-                    settings,
-                    network.launcher(id),
-                    libc.environment(faults, disk.data()),
-                    exits);
+            BrokerDisk disk =
+                    settings.isPlain() ? BrokerDisk.directory(home) : BrokerDisk.volume(home, settings.diskBytes());
+            BrokerHost host = newHost(id, home, disk, libc, exits);
             hosts.put(id, host);
             host.format(clusterId, broker.getValue(), controllers);
             host.writeConfig(config(id, network, disk));
         }
+    }
+
+    private BrokerHost newHost(
+            int id, Path home, BrokerDisk disk, @Nullable FaultyLibc libc, BrokerHost.ExitListener exits)
+            throws IOException {
+        if (libc == null) {
+            return new BrokerHost(id, home, disk, null, null, settings, network.launcher(id), Map.of(), exits);
+        }
+        FaultPage faults = FaultPage.create(home.resolve("faults"));
+        ControlGroup limits = ControlGroup.create("balsa" + settings.network() + "-" + id);
+        return new BrokerHost(
+                id,
+                home,
+                disk,
+                faults,
+                limits,
+                settings,
+                network.launcher(id),
+                libc.environment(faults, disk.data()),
+                exits);
     }
 
     private List<String> config(int id, BrokerNetwork network, BrokerDisk disk) {
@@ -139,8 +154,17 @@ public final class LabCluster implements AutoCloseable {
         return host;
     }
 
+    /** @throws IllegalStateException if the brokers are plain processes */
     public NetworkLab network() {
-        return network;
+        if (network instanceof NetworkLab lab) {
+            return lab;
+        }
+        throw new IllegalStateException("Network faults cannot be injected into plain processes");
+    }
+
+    /** Returns a broker's client address as {@code host:port}. */
+    public String endpoint(int broker) {
+        return network.endpoint(broker);
     }
 
     public String bootstrap() {

@@ -11,7 +11,8 @@ import java.util.List;
  *
  * @param home holds everything of it; emptied first
  * @param brokers from 1 on; the first three, or the only one, are the controllers
- * @param network number of its network, other than that of every cluster of this machine that runs at the same time
+ * @param network number of its network, other than that of every cluster of this machine that runs at the same time, or
+ *     {@link #PLAIN_PROCESSES}
  * @param diskBytes of each broker's volume
  * @param configs broker options, each as {@code key=value}
  * @param patches directories of classes that the brokers take before those of this JVM
@@ -25,6 +26,9 @@ public record LabSettings(
         List<String> configs,
         List<Path> patches,
         boolean isShortLived) {
+    /** Network number for brokers that run unprivileged, on loopback ports and ordinary directories. */
+    public static final int PLAIN_PROCESSES = 0;
+
     private static final long DISK_BYTES = 1L << 30;
 
     public LabSettings {
@@ -63,6 +67,10 @@ public record LabSettings(
         List<Path> all = new ArrayList<>(patches);
         all.add(classes.toAbsolutePath());
         return new LabSettings(home, brokers, network, diskBytes, configs, all, isShortLived);
+    }
+
+    boolean isPlain() {
+        return network == PLAIN_PROCESSES;
     }
 
     /** The JVM of a broker, with the code of this JVM. */

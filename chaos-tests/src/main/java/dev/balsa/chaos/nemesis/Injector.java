@@ -39,24 +39,27 @@ final class Injector {
      */
     Healing inject(int id, Fault fault, List<BrokerHost> hosts) throws IOException, InterruptedException {
         List<Integer> ids = hosts.stream().map(BrokerHost::id).toList();
-        NetworkLab network = cluster.network();
+
         return switch (fault) {
             case Fault.Kill() -> down(hosts, BrokerHost::kill, host -> {});
             case Fault.Pause() -> forEach(hosts, BrokerHost::pause, BrokerHost::resume);
             case Fault.Restart() -> down(hosts, Injector::stop, host -> {});
             case Fault.RollingRestart() -> rollingRestart(hosts);
-            case Fault.Cut() -> undoing(network.cut(ids, others(ids)));
+            case Fault.Cut() -> undoing(cluster.network().cut(ids, others(ids)));
             case Fault.OneWayCut(boolean isInbound) ->
-                undoing(isInbound ? network.drop(others(ids), ids, 100) : network.drop(ids, others(ids), 100));
+                undoing(
+                        isInbound
+                                ? cluster.network().drop(others(ids), ids, 100)
+                                : cluster.network().drop(ids, others(ids), 100));
             case Fault.Bridge() -> bridge(ids);
-            case Fault.Isolate() -> undoing(network.cut(ids, everybodyBut(ids)));
+            case Fault.Isolate() -> undoing(cluster.network().cut(ids, everybodyBut(ids)));
             case Fault.Loss(int percent) -> loss(ids, percent);
             case Fault.Bandwidth(int kilobitsPerSecond) -> bandwidth(ids, kilobitsPerSecond);
             case Fault.Delay(int delayMs, int jitterMs) ->
-                undoing(network.impair(ids, Impairment.delay(delayMs, jitterMs)));
-            case Fault.Duplicate(int percent) -> undoing(network.impair(ids, Impairment.duplicate(percent)));
-            case Fault.Reorder(int percent) -> undoing(network.impair(ids, Impairment.reorder(percent)));
-            case Fault.Reset() -> forEach(hosts, host -> network.resetConnections(host.id()), host -> {});
+                undoing(cluster.network().impair(ids, Impairment.delay(delayMs, jitterMs)));
+            case Fault.Duplicate(int percent) -> undoing(cluster.network().impair(ids, Impairment.duplicate(percent)));
+            case Fault.Reorder(int percent) -> undoing(cluster.network().impair(ids, Impairment.reorder(percent)));
+            case Fault.Reset() -> forEach(hosts, host -> cluster.network().resetConnections(host.id()), host -> {});
             case Fault.PowerCut() ->
                 down(hosts, BrokerHost::cutPower, host -> host.disk().restorePower());
             case Fault.DiskFull() ->

@@ -30,6 +30,8 @@ import org.jspecify.annotations.Nullable;
  * leads, is recorded as failed and counts for nothing. Anything else that goes wrong here is an error of the harness and ends the run.
  */
 public final class Nemesis implements AutoCloseable {
+    private static final Set<FaultKind> UNPRIVILEGED = Set.of(
+            FaultKind.KILL, FaultKind.PAUSE, FaultKind.RESTART, FaultKind.ROLLING_RESTART, FaultKind.CRASH_CLIENT);
     private static final long LOOK_MS = 20;
     private static final long CLOSE_PATIENCE_SECONDS = 30;
 
@@ -80,6 +82,11 @@ public final class Nemesis implements AutoCloseable {
         kinds.add(FaultKind.CRASH_CLIENT);
         kinds.removeIf(kind -> !kind.isGenerated());
         return kinds;
+    }
+
+    /** Whether a fault needs brokers with network namespaces, volumes and control groups, as opposed to plain processes. */
+    public static boolean needsRoot(FaultKind kind) {
+        return !UNPRIVILEGED.contains(kind);
     }
 
     /** Learns who plays which part in the plan, while everybody can say. */

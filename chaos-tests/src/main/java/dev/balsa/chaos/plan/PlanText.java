@@ -10,7 +10,7 @@ import java.util.List;
  * balsa-plan 1
  * seed 42
  * duration 60000ms
- * 1 at 3000ms for 2000ms kill leader(orders-0)
+ * 1 at 3000ms for 2000ms kill leader(chaos-0)
  * 2 at 7200ms for 1500ms loss(20) minority(3)
  * </pre>
  *

@@ -3,7 +3,7 @@ package dev.balsa.chaos.report;
 import java.util.Locale;
 
 /** Times as people read them. */
-final class Durations {
+public final class Durations {
     private static final long NS_PER_MS = 1_000_000;
 
     private Durations() {}
@@ -12,7 +12,7 @@ final class Durations {
         return ns / NS_PER_MS;
     }
 
-    static String text(long ns) {
+    public static String text(long ns) {
         long ms = ms(ns);
         if (ms < 1_000) {
             return ms + " ms";
@@ -29,7 +29,7 @@ final class Durations {
         return ms % 1_000 == 0 ? ms / 1_000 + " s" : ms + " ms";
     }
 
-    static String count(long number) {
+    public static String count(long number) {
         return String.format(Locale.ROOT, "%,d", number);
     }
 }

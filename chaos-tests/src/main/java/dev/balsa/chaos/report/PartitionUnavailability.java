@@ -7,9 +7,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /** The times in which one partition acknowledged nothing, summed up. */
-record PartitionUnavailability(String partition, int windows, long longestNs, long totalNs, long medianNs) {
+public record PartitionUnavailability(String partition, int windows, long longestNs, long totalNs, long medianNs) {
     /** One for each partition that was sent to, by name; without windows too. */
-    static List<PartitionUnavailability> of(List<Unavailability> windows, Iterable<String> partitions) {
+    public static List<PartitionUnavailability> of(List<Unavailability> windows, Iterable<String> partitions) {
         Map<String, List<Long>> lengths = new TreeMap<>();
         partitions.forEach(partition -> lengths.put(partition, new ArrayList<>()));
         for (Unavailability window : windows) {

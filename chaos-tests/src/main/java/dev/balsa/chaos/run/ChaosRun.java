@@ -136,8 +136,7 @@ public final class ChaosRun {
         try (BalsaAdmin admin = cluster.admin(START_PATIENCE_MS)) {
             admin.createTopic(new NewTopic(RunOptions.TOPIC, options.partitions(), Math.min(REPLICAS, brokers)));
             for (int broker = 1; broker <= brokers; broker++) {
-                for (ReplicaDescription replica :
-                        admin.listReplicas(cluster.network().endpoint(broker), RunOptions.TOPIC)) {
+                for (ReplicaDescription replica : admin.listReplicas(cluster.endpoint(broker), RunOptions.TOPIC)) {
                     names.put(replica.groupId(), replica.partition().toString());
                 }
             }

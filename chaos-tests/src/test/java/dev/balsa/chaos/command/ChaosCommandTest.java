@@ -1,8 +1,11 @@
 package dev.balsa.chaos.command;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.chaos.nemesis.Nemesis;
+import dev.balsa.chaos.run.Scenario;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -12,6 +15,8 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine;
 
 class ChaosCommandTest {
@@ -42,14 +47,14 @@ class ChaosCommandTest {
     void whatIsBrokenIsSaidAndIsTheExitCode() {
         assertEquals(
                 1, run("chaos", "report", "src/test/resources/report/history.jsonl", "--output", directory.toString()));
-        assertTrue(out.toString().contains("lost-write, 1 times"), out::toString);
+        assertTrue(out.toString().contains("lost-write (1 found)"), out::toString);
     }
 
     @Test
     void aRunThatProvesNothingIsNoSuccess() {
         String file = "src/test/resources/histories/void/too-little-traffic.jsonl";
         assertEquals(1, run("chaos", "report", file, "--output", directory.toString()));
-        assertTrue(out.toString().contains("void: 2 operations, and 3 are the least that count"), out::toString);
+        assertTrue(out.toString().contains("2 operations, and 3 are the least that count"), out::toString);
     }
 
     @Test
@@ -87,6 +92,32 @@ class ChaosCommandTest {
         assertEquals(0, run("--help"));
         assertTrue(out.toString().contains("chaos  "), out::toString);
         assertTrue(out.toString().contains("simulate  "), out::toString);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            kill leader(orders-0)       | unknown partition orders-0; this run has chaos-0,
+            kill follower(chaos-6,1)    | unknown partition chaos-6
+            kill leader(chaos)          | unknown partition chaos;
+            pause coordinator(billing)  | unknown group billing; this run has chaos-group
+            kill broker(4)              | unknown broker 4; this run has brokers 1 to 3""")
+    void planWithAnUnknownTargetFailsBeforeTheRun(String fault, String error) throws IOException {
+        Path plan = Files.write(
+                directory.resolve("plan.txt"),
+                List.of("balsa-plan 1", "duration 9000ms", "7 at 0ms for 100ms " + fault));
+        Path output = directory.resolve("run");
+        assertEquals(2, run("chaos", "run", "--plan", plan.toString(), "--output", output.toString()));
+        assertTrue(out.toString().contains("fault 7: " + error), out::toString);
+        assertFalse(Files.exists(output));
+    }
+
+    @Test
+    void killsScenarioNeedsNoPrivileges() {
+        assertEquals(
+                List.of(),
+                Scenario.KILLS.kinds(Nemesis.kinds()).stream()
+                        .filter(Nemesis::needsRoot)
+                        .toList());
     }
 
     private int run(String... arguments) {

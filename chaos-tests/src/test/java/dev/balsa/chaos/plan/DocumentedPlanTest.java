@@ -3,6 +3,7 @@ package dev.balsa.chaos.plan;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.chaos.run.RunOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,8 +20,11 @@ class DocumentedPlanTest {
                 .filter(block -> block.startsWith("\nbalsa-plan 1"))
                 .toList();
         assertEquals(1, blocks.size());
+        Plan plan = PlanText.parse(blocks.getFirst().lines().toList());
+        assertEquals(2, plan.faults().size());
         assertEquals(
-                2, PlanText.parse(blocks.getFirst().lines().toList()).faults().size());
+                List.of(),
+                new PlanValidator(3, List.of(RunOptions.TOPIC + "-0"), List.of(RunOptions.GROUP)).errors(plan));
         for (FaultKind kind : FaultKind.values()) {
             assertTrue(page.contains("`" + kind.text() + "`") || page.contains("`" + kind.text() + "("), kind::text);
         }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.gson.JsonParser;
+import dev.balsa.chaos.check.Anomaly;
 import dev.balsa.chaos.check.Judge;
 import dev.balsa.chaos.check.Judgement;
 import dev.balsa.chaos.history.AckLevel;
@@ -22,7 +23,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -57,7 +60,7 @@ class ReportTest {
         assertTrue(page.contains("orders-0 acknowledged nothing for 450 ms, faults [1]"), "no unavailability");
         assertTrue(page.contains("broker 2 leads orders-0 in term 2"), "no election");
         assertTrue(page.contains("1 kill leader(orders-0), brokers [1], at 500 ms for 1.00 s"), "no fault");
-        assertTrue(page.contains("4  {&quot;t&quot;:10000000"), "no line of the history as evidence");
+        assertTrue(page.contains("4  {\"t\":10000000"), "no line of the history as evidence");
     }
 
     @Test
@@ -71,8 +74,8 @@ class ReportTest {
                     .matcher(page)
                     .find());
             assertFalse(Pattern.compile("(?i)url\\(|@import").matcher(page).find());
-            assertTrue(page.contains("default-src &#39;none&#39;"));
-            assertTrue(page.contains("prefers-color-scheme:dark"));
+            assertTrue(page.contains("default-src 'none'"));
+            assertTrue(page.contains("prefers-color-scheme: dark"));
             assertTrue(page.contains("width=device-width"));
         }
     }
@@ -85,6 +88,46 @@ class ReportTest {
             assertTrue(page.contains("<b>PASSED</b>"), "seed " + seed);
             assertFalse(page.contains("NaN") || page.contains("Infinity"), "seed " + seed);
         }
+    }
+
+    @Test
+    void bannerNamesTheViolatedSafetyProperty() throws IOException {
+        String banner = banner("lost-write/hole");
+        assertTrue(banner.contains("verdict failed") && banner.contains("Safety violation"), banner);
+        assertTrue(banner.contains("lost-write") && banner.contains(Anomaly.LOST_WRITE.promise()), banner);
+        assertFalse(banner.contains("Liveness"), banner);
+    }
+
+    @Test
+    void bannerDoesNotPresentSlownessAsDataLoss() throws IOException {
+        String banner = banner("slow-recovery/too-late");
+        assertTrue(banner.contains("verdict liveness") && banner.contains("slow-recovery"), banner);
+        assertTrue(banner.contains("No safety violation was found"), banner);
+        assertFalse(banner.contains("lost data"), banner);
+    }
+
+    @Test
+    void everyFaultHasALabelThatOverlapsNoOther() throws IOException {
+        Judgement result = Judge.judge(new SampleHistory(1, 200_000));
+        TimelineLayout layout = TimelineLayout.of(result);
+        List<TimelineLayout.Label> labels = layout.groups().stream()
+                .filter(group -> group.style().equals("fault"))
+                .map(group -> (TimelineLayout.Label) group.shapes().getLast())
+                .toList();
+        assertTrue(labels.size() > 5);
+        assertEquals(result.faults().size(), labels.size());
+        Map<Double, Double> rowEnds = new HashMap<>();
+        for (TimelineLayout.Label label : labels) {
+            double end = label.x() + label.text().length() * TimelineLayout.CHAR_WIDTH;
+            assertTrue(label.x() >= rowEnds.getOrDefault(label.y(), 0.0) && end <= layout.width(), label::toString);
+            rowEnds.put(label.y(), end);
+        }
+    }
+
+    private static String banner(String history) throws IOException {
+        String page = page(HistoryFile.open(Path.of("src/test/resources/histories", history + ".jsonl")));
+        int start = page.indexOf("<div class=\"verdict");
+        return page.substring(start, page.indexOf("</div>", start));
     }
 
     private static String page(History history) throws IOException {
