@@ -1,6 +1,9 @@
 package dev.balsa.broker;
 
 import dev.balsa.broker.client.ClientMemory;
+import dev.balsa.broker.cluster.health.BrokerInspector;
+import dev.balsa.broker.cluster.health.HealthChecker;
+import dev.balsa.broker.cluster.health.HealthPeers;
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ControllerVoter;
 import dev.balsa.broker.config.Endpoint;
@@ -38,6 +41,8 @@ import dev.balsa.broker.rpc.FetchService;
 import dev.balsa.broker.rpc.GroupServices;
 import dev.balsa.broker.rpc.ProduceService;
 import dev.balsa.broker.rpc.ProducerIdBlocks;
+import dev.balsa.broker.rpc.ReportClient;
+import dev.balsa.broker.rpc.ReportService;
 import dev.balsa.broker.session.BrokerSession;
 import dev.balsa.broker.session.BrokerVitals;
 import dev.balsa.broker.session.ControllerLink;
@@ -110,6 +115,8 @@ public final class Broker implements AutoCloseable {
     private final Server peerServer;
     private final Server clientServer;
     private final BrokerSession session;
+    private final BrokerInspector inspector;
+    private final HealthChecker health;
     /** Set by housekeeping, before which nothing is ready. */
     private volatile boolean caughtUp;
 
@@ -141,7 +148,7 @@ public final class Broker implements AutoCloseable {
             clients = new ClientMemory(ports.clock(), ClientMemory.Limits.DEFAULT);
             publisher = new MetadataPublisher(storage.loaded());
             leaderships = new LeadershipTable(identity.brokerId(), MAX_KNOWN_GROUPS);
-            leaders = new KnownLeaders(publisher, leaderships);
+            leaders = new KnownLeaders(publisher, leaderships, this::isDead);
             addresses = new ClusterAddresses(storage.controllers(), publisher, settings.controllerAddresses());
             network = opened.add("network threads", ports.platform().network());
             transport = opened.add("peer transport", transport());
@@ -178,7 +185,7 @@ public final class Broker implements AutoCloseable {
             EndpointChannels clientChannels =
                     opened.add("forwarded calls", new EndpointChannels(leaders::endpoint, network.calls()));
             GroupServices groups = groupServices(link, peerChannels);
-            peerServer = startPeerServer(new ControllerService(calls), groups.forPeers());
+
             session = new BrokerSession(
                     identity.brokerId(),
                     this::registration,
@@ -188,6 +195,22 @@ public final class Broker implements AutoCloseable {
                     this::vitals,
                     ports.clock(),
                     fatal);
+            HealthPeers healthPeers = new ReportClient(
+                    identity,
+                    publisher,
+                    addresses,
+                    transport::isConnected,
+                    opened.add("health checks", new EndpointChannels(addresses::endpoint, network.calls())),
+                    clientChannels);
+            inspector = inspector(healthPeers);
+            health = new HealthChecker(
+                    inspector,
+                    healthPeers,
+                    publisher,
+                    () -> controllerSeats().wish().replicas(),
+                    threads.control(),
+                    ports.clock());
+            peerServer = startPeerServer(new ControllerService(calls), groups.forPeers());
             clientServer = startClientServer(clientChannels, link, groups);
             scheduleHousekeeping(link);
             complete = true;
@@ -222,6 +245,11 @@ public final class Broker implements AutoCloseable {
     /** What becomes of its disk. */
     DiskCare disk() {
         return disk;
+    }
+
+    /** Requires two witnesses: a broker that only this one or only the controller cannot reach may still serve clients. */
+    private boolean isDead(int brokerId) {
+        return !session.isAlive(brokerId) && !transport.isConnected(brokerId);
     }
 
     private static int cores() {
@@ -331,11 +359,7 @@ public final class Broker implements AutoCloseable {
                 ports.wallClock(),
                 ports.clock(),
                 this::controllerStatusChanged,
-                new ControllerSeats(
-                        storage.controllers().stream()
-                                .map(ControllerVoter::replicaId)
-                                .toList(),
-                        publisher),
+                controllerSeats(),
                 settings.retention(ports, publisher),
                 new FlushedState(
                         storage.state(),
@@ -356,6 +380,25 @@ public final class Broker implements AutoCloseable {
                     return made[0];
                 });
         return Objects.requireNonNull(made[0], "the host asks for the listener while it starts the group");
+    }
+
+    private ControllerSeats controllerSeats() {
+        return new ControllerSeats(
+                storage.controllers().stream().map(ControllerVoter::replicaId).toList(), publisher);
+    }
+
+    private BrokerInspector inspector(HealthPeers peers) {
+        BrokerInspector.Sources sources = new BrokerInspector.Sources(
+                storage.self(),
+                publisher,
+                host,
+                replicas,
+                storage.logs(),
+                disk,
+                session::isReady,
+                List::of,
+                BrokerSettings.TICK_MS);
+        return new BrokerInspector(sources, peers, threads.control(), ports.clock());
     }
 
     private void controllerStatusChanged(RaftStatus status) {
@@ -401,6 +444,7 @@ public final class Broker implements AutoCloseable {
                         .addService(transport.start(faults.inFrontOf(host)))
                         .addService(controllerService)
                         .addService(positions)
+                        .addService(new ReportService(identity, inspector))
                         .addService(new EntrySource(identity.clusterId(), storage.logs())),
                 "peer.listener",
                 endpoint);
@@ -426,7 +470,7 @@ public final class Broker implements AutoCloseable {
         ControlServices.of(new ControlServices.Needs(
                         identity,
                         controller,
-                        liveness,
+                        health,
                         publisher,
                         leaders,
                         session,

@@ -32,7 +32,7 @@ import java.util.TreeMap;
 
 /** A configuration as the parts of a broker take it. What the options say about each other has been checked. */
 public final class BrokerSettings {
-    private static final int TICK_MS = 50;
+    static final int TICK_MS = 50;
     private static final int EARLY_ELECTION_TICKS = 4;
     private static final int JOURNAL_BLOCK_BYTES = 4 << 10;
     private static final int SEGMENT_INDEX_INTERVAL_BYTES = 16 << 10;

@@ -12,7 +12,9 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
@@ -62,6 +64,7 @@ final class GroupCommit {
     private final Queue<ControlRequest> control = new ConcurrentLinkedQueue<>();
     private final Queue<GroupStorage> hints = new ConcurrentLinkedQueue<>();
     private final Queue<CompletableFuture<Void>> drained = new ConcurrentLinkedQueue<>();
+    private final AtomicReference<@Nullable CompletableFuture<Void>> syncProbe = new AtomicReference<>();
     private final AtomicLong queuedBytes = new AtomicLong();
     /** Writes without data that wait: votes must not wait for the room that a batch before them does not find. */
     private final AtomicLong waitingControl = new AtomicLong();
@@ -175,6 +178,14 @@ final class GroupCommit {
         return partsDone.get();
     }
 
+    /** Requests an fsync. Callers share the pending request, so a stalled disk accumulates none. */
+    Future<Void> probeSync() {
+        CompletableFuture<Void> created = new CompletableFuture<>();
+        CompletableFuture<Void> pending = syncProbe.compareAndExchange(null, created);
+        wakeJournal.run();
+        return pending == null ? created : pending;
+    }
+
     /** Completed once everything handed in before is durable, or never will be. */
     void whenDrained(CompletableFuture<Void> done) {
         drained.add(done);
@@ -195,6 +206,11 @@ final class GroupCommit {
             return false;
         }
         try {
+            CompletableFuture<Void> probe = syncProbe.getAndSet(null);
+            if (probe != null) {
+                journal.force();
+                probe.complete(null);
+            }
             return drain();
         } catch (IOException | RuntimeException | Error e) {
             // Never tried again: after a failed sync the kernel may call pages clean that never reached the disk.

@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
@@ -402,6 +403,15 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
      */
     public long syncNanos() {
         return syncs.nanos();
+    }
+
+    /**
+     * Has the journal thread fsync the journal, which reveals a stalled disk even when nothing is being written. Thread-safe.
+     *
+     * @return done once an fsync that started after this call has succeeded; never done if the disk has failed
+     */
+    public Future<Void> probeSync() {
+        return commit.probeSync();
     }
 
     /** Null if there is no such group. Any thread. */

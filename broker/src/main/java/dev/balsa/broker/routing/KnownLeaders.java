@@ -11,13 +11,17 @@ import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.topic.PartitionId;
 import dev.balsa.raft.GroupId;
 import java.util.List;
+import java.util.function.IntPredicate;
 
 /** Joins the metadata image, which knows no leaders, with the leadership table, which knows no topics. */
 public final class KnownLeaders implements LeaderLookup {
     private final MetadataSource metadata;
     private final LeadershipTable leaderships;
+    private final IntPredicate isDead;
 
-    public KnownLeaders(MetadataSource metadata, LeadershipTable leaderships) {
+    /** @param isDead tests a broker id; a dead broker is not returned as a leader even if no successor was elected */
+    public KnownLeaders(MetadataSource metadata, LeadershipTable leaderships, IntPredicate isDead) {
+        this.isDead = isDead;
         this.metadata = metadata;
         this.leaderships = leaderships;
     }
@@ -41,6 +45,9 @@ public final class KnownLeaders implements LeaderLookup {
         Leadership leadership = leaderships.leadership(group);
         if (leadership == null) {
             return LeaderAddress.UNKNOWN;
+        }
+        if (isDead.test(leadership.brokerId())) {
+            return new LeaderAddress(LeaderAddress.UNKNOWN_ID, "", leadership.term());
         }
         return new LeaderAddress(leadership.brokerId(), endpoint(leadership.brokerId()), leadership.term());
     }

@@ -1,6 +1,6 @@
 package dev.balsa.broker.rpc;
 
-import dev.balsa.broker.controller.BrokerLiveness;
+import dev.balsa.broker.cluster.health.HealthChecker;
 import dev.balsa.broker.controller.MetadataGroup;
 import dev.balsa.broker.group.host.Coordinators;
 import dev.balsa.broker.metadata.MetadataSource;
@@ -28,7 +28,7 @@ public final class ControlServices {
     public record Needs(
             BrokerIdentity identity,
             MetadataGroup controller,
-            BrokerLiveness liveness,
+            HealthChecker health,
             MetadataSource metadata,
             KnownLeaders leaders,
             BrokerSession session,
@@ -65,12 +65,8 @@ public final class ControlServices {
                         needs.clock()),
                 new ClusterService(
                         needs.identity(),
-                        needs.controller(),
-                        router,
-                        needs.liveness(),
-                        needs.leaders(),
+                        needs.health(),
                         new ReplicaStatuses(needs.host(), needs.replicas(), needs.coordinators()),
-                        new DataDirectoryStatuses(needs.logs()),
-                        needs.clock()));
+                        new DataDirectoryStatuses(needs.logs())));
     }
 }

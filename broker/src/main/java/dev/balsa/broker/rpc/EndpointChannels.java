@@ -2,6 +2,7 @@ package dev.balsa.broker.rpc;
 
 import dev.balsa.broker.routing.BrokerChannels;
 import io.grpc.Channel;
+import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import java.util.HashMap;
 import java.util.Map;
@@ -34,6 +35,11 @@ public final class EndpointChannels implements BrokerChannels, AutoCloseable {
         }
         Open open = channels.get(brokerId);
         if (open != null && open.endpoint().equals(endpoint)) {
+            if (open.channel().getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
+                // gRPC would fail calls for up to two minutes of backoff after the broker is back. Callers pace their
+                // own retries.
+                open.channel().resetConnectBackoff();
+            }
             return open.channel();
         }
         if (open != null) {

@@ -9,6 +9,7 @@ import java.lang.System.Logger.Level;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
@@ -18,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class OutgoingLane implements LaneConnection.Events {
     private static final System.Logger LOG = System.getLogger(OutgoingLane.class.getName());
+
+    private static final long FIRST_WARNING_NANOS = TimeUnit.SECONDS.toNanos(3);
+    private static final long WARNING_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     /** Hears of the lane, on any thread. */
     interface Owner {
@@ -51,6 +55,7 @@ final class OutgoingLane implements LaneConnection.Events {
     private boolean isPeerSeen;
     private long connectingSinceNanos;
     private long lastSentNanos;
+    private long nextWarningNanos;
     private String lastRejection = "";
     private volatile boolean isUp;
 
@@ -60,6 +65,7 @@ final class OutgoingLane implements LaneConnection.Events {
         this.kind = kind;
         this.ports = ports;
         this.owner = owner;
+        this.nextWarningNanos = ports.clock().nanos() + FIRST_WARNING_NANOS;
         this.backoff = new Backoff(settings.reconnectMin(), settings.reconnectMax(), ports.random());
         int maxBytes = kind == LaneKind.DATA ? settings.dataQueueBytes() : settings.controlQueueBytes();
         this.queue = new FrameQueue(settings, ports.leaderships(), ports.self().brokerId(), maxBytes);
@@ -264,12 +270,25 @@ final class OutgoingLane implements LaneConnection.Events {
         dropQueue();
         if (wasUp) {
             ports.counters().connectionsLost.increment();
+            nextWarningNanos = ports.clock().nanos() + FIRST_WARNING_NANOS;
             LOG.log(Level.INFO, () -> "lane " + kind + " to broker " + peerId + " is lost: " + reason);
         }
         if (wasTried) {
+            warnUnreachable(loss == Loss.REFUSED ? "connection refused" : reason);
             owner.laneLost(this, loss, wasUp);
         }
         scheduleConnect();
+    }
+
+    private void warnUnreachable(String reason) {
+        long now = ports.clock().nanos();
+        if (kind == LaneKind.CONTROL && now - nextWarningNanos >= 0) {
+            nextWarningNanos = now + WARNING_INTERVAL_NANOS;
+            LOG.log(
+                    Level.WARNING,
+                    () -> "Cannot reach broker " + peerId + " at " + address + " (" + reason
+                            + "); retrying. Check that it is running and that the address is correct");
+        }
     }
 
     private void scheduleConnect() {

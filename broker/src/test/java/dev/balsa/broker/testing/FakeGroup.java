@@ -187,7 +187,8 @@ public final class FakeGroup implements RaftGroup {
     /** A member that begins anew needs everything after this index. */
     public void pin(long index, long ticksSinceContact) {
         pinnedIndex = index;
-        peers = List.of(new PeerStatus(replica(2), PeerStatus.Standing.VOTER, index, ticksSinceContact, false, true));
+        peers = List.of(
+                new PeerStatus(replica(2), PeerStatus.Standing.VOTER, index, ticksSinceContact, false, true, false));
     }
 
     /** Answers to proposals wait until they are let go. */

@@ -2,6 +2,7 @@ package dev.balsa.chaos.virtual;
 
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
+import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
@@ -154,5 +155,11 @@ final class VirtualChannel extends ManagedChannel {
     @Override
     public boolean awaitTermination(long timeout, TimeUnit unit) {
         return isShutdown;
+    }
+
+    /** Simulated calls connect individually, so there is no reconnect backoff. */
+    @Override
+    public ConnectivityState getState(boolean requestConnection) {
+        return ConnectivityState.IDLE;
     }
 }

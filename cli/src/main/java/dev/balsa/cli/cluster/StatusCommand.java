@@ -60,15 +60,10 @@ final class StatusCommand implements Callable<Integer> {
                     broker.leaders(),
                     broker.replicas(),
                     disk(broker),
-                    broker.lastContactMs() < 0 ? "never" : broker.lastContactMs() + " ms ago");
+                    broker.lastContactMs() < 0 ? "unknown" : broker.lastContactMs() + " ms ago");
         }
         table.lines().forEach(terminal::line);
-        if (!cluster.leaderless().isEmpty()) {
-            terminal.line("without a leader: " + cluster.leaderless());
-        }
-        if (!cluster.underReplicated().isEmpty()) {
-            terminal.line("with a replica on a dead broker: " + cluster.underReplicated());
-        }
+        cluster.problems().forEach(problem -> terminal.line(problem.message()));
     }
 
     private static String disk(BrokerDescription broker) {
@@ -91,6 +86,18 @@ final class StatusCommand implements Callable<Integer> {
         document.put(
                 "under_replicated",
                 cluster.underReplicated().stream().map(String::valueOf).toList());
+        document.put("healthy", cluster.isHealthy());
+        document.put(
+                "problems",
+                cluster.problems().stream().map(StatusCommand::document).toList());
+        return document;
+    }
+
+    private static Map<String, Object> document(ClusterDescription.Problem problem) {
+        Map<String, Object> document = new LinkedHashMap<>();
+        document.put("kind", problem.kind());
+        document.put("broker", problem.broker());
+        document.put("message", problem.message());
         return document;
     }
 

@@ -5,7 +5,9 @@ import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.OutputFormat;
 import dev.balsa.cli.Terminal;
 import dev.balsa.client.admin.BalsaAdmin;
+import dev.balsa.client.admin.ReplicationDescription;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -13,7 +15,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "describe",
-        description = "Shows a topic, its partitions and their leaders.",
+        description = "Shows a topic's options and each partition's leader, in-sync replicas and offsets.",
         footer = {"", "Example:", "  balsa topic describe logs"})
 final class DescribeCommand implements Callable<Integer> {
     @Mixin
@@ -31,7 +33,8 @@ final class DescribeCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
-            TopicView.show(admin.describeTopic(topic), terminal, format);
+            List<ReplicationDescription> replication = admin.describeReplication(topic);
+            TopicView.show(admin.describeTopic(topic), replication, terminal, format);
         }
         return ExitCode.OK;
     }

@@ -1,11 +1,13 @@
 package dev.balsa.client.admin;
 
 import dev.balsa.client.TopicPartition;
+import dev.balsa.proto.v1.ClusterBroker;
 import dev.balsa.proto.v1.CreateTopicResponse;
 import dev.balsa.proto.v1.DataDirectoryStatus;
 import dev.balsa.proto.v1.GetClusterResponse;
 import dev.balsa.proto.v1.GetTopicResponse;
 import dev.balsa.proto.v1.PartitionMetadata;
+import dev.balsa.proto.v1.PartitionReplication;
 import dev.balsa.proto.v1.ReplicaStatus;
 import dev.balsa.proto.v1.TopicMetadata;
 import java.util.List;
@@ -79,7 +81,38 @@ final class Answers {
                 answer.getTopics(),
                 answer.getPartitions(),
                 answer.getLeaderlessList().stream().map(Answers::partition).toList(),
-                answer.getUnderReplicatedList().stream().map(Answers::partition).toList());
+                answer.getUnderReplicatedList().stream().map(Answers::partition).toList(),
+                problems(answer));
+    }
+
+    private static List<ClusterDescription.Problem> problems(GetClusterResponse response) {
+        boolean isDegraded = response.getLeaderlessCount() + response.getUnderReplicatedCount() > 0
+                || !response.getBrokersList().stream().allMatch(ClusterBroker::getAlive);
+        if (isDegraded && !response.hasHealthy()) {
+            return List.of(new ClusterDescription.Problem(
+                    "UNDER_REPLICATED", -1, "brokers or replicas are down; connect to an upgraded broker for details"));
+        }
+        return response.getProblemsList().stream()
+                .map(problem ->
+                        new ClusterDescription.Problem(problem.getKind(), problem.getBrokerId(), problem.getMessage()))
+                .toList();
+    }
+
+    static ReplicationDescription replication(PartitionReplication partition) {
+        return new ReplicationDescription(
+                partition.getPartition(),
+                partition.getLeaderId(),
+                partition.getLeaderEpoch(),
+                partition.getLogStartOffset(),
+                partition.getHighWatermark(),
+                partition.getReplicasList().stream()
+                        .map(replica -> new ReplicationDescription.Replica(
+                                replica.getBrokerId(),
+                                replica.getState(),
+                                replica.getMatchIndex(),
+                                replica.getLagEntries(),
+                                replica.getLastContactMs()))
+                        .toList());
     }
 
     static ReplicaDescription replica(ReplicaStatus replica) {

@@ -13,6 +13,7 @@ import dev.balsa.proto.v1.ClusterServiceGrpc;
 import dev.balsa.proto.v1.CreateTopicRequest;
 import dev.balsa.proto.v1.DeleteRecordsRequest;
 import dev.balsa.proto.v1.DeleteTopicRequest;
+import dev.balsa.proto.v1.DescribeReplicationRequest;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.GetClusterRequest;
 import dev.balsa.proto.v1.GetTopicRequest;
@@ -271,7 +272,23 @@ public final class BalsaAdmin implements AutoCloseable {
                 .build();
     }
 
+    /**
+     * Returns the leader, offsets and replica progress of each partition of a topic, ordered by partition. Needs no controller quorum.
+     *
+     * @throws BalsaException with reason {@code UNKNOWN_TOPIC} if the topic does not exist
+     */
+    public List<ReplicationDescription> describeReplication(String topic) {
+        calls.preferResponsiveBroker();
+        DescribeReplicationRequest request =
+                DescribeReplicationRequest.newBuilder().setTopic(topic).build();
+        return ask(ClusterServiceGrpc.getDescribeReplicationMethod(), request).getPartitionsList().stream()
+                .map(Answers::replication)
+                .toList();
+    }
+
+    /** Checks the health of the cluster. Needs no controller quorum; takes up to three seconds if a broker is unresponsive. */
     public ClusterDescription describeCluster() {
+        calls.preferResponsiveBroker();
         ClusterDescription cluster =
                 Answers.cluster(ask(ClusterServiceGrpc.getGetClusterMethod(), GetClusterRequest.getDefaultInstance()));
         calls.learn(cluster.brokers().stream().map(BrokerDescription::endpoint).toList());

@@ -7,6 +7,10 @@ import dev.balsa.client.net.Backoff;
 import dev.balsa.client.net.BrokerChannels;
 import dev.balsa.client.net.BrokerFailure;
 import dev.balsa.client.net.ChannelFactory;
+import dev.balsa.client.net.UnaryCalls;
+import dev.balsa.proto.v1.GetMetadataRequest;
+import dev.balsa.proto.v1.GetMetadataResponse;
+import dev.balsa.proto.v1.MetadataServiceGrpc;
 import dev.balsa.proto.v1.Reason;
 import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
@@ -16,9 +20,14 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
 import java.net.ConnectException;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
@@ -27,6 +36,7 @@ import org.jspecify.annotations.Nullable;
 /** Blocking calls to whichever broker answers: brokers forward what another one has to do. */
 final class BrokerCalls implements AutoCloseable {
     private static final int MAX_BROKERS = 1000;
+    private static final long PROBE_GRACE_MS = 200;
 
     private final BrokerChannels channels;
     private final Set<String> endpoints;
@@ -134,6 +144,48 @@ final class BrokerCalls implements AutoCloseable {
         } catch (CallFailed failed) {
             throw failed.failure.toException(failed.neverSent);
         }
+    }
+
+    /**
+     * Probes all brokers at once and moves the best one to the front, so that a frozen broker does not cost the next call a request
+     * timeout. The best broker has the newest metadata among those that respond shortly after the first; ties keep their order.
+     */
+    void preferResponsiveBroker() {
+        List<String> candidates = snapshot();
+        if (candidates.size() < 2) {
+            return;
+        }
+        record Probe(String endpoint, long metadataVersion) {}
+        long timeoutMs = Math.min(requestTimeoutMs, callTimeoutMs);
+        BlockingQueue<Probe> probes = new ArrayBlockingQueue<>(candidates.size());
+        // No topic has an empty name, which keeps the responses small.
+        GetMetadataRequest request =
+                GetMetadataRequest.newBuilder().addTopics("").build();
+        UnaryCalls calls = new UnaryCalls(channels, Runnable::run);
+        for (String endpoint : candidates) {
+            calls.start(endpoint, MetadataServiceGrpc.getGetMetadataMethod(), request, timeoutMs, outcome -> {
+                long version = outcome instanceof UnaryCalls.Outcome.Answer<GetMetadataResponse> response
+                        ? response.value().getMetadataVersion()
+                        : -1;
+                probes.add(new Probe(endpoint, version));
+            });
+        }
+        Map<String, Long> versions = new HashMap<>();
+        try {
+            for (int pending = candidates.size(); pending > 0; pending--) {
+                Probe probe = probes.poll(versions.isEmpty() ? timeoutMs : PROBE_GRACE_MS, TimeUnit.MILLISECONDS);
+                if (probe == null) {
+                    break;
+                }
+                if (probe.metadataVersion() >= 0) {
+                    versions.put(probe.endpoint(), probe.metadataVersion());
+                }
+            }
+        } catch (InterruptedException e) {
+            throw new InterruptedClientException("interrupted while probing brokers", e);
+        }
+        candidates.sort(Comparator.comparingLong(endpoint -> -versions.getOrDefault(endpoint, -1L)));
+        candidates.forEach(this::askLast);
     }
 
     /** Remembers brokers, for when those named at first are gone. */

@@ -1,12 +1,12 @@
 package dev.balsa.client.admin;
 
 /**
- * A registered broker, as the controller's leader sees it.
+ * A registered broker, as a health check found it.
  *
  * @param endpoint host:port for clients
  * @param incarnation of its data directory
  * @param controllerVoter it votes on metadata
- * @param lastContactMs since it was last heard from; -1 if never
+ * @param lastContactMs since it was last heard from; -1 if unknown
  * @param leaders partitions it leads
  * @param replicas partitions it holds
  * @param disk what its disk takes, as it last said: OPEN, CONGESTED, READ_ONLY while it is full, FAILED; empty if unknown

@@ -4,11 +4,12 @@ import dev.balsa.client.TopicPartition;
 import java.util.List;
 
 /**
- * The cluster, as the controller's leader sees it.
+ * The state of the cluster, from reports that all reachable brokers made for this request.
  *
- * @param controller broker id of the controller's leader, -1 if there is none
- * @param leaderless partitions that nobody is known to lead
- * @param underReplicated partitions with a replica on a broker that is not alive, or on a disk that is gone; the controllers' own as {@code __metadata-0}
+ * @param controller broker id of the active controller, -1 if there is none
+ * @param leaderless partitions without a reachable leader that is in contact with a majority of the voters
+ * @param underReplicated partitions with a replica that is not in sync; the metadata log is listed as {@code __metadata-0}
+ * @param problems empty if the cluster is healthy
  */
 public record ClusterDescription(
         String clusterId,
@@ -18,18 +19,26 @@ public record ClusterDescription(
         int topics,
         int partitions,
         List<TopicPartition> leaderless,
-        List<TopicPartition> underReplicated) {
+        List<TopicPartition> underReplicated,
+        List<Problem> problems) {
+    /**
+     * One cause of an unhealthy cluster.
+     *
+     * @param kind a stable name such as {@code LEADERLESS}; see {@code balsa.v1.ClusterProblem}
+     * @param broker the affected broker, or -1 if the problem is not specific to one
+     * @param message cause and remedy, for operators
+     */
+    public record Problem(String kind, int broker, String message) {}
+
     public ClusterDescription {
         brokers = List.copyOf(brokers);
         leaderless = List.copyOf(leaderless);
         underReplicated = List.copyOf(underReplicated);
+        problems = List.copyOf(problems);
     }
 
-    /** Every broker alive, every partition led and fully replicated. */
+    /** If true, every partition with three or more replicas survives the loss of any one broker. */
     public boolean isHealthy() {
-        return controller >= 0
-                && leaderless.isEmpty()
-                && underReplicated.isEmpty()
-                && brokers.stream().allMatch(BrokerDescription::alive);
+        return problems.isEmpty();
     }
 }

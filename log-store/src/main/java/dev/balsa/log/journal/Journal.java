@@ -88,6 +88,11 @@ public final class Journal implements AutoCloseable {
         return nextLsn;
     }
 
+    /** Fsyncs the current file without writing a frame. */
+    public void force() throws IOException {
+        writer.force();
+    }
+
     /**
      * Writes one frame and makes it durable.
      *

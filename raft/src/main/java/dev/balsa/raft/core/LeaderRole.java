@@ -359,7 +359,8 @@ final class LeaderRole implements RoleState {
                 peer.matchIndex(),
                 state.tick() - peer.contactTick(),
                 membership.isCaughtUp(peer),
-                peer.mode() == PeerProgress.Mode.RESTART);
+                peer.mode() == PeerProgress.Mode.RESTART,
+                peer.mode() == PeerProgress.Mode.STREAM);
     }
 
     // ---- reads and transfer -------------------------------------------------------------------------------------

@@ -10,6 +10,7 @@ import dev.balsa.raft.ReplicaId;
  * @param ticksSinceContact since anything of this term was heard from it
  * @param isCaughtUp it has what was committed a heartbeat ago: a learner may be promoted
  * @param isRestarting its log ends before the leader's begins, and a newer beginning is being sent to it
+ * @param isReplicating its log is known to match the leader's, so the leader neither probes it nor sends it a snapshot
  */
 public record PeerStatus(
         ReplicaId replica,
@@ -17,7 +18,8 @@ public record PeerStatus(
         long matchIndex,
         long ticksSinceContact,
         boolean isCaughtUp,
-        boolean isRestarting) {
+        boolean isRestarting,
+        boolean isReplicating) {
     public enum Standing {
         VOTER,
         LEARNER,

@@ -54,7 +54,7 @@ final class HostedGroup implements RaftGroup {
     private int readsUnderWay;
     private boolean isTouched;
     private boolean isDead;
-    private boolean isHaltTold;
+    private @Nullable String haltReason;
     private boolean ledBefore;
     private boolean isStopping;
 
@@ -167,6 +167,11 @@ final class HostedGroup implements RaftGroup {
     public RaftStatus status() {
         catchUp();
         return core.status();
+    }
+
+    @Override
+    public @Nullable String haltReason() {
+        return haltReason;
     }
 
     /** Time stands still for a replica that has ended. */
@@ -442,8 +447,8 @@ final class HostedGroup implements RaftGroup {
 
     private void halt(String reason) {
         isDead = true;
-        if (!isHaltTold) {
-            isHaltTold = true;
+        if (haltReason == null) {
+            haltReason = reason;
             LOG.log(Level.ERROR, () -> id + " replica " + self + " has halted: " + reason);
             endCalls();
             tell(application -> application.halted(reason));

@@ -9,6 +9,7 @@ import dev.balsa.raft.membership.Configuration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -130,6 +131,11 @@ public final class MultiRaftHost implements RaftHost {
     @Override
     public @Nullable RaftGroup group(GroupId id) {
         return groups.get(id);
+    }
+
+    /** Returns the hosted groups, ordered by id. Thread-safe. */
+    public List<RaftGroup> groups() {
+        return List.copyOf(new TreeMap<>(groups).values());
     }
 
     /** Messages that were for no replica here, since the start. */

@@ -72,6 +72,11 @@ public interface RaftGroup {
 
     RaftStatus status();
 
+    /** Returns the cause if this replica has halted, otherwise null. */
+    default @Nullable String haltReason() {
+        return null;
+    }
+
     /**
      * Whether this replica may serve reads as leader at this moment: it leads, has committed in its term, and a majority
      * answered a heartbeat sent less than an election timeout before {@code nowNanos}. Checked against the clock, not

@@ -1,0 +1,168 @@
+package dev.balsa.broker.cluster.health;
+
+import dev.balsa.broker.disk.DiskCare;
+import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.partition.PartitionReplica;
+import dev.balsa.broker.partition.Replicas;
+import dev.balsa.broker.session.BrokerVitals;
+import dev.balsa.log.JournaledLogStore;
+import dev.balsa.log.LogDirectories;
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.core.RaftStatus;
+import dev.balsa.raft.core.Role;
+import dev.balsa.raft.runtime.MonotonicClock;
+import dev.balsa.raft.runtime.MultiRaftHost;
+import dev.balsa.raft.runtime.RaftGroup;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/** Produces this broker's {@link BrokerReport} by probing its disks, peers and followers. Thread-safe; never blocks. */
+public final class BrokerInspector {
+    /** The time that a disk has for an fsync, a peer for a round trip, and a follower for catching up. */
+    static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+    private static final long SAMPLE_INTERVAL_MS = 100;
+
+    /**
+     * The parts of the broker that are inspected.
+     *
+     * @param ready supplies {@link BrokerReport#ready}
+     * @param divergences supplies {@link BrokerReport#divergences}
+     * @param tickMs the length of a Raft tick in milliseconds
+     */
+    public record Sources(
+            ReplicaId self,
+            MetadataSource metadata,
+            MultiRaftHost host,
+            Replicas replicas,
+            LogDirectories logs,
+            DiskCare disk,
+            BooleanSupplier ready,
+            Supplier<List<String>> divergences,
+            long tickMs) {}
+
+    private final Sources sources;
+    private final HealthPeers peers;
+    private final ScheduledExecutorService scheduler;
+    private final MonotonicClock clock;
+
+    public BrokerInspector(
+            Sources sources, HealthPeers peers, ScheduledExecutorService scheduler, MonotonicClock clock) {
+        this.sources = sources;
+        this.peers = peers;
+        this.scheduler = scheduler;
+        this.clock = clock;
+    }
+
+    int brokerId() {
+        return sources.self().brokerId();
+    }
+
+    /**
+     * Starts an inspection, which ends when every probe has a result or after two seconds.
+     *
+     * @param topic restricts the report to the replicas of one topic; empty selects all
+     * @return the report; stays incomplete while an event loop is blocked
+     */
+    public CompletableFuture<BrokerReport> inspect(String topic) {
+        return new Inspection(topic).sample();
+    }
+
+    /** One inspection. Its samples run one after another. */
+    private final class Inspection {
+        private final String topic;
+        private final long deadlineNanos = clock.nanos() + TIMEOUT.toNanos();
+        private final long metadataVersion = sources.metadata().image().version();
+        private final List<Future<Void>> syncs = sources.logs().stores().stream()
+                .map(JournaledLogStore::probeSync)
+                .toList();
+        private final Map<Integer, CompletableFuture<Boolean>> pings = new TreeMap<>();
+        private final Map<GroupId, ReplicationProbe> probes = new HashMap<>();
+
+        Inspection(String topic) {
+            this.topic = topic;
+            peers.ids().forEach(id -> pings.put(id, peers.ping(id, TIMEOUT)));
+        }
+
+        CompletableFuture<BrokerReport> sample() {
+            Map<GroupId, BrokerReport.Replica> replicas = new ConcurrentSkipListMap<>();
+            List<CompletableFuture<Void>> sampled = new ArrayList<>();
+            for (RaftGroup group : sources.host().groups()) {
+                if (topic.isEmpty() || topic.equals(group.log().descriptor().topic())) {
+                    ReplicationProbe probe =
+                            probes.computeIfAbsent(group.id(), _ -> new ReplicationProbe(sources.tickMs()));
+                    sampled.add(CompletableFuture.runAsync(
+                            () -> replicas.put(group.id(), describe(group, probe)), group::execute));
+                }
+            }
+            return CompletableFuture.allOf(sampled.toArray(CompletableFuture[]::new))
+                    .thenComposeAsync(_ -> finishOrRepeat(replicas), scheduler);
+        }
+
+        private CompletableFuture<BrokerReport> finishOrRepeat(Map<GroupId, BrokerReport.Replica> replicas) {
+            if (isConclusive(replicas) || clock.nanos() - deadlineNanos >= 0) {
+                return CompletableFuture.completedFuture(report(replicas));
+            }
+            CompletableFuture<Void> due = new CompletableFuture<>();
+            var _ = scheduler.schedule(
+                    () -> {
+                        due.complete(null);
+                    },
+                    SAMPLE_INTERVAL_MS,
+                    TimeUnit.MILLISECONDS);
+            return due.thenCompose(_ -> sample());
+        }
+
+        private boolean isConclusive(Map<GroupId, BrokerReport.Replica> replicas) {
+            return syncs.stream().allMatch(Future::isDone)
+                    && pings.values().stream().allMatch(Future::isDone)
+                    && replicas.values().stream()
+                            .flatMap(replica -> replica.progress().stream())
+                            .allMatch(progress -> progress.caughtUp()
+                                    || isUnreachable(progress.replica().brokerId()));
+        }
+
+        private boolean isUnreachable(int brokerId) {
+            CompletableFuture<Boolean> ping = pings.get(brokerId);
+            return ping != null && !(ping.getNow(false) && peers.isConnected(brokerId));
+        }
+
+        private BrokerReport report(Map<GroupId, BrokerReport.Replica> replicas) {
+            BrokerVitals vitals = sources.disk().vitals(0);
+            boolean stalled = !syncs.stream().allMatch(Future::isDone);
+            return new BrokerReport(
+                    sources.self(),
+                    sources.ready().getAsBoolean(),
+                    metadataVersion,
+                    new BrokerReport.Disk(vitals.disk(), stalled, vitals.damagedRanges(), vitals.repairedRanges()),
+                    pings.keySet().stream().filter(this::isUnreachable).toList(),
+                    sources.divergences().get(),
+                    replicas);
+        }
+    }
+
+    private BrokerReport.Replica describe(RaftGroup group, ReplicationProbe probe) {
+        RaftStatus status = group.status();
+        PartitionReplica partition = sources.replicas().find(group.id());
+        return new BrokerReport.Replica(
+                status.role() == Role.LEADER,
+                status.term(),
+                status.commitIndex(),
+                partition == null ? BrokerReport.UNKNOWN : partition.view().logStartOffset(),
+                partition == null ? BrokerReport.UNKNOWN : partition.view().highWatermark(),
+                group.haltReason(),
+                probe.sample(status, group.peers()));
+    }
+}

@@ -1,0 +1,69 @@
+package dev.balsa.broker.cluster.health;
+
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.ReplicaId;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The observations of one broker during one health check.
+ *
+ * @param ready the broker is registered and has applied the metadata log up to its registration
+ * @param metadataVersion the metadata log index that it had applied when the check started
+ * @param unreachablePeers ids of the brokers that it cannot reach
+ * @param divergences one message for each unresolved conflict between its data and the cluster's
+ */
+public record BrokerReport(
+        ReplicaId self,
+        boolean ready,
+        long metadataVersion,
+        Disk disk,
+        List<Integer> unreachablePeers,
+        List<String> divergences,
+        Map<GroupId, Replica> replicas) {
+    /** The value of an index, offset, duration or broker id that is not known. */
+    public static final int UNKNOWN = -1;
+
+    /**
+     * The condition of the broker's worst data directory.
+     *
+     * @param state the name of a {@link dev.balsa.log.StoreHealth}; empty if unknown
+     * @param stalled an fsync did not finish during the check
+     * @param corruptRanges unreadable ranges of committed entries that await repair
+     * @param repairedRanges ranges repaired since the broker started
+     */
+    public record Disk(String state, boolean stalled, int corruptRanges, long repairedRanges) {
+        static final Disk NOT_REPORTED = new Disk("", false, 0, 0);
+    }
+
+    /**
+     * A replica hosted by the broker. The offsets are {@link #UNKNOWN} for internal topics.
+     *
+     * @param haltReason null unless the replica has halted
+     * @param progress on a leader, all replicas including itself; empty on followers and on releases that do not report progress
+     */
+    public record Replica(
+            boolean leader,
+            int term,
+            long commitIndex,
+            long logStartOffset,
+            long highWatermark,
+            @Nullable String haltReason,
+            List<Progress> progress) {}
+
+    /**
+     * A leader's view of one replica.
+     *
+     * @param responding the leader received a response from it after the check started
+     * @param caughtUp it is responding and has durably stored the leader's log as of the start of the check
+     * @param lastContactMs milliseconds since its last response; {@link #UNKNOWN} if it has acknowledged nothing in this term
+     */
+    public record Progress(
+            ReplicaId replica,
+            boolean voter,
+            boolean responding,
+            boolean caughtUp,
+            long matchIndex,
+            long lastContactMs) {}
+}

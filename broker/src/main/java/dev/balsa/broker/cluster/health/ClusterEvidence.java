@@ -1,0 +1,142 @@
+package dev.balsa.broker.cluster.health;
+
+import static dev.balsa.broker.cluster.health.BrokerReport.UNKNOWN;
+
+import dev.balsa.broker.cluster.health.ClusterHealth.Kind;
+import dev.balsa.broker.controller.MetadataGroup;
+import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.TopicImage;
+import dev.balsa.broker.topic.PartitionId;
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.ReplicaId;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/**
+ * The input of one health verdict, which is a pure function of it.
+ *
+ * @param selfId the broker that collected the evidence
+ * @param controllers the intended voters of the metadata log
+ * @param reports by broker id
+ * @param failures by broker id, the reason for each missing report
+ */
+record ClusterEvidence(
+        int selfId,
+        MetadataImage image,
+        List<ReplicaId> controllers,
+        SortedMap<Integer, BrokerReport> reports,
+        Map<Integer, String> failures) {
+    private static final PartitionId METADATA = new PartitionId(MetadataGroup.TOPIC, 0);
+
+    /** Returns whether another broker knew newer metadata, so that {@link #image} may lack partitions. */
+    boolean isImageStale() {
+        return reports.values().stream().anyMatch(report -> report.metadataVersion() > image.version());
+    }
+
+    /** Returns the partitions of a topic, or an empty list if the topic is unknown. */
+    List<PartitionHealth> topic(String name) {
+        if (name.equals(METADATA.topic())) {
+            return List.of(metadataLog().health(METADATA));
+        }
+        TopicImage topic = image.topic(name);
+        return topic == null
+                ? List.of()
+                : topic.partitions().stream()
+                        .map(partition -> new PartitionEvidence(
+                                        partition.group(), image.wantedReplicas(partition), reports)
+                                .health(new PartitionId(name, partition.partition())))
+                        .toList();
+    }
+
+    private PartitionEvidence metadataLog() {
+        return new PartitionEvidence(GroupId.METADATA, controllers, reports);
+    }
+
+    ClusterHealth verdict() {
+        PartitionEvidence metadataLog = metadataLog();
+        PartitionHealth controller = metadataLog.health(METADATA);
+        List<PartitionHealth> partitions = image.topics().keySet().stream()
+                .flatMap(name -> topic(name).stream())
+                .toList();
+
+        ProblemList problems = new ProblemList();
+        if (!controller.hasLeader()) {
+            problems.add(
+                    Kind.NO_CONTROLLER,
+                    UNKNOWN,
+                    "the controller quorum has no leader, so topics cannot be changed; start a majority of brokers "
+                            + controllers.stream().map(ReplicaId::brokerId).toList()
+                            + ", or run `balsa cluster recover` if their data is lost");
+        }
+        SortedSet<Integer> expected = new TreeSet<>(image.brokers().keySet());
+        expected.add(selfId);
+        controllers.forEach(voter -> expected.add(voter.brokerId()));
+        for (int id : expected) {
+            BrokerReport report = reports.get(id);
+            if (report == null) {
+                problems.add(
+                        Kind.BROKER_UNREACHABLE,
+                        id,
+                        "broker " + id + " is dead or unreachable from broker " + selfId + " ("
+                                + failures.getOrDefault(id, "it joined during this check")
+                                + "); start it (`balsa up` restarts a local one) or check the network");
+                continue;
+            }
+            if (!report.ready()
+                    || image.broker(id) == null
+                    || metadataLog.isBehind(report.self())
+                    || (id == selfId && isImageStale())) {
+                problems.add(
+                        Kind.BROKER_NOT_READY,
+                        id,
+                        "broker " + id
+                                + " has not registered or is behind the metadata log; see its log if this persists");
+            }
+            problems.addBroker(report, reports.keySet());
+        }
+        problems.addLeaderless(partitions);
+        problems.addReplicas(
+                Stream.concat(Stream.of(controller), partitions.stream()).toList());
+        return new ClusterHealth(
+                image,
+                controller,
+                image.brokers().values().stream()
+                        .map(broker -> broker(broker, controller, partitions))
+                        .toList(),
+                partitions,
+                problems.toList());
+    }
+
+    private ClusterHealth.Broker broker(
+            BrokerRegistration broker, PartitionHealth controller, List<PartitionHealth> partitions) {
+        BrokerReport report = reports.get(broker.id());
+        List<PartitionHealth.Replica> replicas = partitions.stream()
+                .flatMap(partition -> replicasOn(broker, partition))
+                .toList();
+        long lastContactMs = Stream.concat(replicasOn(broker, controller), replicas.stream())
+                .mapToLong(PartitionHealth.Replica::lastContactMs)
+                .filter(ms -> ms != UNKNOWN)
+                .min()
+                .orElse(UNKNOWN);
+        long leaders = partitions.stream()
+                .filter(partition -> partition.leaderId() == broker.id())
+                .count();
+        return new ClusterHealth.Broker(
+                broker,
+                report != null,
+                replicasOn(broker, controller).anyMatch(PartitionHealth.Replica::voter),
+                report == null ? lastContactMs : 0,
+                (int) leaders,
+                replicas.size(),
+                report == null ? BrokerReport.Disk.NOT_REPORTED : report.disk());
+    }
+
+    private static Stream<PartitionHealth.Replica> replicasOn(BrokerRegistration broker, PartitionHealth partition) {
+        return partition.replicas().stream().filter(replica -> replica.id().equals(broker.replicaId()));
+    }
+}

@@ -1,0 +1,65 @@
+package dev.balsa.broker.cluster.health;
+
+import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.metadata.MetadataImage;
+import java.util.List;
+
+/**
+ * The result of a health check.
+ *
+ * @param image the metadata that the reports were compared with
+ * @param controller the metadata log, whose leader is the active controller
+ * @param brokers the registered brokers, ordered by id
+ * @param partitions of all topics, including internal ones
+ */
+public record ClusterHealth(
+        MetadataImage image,
+        PartitionHealth controller,
+        List<Broker> brokers,
+        List<PartitionHealth> partitions,
+        List<Problem> problems) {
+    /**
+     * One registered broker.
+     *
+     * @param alive it responded to this check
+     * @param lastContactMs 0 if alive, otherwise milliseconds since a leader heard from it, or {@link BrokerReport#UNKNOWN}
+     * @param leaders the number of partitions that it leads
+     * @param replicas the number of partitions with a replica on it
+     */
+    public record Broker(
+            BrokerRegistration registration,
+            boolean alive,
+            boolean controllerVoter,
+            long lastContactMs,
+            int leaders,
+            int replicas,
+            BrokerReport.Disk disk) {}
+
+    /**
+     * One cause of an unhealthy cluster.
+     *
+     * @param brokerId the affected broker, or {@link BrokerReport#UNKNOWN}
+     * @param message cause and remedy, for operators
+     */
+    public record Problem(Kind kind, int brokerId, String message) {}
+
+    /** The category of a problem. The names are part of the public API. */
+    public enum Kind {
+        NO_CONTROLLER,
+        BROKER_UNREACHABLE,
+        BROKER_NOT_READY,
+        PEER_UNREACHABLE,
+        DISK_FULL,
+        DISK_FAILED,
+        DISK_STALLED,
+        DISK_CORRUPT,
+        DIVERGED,
+        LEADERLESS,
+        UNDER_REPLICATED
+    }
+
+    /** If true, every partition with three or more replicas survives the loss of any one broker. */
+    public boolean isHealthy() {
+        return problems.isEmpty();
+    }
+}

@@ -1,0 +1,131 @@
+package dev.balsa.broker.cluster.health;
+
+import static dev.balsa.broker.cluster.health.BrokerReport.UNKNOWN;
+
+import dev.balsa.broker.cluster.health.BrokerReport.Progress;
+import dev.balsa.broker.cluster.health.PartitionHealth.State;
+import dev.balsa.broker.topic.PartitionId;
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.ReplicaId;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** Derives the {@link PartitionHealth} of one Raft group from the brokers' reports. */
+final class PartitionEvidence {
+    private static final BrokerReport.Replica NONE =
+            new BrokerReport.Replica(false, 0, UNKNOWN, UNKNOWN, UNKNOWN, null, List.of());
+    private static final Comparator<BrokerReport.Replica> MOST_RECENT = Comparator.comparingInt(
+                    BrokerReport.Replica::term)
+            .thenComparing(BrokerReport.Replica::leader)
+            .thenComparingLong(BrokerReport.Replica::commitIndex);
+
+    private final GroupId group;
+    private final List<ReplicaId> assigned;
+    private final Map<Integer, BrokerReport> reports;
+    private final Map<ReplicaId, Progress> progress = new LinkedHashMap<>();
+    private final BrokerReport.Replica newest;
+    private final int leaderId;
+
+    /** @param reports by broker id; brokers that did not respond are absent */
+    PartitionEvidence(GroupId group, List<ReplicaId> assigned, Map<Integer, BrokerReport> reports) {
+        this.group = group;
+        this.assigned = assigned;
+        this.reports = reports;
+        int newestId = reports.keySet().stream()
+                .filter(id -> hosted(id).haltReason() == null)
+                .max(Comparator.comparing(this::hosted, MOST_RECENT))
+                .orElse(UNKNOWN);
+        newest = hosted(newestId);
+        newest.progress().forEach(one -> progress.put(one.replica(), one));
+        if (newest.leader() && progress.isEmpty()) {
+            assigned.forEach(replica -> progress.put(replica, selfReported(replica)));
+        }
+        List<Progress> voters =
+                progress.values().stream().filter(Progress::voter).toList();
+        leaderId = voters.stream().filter(Progress::responding).count() > voters.size() / 2 ? newestId : UNKNOWN;
+    }
+
+    private BrokerReport.Replica hosted(int brokerId) {
+        BrokerReport report = reports.get(brokerId);
+        return report == null ? NONE : report.replicas().getOrDefault(group, NONE);
+    }
+
+    /** During a rolling upgrade the leader may not report progress; each replica's own commit index substitutes for it. */
+    private Progress selfReported(ReplicaId replica) {
+        BrokerReport.Replica own = hosted(replica.brokerId());
+        boolean follows = own.term() == newest.term();
+        return new Progress(
+                replica,
+                true,
+                follows,
+                follows && own.commitIndex() >= newest.commitIndex(),
+                own.commitIndex(),
+                UNKNOWN);
+    }
+
+    /** Returns whether a leader that reports progress could not confirm that {@code observer} follows its log. */
+    boolean isBehind(ReplicaId observer) {
+        Progress seen = progress.get(observer);
+        return !newest.progress().isEmpty() && !assigned.contains(observer) && (seen == null || !seen.caughtUp());
+    }
+
+    PartitionHealth health(PartitionId id) {
+        // A voter counts towards the quorum until it is removed, whether or not it is still assigned.
+        Stream<ReplicaId> voters =
+                progress.values().stream().filter(Progress::voter).map(Progress::replica);
+        return new PartitionHealth(
+                id,
+                leaderId,
+                newest.term(),
+                newest.logStartOffset(),
+                newest.highWatermark(),
+                Stream.concat(assigned.stream(), voters)
+                        .distinct()
+                        .map(this::replica)
+                        .toList());
+    }
+
+    private PartitionHealth.Replica replica(ReplicaId id) {
+        Progress seen = progress.getOrDefault(id, new Progress(id, progress.isEmpty(), false, false, UNKNOWN, UNKNOWN));
+        boolean isMatchKnown = seen.responding() || seen.matchIndex() > 0;
+        return new PartitionHealth.Replica(
+                id,
+                state(seen),
+                seen.voter(),
+                isMatchKnown ? seen.matchIndex() : UNKNOWN,
+                isMatchKnown ? Math.max(0, newest.commitIndex() - seen.matchIndex()) : UNKNOWN,
+                seen.lastContactMs(),
+                hosted(id.brokerId()).haltReason());
+    }
+
+    private State state(Progress seen) {
+        int brokerId = seen.replica().brokerId();
+        BrokerReport broker = reports.get(brokerId);
+        if (broker == null) {
+            return State.UNREACHABLE;
+        }
+        if (!broker.self().equals(seen.replica())) {
+            return State.REPLACED;
+        }
+        if (hosted(brokerId).haltReason() != null) {
+            return State.HALTED;
+        }
+        // A replica that was created after its broker reported is known to the leader only.
+        if (!broker.replicas().containsKey(group) && !seen.responding()) {
+            return State.MISSING;
+        }
+        if (leaderId == UNKNOWN) {
+            return State.NO_LEADER;
+        }
+        if (!seen.voter()) {
+            return State.LEARNER;
+        }
+        if (!seen.responding()) {
+            return State.UNREACHABLE;
+        }
+        return seen.caughtUp() ? State.IN_SYNC : State.LAGGING;
+    }
+}

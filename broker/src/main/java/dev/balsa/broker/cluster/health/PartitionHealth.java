@@ -1,0 +1,60 @@
+package dev.balsa.broker.cluster.health;
+
+import dev.balsa.broker.topic.PartitionId;
+import dev.balsa.raft.ReplicaId;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The replication state of one partition, or of the metadata log. Numbers that are not known are {@link BrokerReport#UNKNOWN}.
+ *
+ * @param leaderId the reachable leader that is in contact with a majority of the voters
+ * @param term the highest term among the reachable replicas
+ * @param replicas the assigned replicas in order of preference, then voters that are being removed
+ */
+public record PartitionHealth(
+        PartitionId id, int leaderId, int term, long logStartOffset, long highWatermark, List<Replica> replicas) {
+    /** The condition of a replica. The names are part of the public API. */
+    public enum State {
+        /** A voter that has stored everything the leader had when the check started. */
+        IN_SYNC,
+        /** A voter that responds to the leader but did not catch up during the check. */
+        LAGGING,
+        /** Assigned to the partition, but not yet a voter. */
+        LEARNER,
+        /** Its broker sent no report, or it does not respond to the leader. */
+        UNREACHABLE,
+        /** Stopped by an error while its broker keeps running. */
+        HALTED,
+        /** Its broker does not host it. */
+        MISSING,
+        /** Its broker now runs with a different data directory. */
+        REPLACED,
+        /** Running, but there is no leader to compare it with. */
+        NO_LEADER
+    }
+
+    /**
+     * One replica.
+     *
+     * @param lagEntries committed Raft entries that it lacks
+     * @param lastContactMs milliseconds since the leader last received a response from it
+     * @param haltReason null unless it has halted
+     */
+    public record Replica(
+            ReplicaId id,
+            State state,
+            boolean voter,
+            long matchIndex,
+            long lagEntries,
+            long lastContactMs,
+            @Nullable String haltReason) {}
+
+    public boolean hasLeader() {
+        return leaderId != BrokerReport.UNKNOWN;
+    }
+
+    public boolean isUnderReplicated() {
+        return replicas.stream().anyMatch(replica -> replica.state() != State.IN_SYNC);
+    }
+}

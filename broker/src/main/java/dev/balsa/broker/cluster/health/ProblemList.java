@@ -1,0 +1,131 @@
+package dev.balsa.broker.cluster.health;
+
+import dev.balsa.broker.cluster.health.ClusterHealth.Kind;
+import dev.balsa.broker.cluster.health.ClusterHealth.Problem;
+import dev.balsa.broker.cluster.health.PartitionHealth.State;
+import dev.balsa.broker.topic.PartitionId;
+import dev.balsa.log.StoreHealth;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/** Turns findings into messages for operators. Partitions are grouped, so the list does not grow with their number. */
+final class ProblemList {
+    private static final int MAX_NAMED_PARTITIONS = 8;
+
+    private record Finding(PartitionId partition, PartitionHealth.Replica replica) {}
+
+    private final List<Problem> problems = new ArrayList<>();
+
+    void add(Kind kind, int brokerId, String message) {
+        problems.add(new Problem(kind, brokerId, message));
+    }
+
+    /** @param responding the brokers that sent a report; the others are listed as unreachable already */
+    void addBroker(BrokerReport report, Set<Integer> responding) {
+        int id = report.self().brokerId();
+        List<Integer> peers =
+                report.unreachablePeers().stream().filter(responding::contains).toList();
+        if (!peers.isEmpty()) {
+            add(
+                    Kind.PEER_UNREACHABLE,
+                    id,
+                    "broker " + id + " cannot reach the running brokers " + peers
+                            + "; check the network and the addresses in its log");
+        }
+        report.divergences().forEach(message -> add(Kind.DIVERGED, id, "broker " + id + " has diverged: " + message));
+
+        BrokerReport.Disk disk = report.disk();
+        String subject = "the disk of broker " + id;
+        if (disk.state().equals(StoreHealth.READ_ONLY.name())) {
+            add(Kind.DISK_FULL, id, subject + " is full and rejects records; free some space or shorten retention");
+        }
+        if (disk.state().equals(StoreHealth.FAILED.name())) {
+            add(
+                    Kind.DISK_FAILED,
+                    id,
+                    subject + " has failed; replace it and start the broker with an empty data directory");
+        } else if (disk.stalled()) {
+            add(
+                    Kind.DISK_STALLED,
+                    id,
+                    subject + " is stalled: an fsync took more than " + BrokerInspector.TIMEOUT.toSeconds()
+                            + " s; check the device and its load");
+        }
+        if (disk.corruptRanges() > 0) {
+            add(
+                    Kind.DISK_CORRUPT,
+                    id,
+                    subject + " has " + disk.corruptRanges()
+                            + " corrupt ranges; keep the other replicas running until they are repaired");
+        }
+    }
+
+    void addLeaderless(List<PartitionHealth> partitions) {
+        List<PartitionId> leaderless = partitions.stream()
+                .filter(partition -> !partition.hasLeader())
+                .map(PartitionHealth::id)
+                .toList();
+        if (!leaderless.isEmpty()) {
+            add(
+                    Kind.LEADERLESS,
+                    BrokerReport.UNKNOWN,
+                    "no leader for " + names(leaderless)
+                            + ", so reads and writes fail; start a majority of the replicas, or run `balsa cluster recover` if their data is lost");
+        }
+    }
+
+    void addReplicas(List<PartitionHealth> partitions) {
+        Map<Integer, Map<State, List<Finding>>> byBroker = new TreeMap<>();
+        for (PartitionHealth partition : partitions) {
+            for (PartitionHealth.Replica replica : partition.replicas()) {
+                if (replica.state() != State.IN_SYNC && replica.state() != State.NO_LEADER) {
+                    byBroker.computeIfAbsent(replica.id().brokerId(), _ -> new TreeMap<>())
+                            .computeIfAbsent(replica.state(), _ -> new ArrayList<>())
+                            .add(new Finding(partition.id(), replica));
+                }
+            }
+        }
+        byBroker.forEach((id, byState) ->
+                byState.values().forEach(findings -> add(Kind.UNDER_REPLICATED, id, describe(id, findings))));
+    }
+
+    private static String describe(int brokerId, List<Finding> findings) {
+        PartitionHealth.Replica worst = findings.stream()
+                .map(Finding::replica)
+                .max(Comparator.comparingLong(PartitionHealth.Replica::lagEntries))
+                .orElseThrow();
+        String replicas = " replicas on broker " + brokerId + ": "
+                + names(findings.stream().map(Finding::partition).toList());
+        String lag = worst.lagEntries() > 0 ? " (up to " + worst.lagEntries() + " entries behind)" : "";
+        return switch (worst.state()) {
+            case LAGGING -> "lagging" + replicas + lag + "; wait for them to catch up";
+            case LEARNER -> "new" + replicas + lag + "; wait for them to catch up and become voters";
+            case UNREACHABLE -> "unreachable" + replicas + lag;
+            case HALTED ->
+                "halted" + replicas + " (" + worst.haltReason()
+                        + "); restart the broker, with an empty data directory if they halt again and the other replicas are in sync";
+            case MISSING -> "missing" + replicas + "; see the broker's log if they are not created shortly";
+            case REPLACED ->
+                "lost" + replicas + "; its data directory was replaced, wait for the new replicas to take over";
+            case IN_SYNC, NO_LEADER -> throw new IllegalArgumentException("not a replica problem: " + worst);
+        };
+    }
+
+    private static String names(List<PartitionId> partitions) {
+        String named = partitions.stream()
+                .limit(MAX_NAMED_PARTITIONS)
+                .map(id -> id.topic() + "-" + id.partition())
+                .collect(Collectors.joining(", "));
+        int others = partitions.size() - MAX_NAMED_PARTITIONS;
+        return others > 0 ? named + " and " + others + " more" : named;
+    }
+
+    List<Problem> toList() {
+        return List.copyOf(problems);
+    }
+}

@@ -1,0 +1,212 @@
+package dev.balsa.broker.cluster.health;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertLinesMatch;
+
+import com.google.re2j.Pattern;
+import dev.balsa.broker.cluster.health.BrokerReport.Progress;
+import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.metadata.ImageBuilder;
+import dev.balsa.broker.metadata.MetadataFact;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.PartitionImage;
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.ReplicaId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Each test changes the reports of a healthy cluster in which broker 1 leads the metadata log and partition t-0. */
+class ClusterEvidenceTest {
+    private static final GroupId GROUP = new GroupId(1);
+    private static final List<ReplicaId> VOTERS = List.of(id(1), id(2), id(3));
+    private static final BrokerReport.Disk OPEN = new BrokerReport.Disk("OPEN", false, 0, 0);
+    private static final BrokerReport.Replica FOLLOWER = follower(2, 10, null);
+
+    private final ImageBuilder image = new ImageBuilder(MetadataImage.EMPTY).version(5);
+    private final SortedMap<Integer, BrokerReport> reports = new TreeMap<>();
+
+    @BeforeEach
+    void startHealthy() {
+        VOTERS.forEach(this::addBroker);
+        UUID topic = new UUID(1, 1);
+        image.apply(new MetadataFact.TopicCreated("t", topic, 3, new TreeMap<>()))
+                .apply(new MetadataFact.PartitionCreated(topic, new PartitionImage(0, GROUP, VOTERS)));
+        lead(GroupId.METADATA, inSync(1), inSync(2), inSync(3));
+        lead(GROUP, inSync(1), inSync(2), inSync(3));
+        assertProblems();
+    }
+
+    private static ReplicaId id(int broker) {
+        return new ReplicaId(broker, new UUID(0, broker));
+    }
+
+    private static Progress inSync(int broker) {
+        return new Progress(id(broker), true, true, true, 10, 0);
+    }
+
+    private static Progress silent(int broker) {
+        return new Progress(id(broker), true, false, false, 10, 2000);
+    }
+
+    private static BrokerReport.Replica follower(int term, long commitIndex, @Nullable String haltReason) {
+        return new BrokerReport.Replica(false, term, commitIndex, 0, 7, haltReason, List.of());
+    }
+
+    private void addBroker(ReplicaId id) {
+        image.apply(new MetadataFact.BrokerRegistered(
+                new BrokerRegistration(id.brokerId(), id.incarnation(), "h:1", "h:2", "", false)));
+        reports.put(
+                id.brokerId(),
+                new BrokerReport(
+                        id,
+                        true,
+                        5,
+                        OPEN,
+                        new ArrayList<>(),
+                        new ArrayList<>(),
+                        new TreeMap<>(Map.of(GroupId.METADATA, FOLLOWER, GROUP, FOLLOWER))));
+    }
+
+    private BrokerReport report(int broker) {
+        return Objects.requireNonNull(reports.get(broker));
+    }
+
+    private void replaceReport(ReplicaId id, boolean ready, long metadataVersion, BrokerReport.Disk disk) {
+        reports.put(
+                id.brokerId(),
+                new BrokerReport(
+                        id,
+                        ready,
+                        metadataVersion,
+                        disk,
+                        List.of(),
+                        List.of(),
+                        report(id.brokerId()).replicas()));
+    }
+
+    private void lead(GroupId group, Progress... progress) {
+        report(1).replicas().put(group, new BrokerReport.Replica(true, 2, 10, 0, 7, null, List.of(progress)));
+    }
+
+    private void assertProblems(String... prefixes) {
+        ClusterHealth health = new ClusterEvidence(1, image.image(), VOTERS, reports, Map.of()).verdict();
+        assertLinesMatch(
+                Stream.of(prefixes).map(prefix -> Pattern.quote(prefix) + ".*"),
+                health.problems().stream().map(ClusterHealth.Problem::message));
+        assertEquals(prefixes.length == 0, health.isHealthy());
+    }
+
+    @Test
+    void haltedReplicaIsReportedWithItsCause() {
+        report(2).replicas().put(GROUP, follower(2, 10, "state is lost"));
+        assertProblems("halted replicas on broker 2: t-0 (state is lost)");
+    }
+
+    @Test
+    void laggingReplica() {
+        lead(GROUP, inSync(1), inSync(2), new Progress(id(3), true, true, false, 4, 0));
+        assertProblems("lagging replicas on broker 3: t-0 (up to 6 entries behind)");
+    }
+
+    @Test
+    void missingReplica() {
+        lead(GROUP, inSync(1), inSync(2), silent(3));
+        report(3).replicas().remove(GROUP);
+        assertProblems("missing replicas on broker 3: t-0");
+    }
+
+    @Test
+    void controllerThatIsNotYetAVoter() {
+        lead(GroupId.METADATA, inSync(1), inSync(2));
+        assertProblems("new replicas on broker 3: __metadata-0");
+        lead(GroupId.METADATA, inSync(1), inSync(2), new Progress(id(3), false, true, true, 10, 0));
+        assertProblems("new replicas on broker 3: __metadata-0");
+    }
+
+    @Test
+    void wipedBrokerThatHasNotRegisteredYet() {
+        replaceReport(new ReplicaId(3, new UUID(9, 9)), false, 0, OPEN);
+        assertProblems("broker 3 has not registered", "lost replicas on broker 3: __metadata-0, t-0");
+    }
+
+    @Test
+    void voterOfAReplacedDiskCountsUntilItIsRemoved() {
+        lead(
+                GROUP,
+                inSync(1),
+                inSync(2),
+                inSync(3),
+                new Progress(new ReplicaId(3, new UUID(9, 9)), true, false, false, 10, 5000));
+        assertProblems("lost replicas on broker 3: t-0");
+    }
+
+    @Test
+    void leaderWithoutAMajorityIsNoLeader() {
+        lead(GROUP, inSync(1), silent(2), silent(3));
+        assertProblems("no leader for t-0");
+    }
+
+    @Test
+    void leaderOfAnOlderTermIsNoLeader() {
+        report(2).replicas().put(GROUP, follower(3, 10, null));
+        assertProblems("no leader for t-0");
+    }
+
+    @Test
+    void followersThatCannotReachEachOther() {
+        report(2).unreachablePeers().add(3);
+        assertProblems("broker 2 cannot reach the running brokers [3]");
+    }
+
+    @Test
+    void divergedBroker() {
+        report(2).divergences().add("t-0 conflicts");
+        assertProblems("broker 2 has diverged: t-0 conflicts");
+    }
+
+    @Test
+    void staleMetadataMayHidePartitions() {
+        replaceReport(id(2), true, 6, OPEN);
+        assertProblems("broker 1 has not registered or is behind");
+    }
+
+    @Test
+    void brokerThatDoesNotFollowTheMetadataLog() {
+        addBroker(id(4));
+        assertProblems("broker 4 has not registered or is behind");
+    }
+
+    @Test
+    void congestionIsNoProblem() {
+        replaceReport(id(1), true, 5, new BrokerReport.Disk("CONGESTED", false, 0, 0));
+        assertProblems();
+    }
+
+    @Test
+    void fullFailedAndCorruptDisks() {
+        replaceReport(id(1), true, 5, new BrokerReport.Disk("READ_ONLY", false, 0, 0));
+        replaceReport(id(2), true, 5, new BrokerReport.Disk("FAILED", true, 0, 0));
+        replaceReport(id(3), true, 5, new BrokerReport.Disk("OPEN", false, 3, 0));
+        assertProblems(
+                "the disk of broker 1 is full",
+                "the disk of broker 2 has failed",
+                "the disk of broker 3 has 3 corrupt");
+    }
+
+    @Test
+    void leaderOfAnOlderReleaseIsComparedWithTheFollowersOwnReports() {
+        lead(GROUP);
+        assertProblems();
+        report(3).replicas().put(GROUP, follower(2, 9, null));
+        assertProblems("lagging replicas on broker 3: t-0");
+    }
+}

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.balsa.cli.cluster;
-
-import org.jspecify.annotations.NullMarked;
