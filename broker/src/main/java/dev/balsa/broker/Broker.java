@@ -11,10 +11,11 @@ import dev.balsa.broker.controller.BrokerLiveness;
 import dev.balsa.broker.controller.MetadataGroup;
 import dev.balsa.broker.controller.MetadataPorts;
 import dev.balsa.broker.disk.DiskCare;
-import dev.balsa.broker.entry.FactEntryFactory;
+import dev.balsa.broker.group.GroupTopic;
 import dev.balsa.broker.group.host.CoordinatorPorts;
 import dev.balsa.broker.group.host.Coordinators;
 import dev.balsa.broker.group.host.KnownTopics;
+import dev.balsa.broker.group.host.StoredGroups;
 import dev.balsa.broker.leadership.Leadership;
 import dev.balsa.broker.leadership.LeadershipTable;
 import dev.balsa.broker.lifecycle.LifecyclePorts;
@@ -29,6 +30,7 @@ import dev.balsa.broker.movement.ArrivedReplicas;
 import dev.balsa.broker.movement.ControllerSeats;
 import dev.balsa.broker.partition.PartitionPorts;
 import dev.balsa.broker.partition.Replicas;
+import dev.balsa.broker.partition.StoredProducers;
 import dev.balsa.broker.routing.KnownLeaders;
 import dev.balsa.broker.rpc.BrokerIdentity;
 import dev.balsa.broker.rpc.ControlServices;
@@ -46,12 +48,11 @@ import dev.balsa.broker.rpc.ReportService;
 import dev.balsa.broker.session.BrokerSession;
 import dev.balsa.broker.session.BrokerVitals;
 import dev.balsa.broker.session.ControllerLink;
-import dev.balsa.broker.store.FlushedState;
-import dev.balsa.broker.store.StoredGroups;
-import dev.balsa.broker.store.StoredProducers;
+import dev.balsa.broker.statemachine.FactEntryFactory;
 import dev.balsa.broker.transport.GrpcPeerTransport;
 import dev.balsa.broker.transport.PeerIdentity;
 import dev.balsa.broker.transport.TransportSettings;
+import dev.balsa.log.PartitionLog;
 import dev.balsa.log.journal.JournalFormat;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
@@ -64,6 +65,7 @@ import io.grpc.ServerBuilder;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.SplittableRandom;
@@ -153,7 +155,7 @@ public final class Broker implements AutoCloseable {
             network = opened.add("network threads", ports.platform().network());
             transport = opened.add("peer transport", transport());
             host = opened.add("replicas' loops", host());
-            producers = new StoredProducers(storage.state(), threads.state(), fatal);
+            producers = new StoredProducers(storage.state(), storage.snapshots(), threads.state(), fatal);
             arrivals = new ArrivedReplicas(publisher);
             replicas = new Replicas(host, partitionPorts());
             topics = new KnownTopics(storage.loaded());
@@ -302,14 +304,13 @@ public final class Broker implements AutoCloseable {
         return new CoordinatorPorts(
                 settings.groups(),
                 topics,
-                new StoredGroups(storage.state()),
+                group -> new StoredGroups(storage.state(), storage.snapshots(), group),
                 threads.state(),
                 ports.wallClock(),
                 ports.clock(),
                 leaderships::observe,
                 arrivals::of,
                 settings.retention(ports, publisher),
-                (kept, loaded) -> new FlushedState(storage.state(), threads.state(), kept, loaded, fatal),
                 fatal);
     }
 
@@ -338,7 +339,7 @@ public final class Broker implements AutoCloseable {
                 storage.self(),
                 storage.logs(),
                 replicas,
-                coordinators,
+                Map.of(GroupTopic.NAME, coordinators),
                 storage.images(),
                 producers,
                 settings.partition(),
@@ -361,23 +362,18 @@ public final class Broker implements AutoCloseable {
                 this::controllerStatusChanged,
                 controllerSeats(),
                 settings.retention(ports, publisher),
-                new FlushedState(
-                        storage.state(),
-                        threads.state(),
-                        () -> publisher.image().version(),
-                        storage.loaded().version(),
-                        fatal),
+                threads.state(),
                 fatal);
-        storage.holdMetadataLog();
+
         MetadataGroup[] made = new MetadataGroup[1];
         host.start(
                 storage.metadataLog(),
                 settings.metadataRaft(storage.controllerPlace()),
                 new FactEntryFactory(ports.wallClock()),
-                storage.loaded().version(),
+                storage.images().attach((PartitionLog) storage.metadataLog()),
                 group -> {
-                    made[0] = new MetadataGroup(group, metadataPorts, storage.loaded());
-                    return made[0];
+                    made[0] = new MetadataGroup(group, metadataPorts);
+                    return made[0].listener();
                 });
         return Objects.requireNonNull(made[0], "the host asks for the listener while it starts the group");
     }

@@ -5,14 +5,14 @@ import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ControllerVoter;
 import dev.balsa.broker.config.ProcessRole;
 import dev.balsa.broker.controller.MetadataGroup;
+import dev.balsa.broker.controller.StoredImage;
 import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.statemachine.SnapshotFiles;
 import dev.balsa.broker.store.StateStore;
-import dev.balsa.broker.store.StoredImage;
 import dev.balsa.log.DataDirectory;
 import dev.balsa.log.DirectorySet;
 import dev.balsa.log.JournaledLogStore;
 import dev.balsa.log.LogDirectories;
-import dev.balsa.log.PartitionLog;
 import dev.balsa.log.RecoveryReport;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
@@ -42,6 +42,7 @@ record BrokerStorage(
         List<ControllerVoter> controllers,
         LogDirectories logs,
         StateStore state,
+        SnapshotFiles snapshots,
         StoredImage images,
         MetadataImage loaded,
         GroupLog metadataLog) {
@@ -81,17 +82,11 @@ record BrokerStorage(
         }
         StateStore state = opened.add("state store", await(opening));
         logs.stores().forEach(BrokerStorage::report);
-        StoredImage images = new StoredImage(state, self);
+        SnapshotFiles snapshots = new SnapshotFiles(ports.files(), path);
+        StoredImage images = new StoredImage(state, snapshots, self);
         MetadataImage loaded = images.load();
         GroupLog metadataLog = metadataLog(logs, loaded, self, controllers);
-        return new BrokerStorage(identity, controllers, logs, state, images, loaded, metadataLog);
-    }
-
-    /** Before the metadata group runs: from then on the store may delete what its log has given up. */
-    void holdMetadataLog() {
-        if (metadataLog instanceof PartitionLog log) {
-            log.upkeep().holdFrom(loaded.version() + 1);
-        }
+        return new BrokerStorage(identity, controllers, logs, state, snapshots, images, loaded, metadataLog);
     }
 
     private static List<ControllerVoter> controllers(Path path, DataDirectory.Identity identity) throws IOException {

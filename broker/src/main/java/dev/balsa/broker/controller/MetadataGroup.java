@@ -2,6 +2,7 @@ package dev.balsa.broker.controller;
 
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.FactBatch;
@@ -10,232 +11,166 @@ import dev.balsa.broker.metadata.MetadataDelta;
 import dev.balsa.broker.metadata.MetadataFact;
 import dev.balsa.broker.metadata.MetadataFormatException;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.movement.ReplicaMover;
-import dev.balsa.broker.retention.StateLogRetention;
-import dev.balsa.log.entry.EntryFrame;
-import dev.balsa.raft.ReplicaId;
+import dev.balsa.broker.statemachine.Request;
+import dev.balsa.broker.statemachine.StateMachine;
+import dev.balsa.broker.statemachine.StateMachine.Batch;
+import dev.balsa.broker.statemachine.StateMachineRuntime;
 import dev.balsa.raft.core.RaftStatus;
-import dev.balsa.raft.core.RejectReason;
-import dev.balsa.raft.core.Role;
-import dev.balsa.raft.log.Anchor;
-import dev.balsa.raft.log.Entry;
-import dev.balsa.raft.log.EntryKind;
 import dev.balsa.raft.runtime.GroupListener;
-import dev.balsa.raft.runtime.GroupSnapshots;
 import dev.balsa.raft.runtime.RaftGroup;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * This broker's replica of the metadata group. Applies what is committed to the image, keeps it, publishes it; and while
- * it leads, decides. Listener calls come on the group's loop, {@link Controller} calls on any thread.
+ * This broker's replica of the metadata log. Publishes every committed change of the image and, as leader, is the active
+ * controller. Thread-safe.
  */
-public final class MetadataGroup implements GroupListener, Controller {
-    /** Topic name of the metadata group, for people; no user can make one like it. */
+public final class MetadataGroup implements Controller {
+    /** Display name of the metadata log; reserved, so no user topic can have it. */
     public static final String TOPIC = "__metadata";
 
-    private static final Logger LOG = LoggerFactory.getLogger(MetadataGroup.class);
+    /** One command per entry, because a single command can create thousands of records. */
+    static final StateMachineRuntime.Options OPTIONS =
+            new StateMachineRuntime.Options("controller", 2_000, 1, 1_000, true);
 
-    private final RaftGroup group;
     private final MetadataPorts ports;
     private final CommandEvaluator evaluator;
-    private final ReplicaMover mover;
-    private final GroupSnapshots snapshots;
-    private final StateLogRetention retention;
-    private MetadataImage image;
-    private @Nullable LeaderTerm leading;
-    private boolean broken;
-    private volatile int readyTerm;
-    private volatile RaftStatus status;
+    private final StateMachineRuntime<MetadataImage, CommandRequest, MetadataFact> runtime;
 
-    /** @param loaded the image that the group's applied index was taken from */
-    public MetadataGroup(RaftGroup group, MetadataPorts ports, MetadataImage loaded) {
-        this.group = group;
+    /** The store in {@code ports} must be loaded. */
+    public MetadataGroup(RaftGroup group, MetadataPorts ports) {
         this.ports = ports;
-        this.image = loaded;
-        this.status = group.status();
-        this.snapshots = ports.store().snapshots();
-        this.retention = new StateLogRetention(group, ports.durable(), ports.retention());
-        this.mover = new ReplicaMover(group, ports.moves());
         this.evaluator =
                 new CommandEvaluator(ports.settings(), ports.liveness(), ports.ids(), ports.initialControllers());
+        this.runtime = new StateMachineRuntime<>(
+                group,
+                new Machine(),
+                ports.store(),
+                OPTIONS,
+                new StateMachineRuntime.Ports(ports.worker(), ports.retention(), ports.moves(), ports.fatal()));
+    }
+
+    /** The listener to register with the Raft host. */
+    public GroupListener listener() {
+        return runtime;
     }
 
     @Override
     public CompletableFuture<CommandReply> submit(ControllerCommand command, long deadlineNanos) {
-        Request request = Request.ofCommand(command, deadlineNanos);
-        group.execute(() -> take(request));
+        CommandRequest request = new CommandRequest(command, deadlineNanos);
+        runtime.submit(request);
         return request.reply();
     }
 
     @Override
     public CompletableFuture<MetadataImage> read(long deadlineNanos) {
-        Request request = Request.ofRead(deadlineNanos);
-        group.execute(() -> take(request));
-        return request.image();
+        return runtime.read(image -> image, 0, deadlineNanos);
     }
 
     @Override
     public int leadingTerm() {
-        return readyTerm;
+        return runtime.leadingTerm();
     }
 
-    /** The replica's newest status. Any thread. */
+    /** The Raft status as of the last role or configuration change. */
     public RaftStatus status() {
-        return status;
+        return runtime.status();
     }
 
-    private void take(Request request) {
-        LeaderTerm term = leading;
-        if (term == null) {
-            request.fail(elsewhere());
-        } else {
-            term.submit(request);
-        }
-    }
+    private static final class CommandRequest extends Request<CommandReply> {
+        private final ControllerCommand command;
 
-    private Failure elsewhere() {
-        ReplicaId leader = status.leader();
-        BrokerRegistration broker = leader == null ? null : image.broker(leader.brokerId());
-        if (leader == null || broker == null || leader.equals(status.self())) {
-            return Failure.of(ErrorReason.NO_LEADER, "the controller has no leader at the moment; try again")
-                    .withLeader(LeaderAddress.UNKNOWN)
-                    .withRetryAfterMs(200);
-        }
-        return Request.NOT_LEADING.withLeader(new LeaderAddress(broker.id(), broker.endpoint(), status.term()));
-    }
-
-    @Override
-    public void roleChanged(RaftStatus newStatus) {
-        status = newStatus;
-        retention.roleChanged(newStatus);
-        LeaderTerm term = leading;
-        boolean leads = newStatus.role() == Role.LEADER && !broken;
-        if (term != null && (!leads || term.term() != newStatus.term())) {
-            leading = null;
-            readyTerm = 0;
-            term.end();
-            LOG.info("metadata group: no longer leading term {}", term.term());
-        }
-        if (leads && leading == null) {
-            ports.liveness().beganToLead();
-            leading = new LeaderTerm(newStatus.term(), image, group, evaluator, ports.wallClock(), ports.clock());
-            LOG.info("metadata group: leading term {}", newStatus.term());
-        }
-        ports.leadership().accept(newStatus);
-    }
-
-    @Override
-    public void proposed(long token, long firstIndex, int term) {
-        if (StateLogRetention.owns(token)) {
-            retention.proposed(token, firstIndex);
-            return;
-        }
-        LeaderTerm leader = leading;
-        if (leader != null && leader.term() == term) {
-            leader.proposed(token, firstIndex);
+        CommandRequest(ControllerCommand command, long deadlineNanos) {
+            super(0, deadlineNanos);
+            this.command = command;
         }
     }
 
-    @Override
-    public void rejected(long token, RejectReason reason) {
-        if (StateLogRetention.owns(token)) {
-            retention.rejected(token);
-            return;
+    private final class Machine implements StateMachine<MetadataImage, CommandRequest, MetadataFact> {
+        @Override
+        public ByteBuffer encode(Batch<MetadataFact> batch) {
+            return FactBatch.encode(batch.records(), batch.timeMs());
         }
-        LeaderTerm leader = leading;
-        if (leader != null) {
-            leader.rejected(token, reason);
-        }
-    }
 
-    @Override
-    public void durable(long durableIndex) {}
-
-    @Override
-    public void committed(List<Entry> entries) {
-        for (Entry entry : entries) {
-            if (broken) {
-                return;
-            }
+        @Override
+        public Batch<MetadataFact> decode(ByteBuffer payload) throws IOException {
             try {
-                apply(entry);
-            } catch (MetadataFormatException | IOException | IllegalStateException e) {
-                stop("metadata entry " + entry.id() + " cannot be applied: " + e.getMessage());
-                return;
-            }
-            retention.committed(entry);
-            if (entry.kind() == EntryKind.CONFIGURATION) {
-                status = group.status();
-            }
-            LeaderTerm leader = leading;
-            if (leader != null) {
-                leader.committed(entry.id(), image);
-                readyTerm = leader.isReady() ? leader.term() : 0;
+                return new Batch<>(FactBatch.decode(payload), 0);
+            } catch (MetadataFormatException e) {
+                throw new IOException(e.getMessage(), e);
             }
         }
-    }
 
-    @Override
-    public GroupSnapshots snapshots() {
-        return snapshots;
-    }
-
-    /** Facts in between were never seen here; the image after them has been put in place. */
-    @Override
-    public void restarted(Anchor anchor) {
-        try {
-            MetadataDelta delta = MetadataDelta.between(image, ports.store().load());
-            image = delta.image();
+        @Override
+        public MetadataImage apply(
+                MetadataImage image, long index, Batch<MetadataFact> batch, @Nullable MetadataImage decided) {
+            MetadataDelta delta = new ImageBuilder(image)
+                    .version(index)
+                    .applyAll(batch.records())
+                    .delta();
+            ports.store().addTasks(delta);
             ports.publisher().publish(delta);
-            status = group.status();
-            LOG.info("metadata group: the image at index {} came from another controller", image.version());
-        } catch (IOException e) {
-            stop("the metadata that was received cannot be read: " + e.getMessage());
+            return delta.image();
+        }
+
+        @Override
+        public StateMachine.Leader<MetadataImage, CommandRequest, MetadataFact> lead(long timeMs) {
+            ports.liveness().beganToLead();
+            return CommandRound::new;
+        }
+
+        @Override
+        public Failure redirect(int leaderId, int term) {
+            BrokerRegistration broker = runtime.state().broker(leaderId);
+            if (broker == null) {
+                return Failure.of(ErrorReason.NO_LEADER, "the active controller has not registered yet; retry shortly")
+                        .withLeader(LeaderAddress.UNKNOWN)
+                        .withRetryAfterMs(200);
+            }
+            return Failure.of(ErrorReason.NOT_LEADER, "the active controller is broker " + leaderId + "; retry there")
+                    .withLeader(new LeaderAddress(leaderId, broker.endpoint(), term));
+        }
+
+        @Override
+        public void onRoleChange(RaftStatus status) {
+            ports.leadership().accept(status);
+        }
+
+        @Override
+        public void onSnapshotInstalled(MetadataImage before, MetadataImage after) {
+            ports.publisher().publish(MetadataDelta.between(before, after));
         }
     }
 
-    private void apply(Entry entry) throws MetadataFormatException, IOException {
-        List<MetadataFact> facts =
-                entry.kind() == EntryKind.DATA ? FactBatch.decode(EntryFrame.payload(entry)) : List.of();
-        ImageBuilder builder = new ImageBuilder(image).version(entry.index()).applyAll(facts);
-        MetadataDelta delta = builder.delta();
-        ports.store().apply(image, facts, delta);
-        image = delta.image();
-        ports.publisher().publish(delta);
-    }
+    private final class CommandRound implements StateMachine.Round<MetadataImage, CommandRequest, MetadataFact> {
+        private final List<MetadataFact> records = new ArrayList<>();
+        private MetadataImage image;
 
-    @Override
-    public void tick(long nowNanos) {
-        retention.tick(nowNanos);
-        LeaderTerm leader = leading;
-        if (leader != null) {
-            leader.tick(nowNanos);
-            mover.tick(nowNanos);
+        CommandRound(MetadataImage image) {
+            this.image = image;
         }
-    }
 
-    @Override
-    public void halted(String reason) {
-        stop("the metadata group halted: " + reason);
-    }
+        @Override
+        public Consumer<MetadataImage> decide(CommandRequest request) throws FailureException {
+            Decision decision = evaluator.evaluate(image, request.command);
+            image = new ImageBuilder(image).applyAll(decision.facts()).image();
+            records.addAll(decision.facts());
+            return committed -> request.reply().complete(new CommandReply(decision.result(), committed.version()));
+        }
 
-    /** A broker that cannot follow the cluster's decisions must not go on with old ones. */
-    private void stop(String reason) {
-        if (broken) {
-            return;
+        @Override
+        public Batch<MetadataFact> finish() {
+            return new Batch<>(records, ports.wallClock().millis());
         }
-        broken = true;
-        LeaderTerm term = leading;
-        leading = null;
-        readyTerm = 0;
-        if (term != null) {
-            term.end();
+
+        @Override
+        public MetadataImage state() {
+            return image;
         }
-        ports.fatal().accept(reason);
     }
 }

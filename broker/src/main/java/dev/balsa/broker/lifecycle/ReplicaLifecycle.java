@@ -1,14 +1,12 @@
 package dev.balsa.broker.lifecycle;
 
-import dev.balsa.broker.group.GroupTopic;
-import dev.balsa.broker.group.host.GroupCoordinator;
 import dev.balsa.broker.metadata.MetadataDelta;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataListener;
 import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.ReplicaTask;
-import dev.balsa.broker.partition.PartitionReplica;
+import dev.balsa.broker.statemachine.ReplicaFactory;
 import dev.balsa.broker.topic.PartitionId;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.log.file.DiskFull;
@@ -53,6 +51,7 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
     private static final int PATIENCE_OF_OTHERS = 2;
 
     private final LifecyclePorts ports;
+    private final ReplicaFactory partitions;
     private final Object lock = new Object();
     /** What is to be done, newest word on each group; guarded by the lock. */
     private Map<GroupId, Wanted> wanted = new LinkedHashMap<>();
@@ -72,6 +71,7 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
 
     public ReplicaLifecycle(LifecyclePorts ports) {
         this.ports = ports;
+        this.partitions = new PartitionFactory(ports.replicas(), ports.partitionSettings(), ports.producers());
     }
 
     /**
@@ -153,6 +153,8 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
         if (isClosing) {
             return;
         }
+        // Read first: a batch taken during replay can hold tasks that later entries cancel.
+        boolean isCaughtUp = ports.isCaughtUp().getAsBoolean();
         Map<GroupId, Wanted> batch;
         synchronized (lock) {
             batch = wanted;
@@ -162,7 +164,7 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
         try {
             batch.forEach((group, what) -> {
                 if (what.task() == ReplicaTask.DELETE) {
-                    remove(group, what);
+                    remove(group, what, isCaughtUp);
                 }
             });
             List<PartitionAssignment> toCreate = new ArrayList<>();
@@ -175,7 +177,7 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
                     hold(entry.getKey(), entry.getValue());
                 } else if (present.containsKey(entry.getKey())) {
                     ports.images().taskDone(entry.getKey(), ReplicaTask.CREATE);
-                } else if (ports.isCaughtUp().getAsBoolean()) {
+                } else if (isCaughtUp) {
                     toCreate.add(assignment);
                 } else {
                     hold(entry.getKey(), entry.getValue());
@@ -243,16 +245,18 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
         var voters = log.descriptor().initialConfiguration().voters();
         boolean preferred = !voters.isEmpty() && voters.getFirst().equals(ports.self());
         RaftSettings raft = preferred ? ports.raftSettings().withFirstElectionTicks(FIRST_ELECTION_TICKS) : others;
-        if (log.descriptor().topic().equals(GroupTopic.NAME)) {
-            ports.coordinators().start(partition, raft);
-        } else {
-            ports.replicas().start(partition, ports.partitionSettings(), raft);
-        }
+        factory(log).start(partition, raft);
     }
 
-    private void remove(GroupId group, Wanted what) {
+    private ReplicaFactory factory(@Nullable GroupLog log) {
+        return log == null
+                ? partitions
+                : ports.internalTopics().getOrDefault(log.descriptor().topic(), partitions);
+    }
+
+    private void remove(GroupId group, Wanted what, boolean isCaughtUp) {
         boolean isMove = what.assignment() != null;
-        if (removing.containsKey(group) || (isMove && isMember(group))) {
+        if (removing.containsKey(group) || (isMove && (!isCaughtUp || isMember(group)))) {
             hold(group, what);
             return;
         }
@@ -263,17 +267,11 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
                     new PartitionId(log.descriptor().topic(), log.descriptor().partition()));
         }
         Runnable whenStopped = () -> ports.worker().execute(() -> delete(group));
-        if (ports.coordinators().find(group) != null) {
-            ports.coordinators().stop(group, whenStopped);
-        } else {
-            ports.replicas().stop(group, whenStopped);
-        }
+        factory(log).stop(group, whenStopped);
     }
 
     private boolean isMember(GroupId group) {
-        PartitionReplica replica = ports.replicas().find(group);
-        GroupCoordinator coordinator = ports.coordinators().find(group);
-        return (replica != null && replica.isMember()) || (coordinator != null && coordinator.isMember());
+        return factory(present.get(group)).isMember(group);
     }
 
     private void delete(GroupId group) {
@@ -284,8 +282,11 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
             if (present.remove(group) != null) {
                 ports.logs().drop(group);
             }
-            ports.producers().forget(group);
-            ports.coordinators().forget(group);
+            // After a crash the log, and with it the topic name, may already be gone.
+            partitions.forget(group);
+            for (ReplicaFactory factory : ports.internalTopics().values()) {
+                factory.forget(group);
+            }
             ports.images().taskDone(group, ReplicaTask.DELETE);
             removing.remove(group);
             LOG.info("removed the replica of {}", group);

@@ -1,6 +1,6 @@
 package dev.balsa.broker.partition;
 
-import dev.balsa.broker.entry.StampedEntries;
+import dev.balsa.broker.statemachine.StampedEntries;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.core.Proposal;
 import dev.balsa.raft.log.Entry;

@@ -215,7 +215,7 @@ public final class PartitionReplica {
         public void flushSoon() {
             // Only what has been handed to the store can be flushed, and that is done now and then.
             saver.save();
-            ports.producerStates().flushSoon();
+            ports.producerStates().flushSoon(group.id());
         }
     }
 

@@ -1,13 +1,16 @@
 package dev.balsa.broker.partition;
 
+import dev.balsa.broker.statemachine.LazySnapshotReader;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.SnapshotChunk;
 import dev.balsa.raft.runtime.GroupSnapshots;
 import dev.balsa.raft.runtime.SnapshotReader;
 import java.io.IOException;
-import java.util.Arrays;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * What a replica whose log has to begin anew gets beside the anchor: the idempotent producers, which it could not derive from
@@ -16,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  * log may begin.
  */
 final class ProducerSnapshots implements GroupSnapshots {
+    private static final Logger LOG = LoggerFactory.getLogger(ProducerSnapshots.class);
+
     private final GroupId group;
     private final CommittedProducers producers;
     private final ProducerStateStore store;
@@ -38,8 +43,8 @@ final class ProducerSnapshots implements GroupSnapshots {
         if (appliedIndex < at.id().index()) {
             throw new IOException("the producer state is that after entry " + appliedIndex + ", the log begins " + at);
         }
-        return new Reader(new ProducerStateStore.Saved(
-                appliedIndex, producers.all().stream().toList()));
+        ProducerStateStore.Saved state = new ProducerStateStore.Saved(appliedIndex, List.copyOf(producers.all()));
+        return new LazySnapshotReader(() -> ProducerSnapshotCodec.encode(state));
     }
 
     @Override
@@ -51,12 +56,21 @@ final class ProducerSnapshots implements GroupSnapshots {
     public void install(Anchor anchor) throws IOException {
         byte[] staged = store.staged(group, anchor.id());
         ProducerStateStore.Saved state = staged == null ? store.load(group) : ProducerSnapshotCodec.decode(staged);
-        if (state.appliedIndex() < anchor.id().index()) {
-            throw new IOException("the log begins " + anchor + ", but the producer state here is that after entry "
-                    + state.appliedIndex()
-                    + "; format this broker's data directory anew to bring it back as a new replica");
+        boolean isTooOld = state.appliedIndex() < anchor.id().index();
+        if (isTooOld && staged != null) {
+            throw new IOException("the producer snapshot of " + group + " is at index " + state.appliedIndex()
+                    + ", but the log starts " + anchor);
         }
-        if (staged != null) {
+        if (isTooOld) {
+            // Outdated sequence numbers would let duplicates through, so the old state is dropped entirely.
+            LOG.warn(
+                    "{}: both the producer state and its snapshot file are lost; rebuilding from the retained log."
+                            + " Producers without a batch after index {} are treated as expired",
+                    group,
+                    anchor.id().index());
+            state = new ProducerStateStore.Saved(anchor.id().index(), List.of());
+        }
+        if (isTooOld || staged != null) {
             store.replace(group, state);
         }
         installed = state;
@@ -70,37 +84,5 @@ final class ProducerSnapshots implements GroupSnapshots {
         }
         installed = null;
         return state;
-    }
-
-    private static final class Reader implements SnapshotReader {
-        private final ProducerStateStore.Saved state;
-        private byte @Nullable [] bytes;
-        private int position;
-
-        Reader(ProducerStateStore.Saved state) {
-            this.state = state;
-        }
-
-        @Override
-        public byte[] read(int maxBytes) {
-            byte[] all = bytes;
-            if (all == null) {
-                // Not when it was opened: that was on the loop.
-                all = ProducerSnapshotCodec.encode(state);
-                bytes = all;
-            }
-            byte[] piece = Arrays.copyOfRange(all, position, (int) Math.min(all.length, (long) position + maxBytes));
-            position += piece.length;
-            return piece;
-        }
-
-        @Override
-        public boolean isAtEnd() {
-            byte[] all = bytes;
-            return all != null && position == all.length;
-        }
-
-        @Override
-        public void close() {}
     }
 }

@@ -27,11 +27,11 @@ public interface ProducerStateStore {
      */
     void save(GroupId group, Change change, Runnable whenSaved);
 
-    /** What has been saved survives a power cut at least up to this applied index; 0 if nothing does. Never goes back. Any thread. */
+    /** The applied index of the group's snapshot file, or 0. Retention must keep all later entries. Thread-safe. */
     long durableIndex(GroupId group);
 
-    /** Asks for everything that was saved to be made durable within seconds. Never blocks. */
-    void flushSoon();
+    /** Requests a snapshot file of the group's saved state within seconds. Never blocks. */
+    void flushSoon(GroupId group);
 
     /**
      * Sets a piece of another replica's state aside, in order; position 0 voids what was set aside before. The last piece is

@@ -22,6 +22,8 @@ public final class SegmentHold {
     private long heldFromIndex;
     private long lookedNanos;
     private boolean hasLooked;
+    /** False while the snapshot file is missing or corrupt although the log has been truncated. */
+    private boolean coversLogStart;
 
     public SegmentHold(RaftGroup group, LogUpkeep upkeep, DerivedState state, RetentionSettings settings) {
         this.group = group;
@@ -38,7 +40,9 @@ public final class SegmentHold {
         lookedNanos = nowNanos;
         long durableIndex = state.durableIndex();
         long bytesGivenUp = upkeep.bytesGivenUp();
-        if (bytesGivenUp > 0 && durableIndex < group.status().commitIndex()) {
+        coversLogStart = coversLogStart || durableIndex >= upkeep.anchor().id().index();
+        if (!coversLogStart
+                || (bytesGivenUp > 0 && durableIndex < group.status().commitIndex())) {
             state.flushSoon();
         }
         long neededIndex = Math.min(durableIndex + 1, pinnedFromIndex(bytesGivenUp));

@@ -1,6 +1,7 @@
 package dev.balsa.broker.store;
 
 import dev.balsa.broker.store.StateBatch.Change;
+import dev.balsa.broker.store.StateStore.Family;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -57,34 +58,6 @@ public final class MemoryStateStore implements StateStore {
                 rows(family).subMap(prefix, StateKeys.after(prefix)).entrySet()) {
             visitor.visit(row.getKey(), row.getValue());
         }
-    }
-
-    @Override
-    public synchronized StateCursor open(Family family, byte[] prefix) {
-        List<Map.Entry<byte[], byte[]>> found = rows(family).subMap(prefix, StateKeys.after(prefix)).entrySet().stream()
-                .map(row -> Map.entry(row.getKey(), row.getValue()))
-                .toList();
-        return new StateCursor() {
-            private int at = -1;
-
-            @Override
-            public boolean next() {
-                return ++at < found.size();
-            }
-
-            @Override
-            public byte[] key() {
-                return found.get(at).getKey();
-            }
-
-            @Override
-            public byte[] value() {
-                return found.get(at).getValue();
-            }
-
-            @Override
-            public void close() {}
-        };
     }
 
     @Override

@@ -1,6 +1,7 @@
 package dev.balsa.broker.store;
 
 import dev.balsa.broker.store.StateBatch.Change;
+import dev.balsa.broker.store.StateStore.Family;
 import dev.balsa.log.file.FileIo;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -8,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.EnumMap;
 import java.util.Iterator;
@@ -15,11 +17,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.Cache;
@@ -40,6 +41,8 @@ import org.rocksdb.Status;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteBufferManager;
 import org.rocksdb.WriteOptions;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The one RocksDB of a broker. Its own write-ahead log is off: the Raft logs are the log, and every batch carries the index it
@@ -49,6 +52,7 @@ import org.rocksdb.WriteOptions;
  * {@link #close} holds it alone.
  */
 public final class RocksStateStore implements StateStore {
+    private static final Logger LOG = LoggerFactory.getLogger(RocksStateStore.class);
     private static final long CACHE_BYTES = 8L << 20;
     private static final long WRITE_BUFFERS_BYTES = 8L << 20;
     private static final long WRITE_BUFFER_BYTES = 2L << 20;
@@ -63,8 +67,6 @@ public final class RocksStateStore implements StateStore {
     private final Deque<AutoCloseable> natives = new ArrayDeque<>();
 
     private final Map<Family, ColumnFamilyHandle> families = new EnumMap<>(Family.class);
-    /** Closed before the database is; whoever takes one out of here closes it. */
-    private final Set<RocksCursor> cursors = ConcurrentHashMap.newKeySet();
 
     private final FileIo files;
     private final Path directory;
@@ -79,26 +81,66 @@ public final class RocksStateStore implements StateStore {
     }
 
     /**
-     * Opens the database in this directory, which is made if it is not there.
+     * Opens or creates the database and verifies its checksums. A corrupt database is moved to {@code <directory>.corrupt}
+     * and replaced by an empty one, which the replicas refill from their snapshot files and logs.
      *
      * @param files asked for the room that is left; RocksDB does its own reading and writing
      */
     public static RocksStateStore open(FileIo files, Path directory) throws IOException {
         RocksLibrary.load();
+        try {
+            try {
+                return openVerified(files, directory);
+            } catch (RocksDBException e) {
+                if (!isCorruption(e)) {
+                    throw e;
+                }
+                Path quarantine = quarantine(directory);
+                LOG.warn(
+                        "The state database is corrupt ({}); moved it to {} and rebuilding it from snapshots and logs",
+                        e.getMessage(),
+                        quarantine);
+                return openVerified(files, directory);
+            }
+        } catch (RocksDBException e) {
+            throw new IOException(
+                    "the state database in " + directory + " cannot be opened: " + e.getMessage()
+                            + ". Check the disk and the permissions, or move that directory away to have it rebuilt",
+                    e);
+        }
+    }
+
+    private static RocksStateStore openVerified(FileIo files, Path directory) throws IOException, RocksDBException {
         Files.createDirectories(directory);
         RocksStateStore store = new RocksStateStore(files, directory);
         try {
             store.open();
+            return store;
         } catch (RocksDBException e) {
             store.closeNatives();
-            throw new IOException(
-                    "the state database in " + directory + " cannot be opened: " + e.getMessage()
-                            + ". It holds what was derived from entries that retention may have removed since: check the disk,"
-                            + " and if it cannot be brought back, format the data directory anew; the broker then comes"
-                            + " back as a new replica",
-                    e);
+            throw e;
         }
-        return store;
+    }
+
+    /** A full disk, a held lock or a missing permission is no reason to discard the database. */
+    private static boolean isCorruption(RocksDBException e) {
+        Status status = e.getStatus();
+        return status != null
+                && (status.getCode() != Status.Code.IOError
+                        || String.valueOf(status.getState()).contains("No such file"));
+    }
+
+    /** Keeps only the latest corrupt database, to bound disk use. */
+    private static Path quarantine(Path directory) throws IOException {
+        Path target = directory.resolveSibling(directory.getFileName() + ".corrupt");
+        if (Files.exists(target)) {
+            try (Stream<Path> paths = Files.walk(target)) {
+                for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
+                    Files.delete(path);
+                }
+            }
+        }
+        return Files.move(directory, target);
     }
 
     private void open() throws RocksDBException {
@@ -132,6 +174,7 @@ public final class RocksStateStore implements StateStore {
         database = RocksDB.open(options, directory.toString(), descriptors, handles);
         own(database);
         handles.forEach(this::own);
+        database.verifyChecksum();
         // The handles come in the order of the descriptors, behind the one of the default family.
         Iterator<ColumnFamilyHandle> next = handles.listIterator(1);
         for (Family family : Family.values()) {
@@ -161,80 +204,6 @@ public final class RocksStateStore implements StateStore {
         });
         for (int i = 0; i < rows.size(); i += 2) {
             visitor.visit(rows.get(i), rows.get(i + 1));
-        }
-    }
-
-    @Override
-    public StateCursor open(Family family, byte[] prefix) throws IOException {
-        return inside("read", rocks -> {
-            RocksCursor cursor = new RocksCursor(rocks, handle(family), prefix);
-            cursors.add(cursor);
-            return cursor;
-        });
-    }
-
-    /** An iterator sees the database as of its making. */
-    private final class RocksCursor implements StateCursor {
-        private final Slice end;
-        private final ReadOptions options;
-        private final RocksIterator iterator;
-        private final byte[] prefix;
-        private boolean isBegun;
-        private byte[] key = {};
-        private byte[] value = {};
-
-        RocksCursor(RocksDB rocks, ColumnFamilyHandle family, byte[] prefix) {
-            this.prefix = prefix;
-            this.end = new Slice(StateKeys.after(prefix));
-            this.options = new ReadOptions().setIterateUpperBound(end);
-            this.iterator = rocks.newIterator(family, options);
-        }
-
-        @Override
-        public boolean next() throws IOException {
-            return inside("read", rocks -> {
-                if (!cursors.contains(this)) {
-                    throw new RocksDBException("the cursor is closed");
-                }
-                if (isBegun) {
-                    iterator.next();
-                } else {
-                    isBegun = true;
-                    iterator.seek(prefix);
-                }
-                iterator.status();
-                boolean isValid = iterator.isValid();
-                if (isValid) {
-                    key = iterator.key();
-                    value = iterator.value();
-                }
-                return isValid;
-            });
-        }
-
-        @Override
-        public byte[] key() {
-            return key;
-        }
-
-        @Override
-        public byte[] value() {
-            return value;
-        }
-
-        @Override
-        public void close() {
-            Lock shared = gate.readLock();
-            shared.lock();
-            try {
-                if (cursors.remove(this)) {
-                    iterator.close();
-                    options.close();
-                    end.close();
-                }
-            } finally {
-                shared.unlock();
-            }
         }
     }
 
@@ -317,7 +286,7 @@ public final class RocksStateStore implements StateStore {
                 return;
             }
             database = null;
-            List.copyOf(cursors).forEach(RocksCursor::close);
+
             try {
                 // What is not flushed comes again from the logs.
                 if (failure == null && hasRoomToFlush()) {

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * Another replica's state on its way in: a row for each piece, by its position, and, when all are there, one that names the
  * place the state belongs to. Kept beside what is in force until that is replaced.
  */
-final class StagedPieces {
+public final class StagedPieces {
     private final StateStore store;
     private final Family family;
     private final byte[] pieces;
@@ -23,7 +23,7 @@ final class StagedPieces {
      * @param pieces precedes the position in the keys of pieces
      * @param complete key of the row that names the place
      */
-    StagedPieces(StateStore store, Family family, byte[] pieces, byte[] complete) {
+    public StagedPieces(StateStore store, Family family, byte[] pieces, byte[] complete) {
         this.store = store;
         this.family = family;
         this.pieces = pieces;
@@ -31,7 +31,7 @@ final class StagedPieces {
     }
 
     /** Position 0 begins anew. Durable once the last piece is there. */
-    void stage(SnapshotChunk chunk) throws IOException {
+    public void stage(SnapshotChunk chunk) throws IOException {
         StateBatch batch = new StateBatch();
         if (chunk.position() == 0) {
             forget(batch);
@@ -50,7 +50,7 @@ final class StagedPieces {
      * @return the state at this place; null if it is not here, or not all of it
      * @throws IOException if it was here and part of it is missing
      */
-    byte @Nullable [] at(EntryId place) throws IOException {
+    public byte @Nullable [] at(EntryId place) throws IOException {
         byte[] stagedFor = store.get(family, complete);
         if (stagedFor == null || !Arrays.equals(stagedFor, StateKeys.value(place))) {
             return null;
@@ -67,7 +67,7 @@ final class StagedPieces {
         return state.toByteArray();
     }
 
-    void forget(StateBatch batch) {
+    public void forget(StateBatch batch) {
         batch.deleteRange(family, pieces, StateKeys.after(pieces));
         batch.delete(family, complete);
     }

@@ -7,25 +7,25 @@ import java.util.Arrays;
 import java.util.UUID;
 
 /** Keys whose byte order is the order of what they stand for. */
-final class StateKeys {
+public final class StateKeys {
     private static final byte APPLIED = 1;
 
     private StateKeys() {}
 
-    static byte[] group(GroupId group) {
+    public static byte[] group(GroupId group) {
         return ByteBuffer.allocate(8).putLong(group.value()).array();
     }
 
-    static byte[] table(GroupId group, byte table) {
+    public static byte[] table(GroupId group, byte table) {
         return ByteBuffer.allocate(9).putLong(group.value()).put(table).array();
     }
 
     /** Of the row that says up to which entry the group's other rows are applied. */
-    static byte[] applied(GroupId group) {
+    public static byte[] applied(GroupId group) {
         return table(group, APPLIED);
     }
 
-    static byte[] row(GroupId group, byte table, int id) {
+    public static byte[] row(GroupId group, byte table, int id) {
         return ByteBuffer.allocate(13)
                 .putLong(group.value())
                 .put(table)
@@ -33,7 +33,7 @@ final class StateKeys {
                 .array();
     }
 
-    static byte[] row(GroupId group, byte table, long id) {
+    public static byte[] row(GroupId group, byte table, long id) {
         return ByteBuffer.allocate(17)
                 .putLong(group.value())
                 .put(table)
@@ -41,7 +41,7 @@ final class StateKeys {
                 .array();
     }
 
-    static byte[] row(GroupId group, byte table, UUID id) {
+    public static byte[] row(GroupId group, byte table, UUID id) {
         return ByteBuffer.allocate(25)
                 .putLong(group.value())
                 .put(table)
@@ -50,7 +50,7 @@ final class StateKeys {
                 .array();
     }
 
-    static byte[] row(GroupId group, byte table, UUID id, int number) {
+    public static byte[] row(GroupId group, byte table, UUID id, int number) {
         return ByteBuffer.allocate(29)
                 .putLong(group.value())
                 .put(table)
@@ -60,16 +60,16 @@ final class StateKeys {
                 .array();
     }
 
-    static byte[] value(long number) {
+    public static byte[] value(long number) {
         return ByteBuffer.allocate(8).putLong(number).array();
     }
 
-    static byte[] value(EntryId id) {
+    public static byte[] value(EntryId id) {
         return ByteBuffer.allocate(12).putLong(id.index()).putInt(id.term()).array();
     }
 
     /** The first key behind all that begin with the prefix. */
-    static byte[] after(byte[] prefix) {
+    public static byte[] after(byte[] prefix) {
         int last = prefix.length - 1;
         while (last >= 0 && prefix[last] == (byte) 0xFF) {
             last--;

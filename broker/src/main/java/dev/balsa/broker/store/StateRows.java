@@ -5,7 +5,7 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /** Rows that can be read: those in force, or those of a state that is not in place yet. */
-interface StateRows {
+public interface StateRows {
     /** Receives what {@link #scan} finds. */
     @FunctionalInterface
     interface Visitor {

@@ -18,13 +18,6 @@ public interface StateStore extends StateRows, AutoCloseable {
         LOCAL
     }
 
-    /**
-     * All rows whose keys begin with the prefix, as of now. Opening reads nothing, so it does not block.
-     *
-     * @throws IOException if the store is closed
-     */
-    StateCursor open(Family family, byte[] prefix) throws IOException;
-
     void write(StateBatch batch) throws IOException;
 
     /**

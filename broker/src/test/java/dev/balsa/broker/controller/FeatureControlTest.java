@@ -21,7 +21,7 @@ import dev.balsa.broker.metadata.MetadataFact.FeatureLevelRaised;
 import dev.balsa.broker.metadata.MetadataFormatException;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.store.MemoryStateStore;
-import dev.balsa.broker.store.StoredImage;
+import dev.balsa.broker.testing.TestState;
 import dev.balsa.raft.ReplicaId;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 class FeatureControlTest {
     private final CommandEvaluator evaluator =
             new CommandEvaluator(ControllerSettings.DEFAULT, _ -> true, UUID::randomUUID, List.of(1, 2));
-    private final StoredImage store = new StoredImage(new MemoryStateStore(), directory(1));
+    private final StoredImage store = TestState.image(new MemoryStateStore(), directory(1));
     private MetadataImage image = MetadataImage.EMPTY;
 
     private static ReplicaId directory(int id) {
@@ -51,7 +51,7 @@ class FeatureControlTest {
                 .version(image.version() + 1)
                 .applyAll(records)
                 .delta();
-        store.apply(image, records, delta);
+        TestState.save(store, delta);
         image = store.load();
         assertEquals(delta.image(), image);
     }

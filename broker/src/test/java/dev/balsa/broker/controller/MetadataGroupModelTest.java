@@ -9,17 +9,16 @@ import dev.balsa.broker.controller.ControllerCommand.AllocateProducerIds;
 import dev.balsa.broker.controller.ControllerCommand.CreateTopic;
 import dev.balsa.broker.controller.ControllerCommand.DeleteTopic;
 import dev.balsa.broker.controller.ControllerCommand.RegisterBroker;
-import dev.balsa.broker.entry.FactEntryFactory;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataPublisher;
+import dev.balsa.broker.statemachine.FactEntryFactory;
 import dev.balsa.broker.store.MemoryStateStore;
-import dev.balsa.broker.store.StoredImage;
 import dev.balsa.broker.testing.ManualClock;
 import dev.balsa.broker.testing.NoMoves;
-import dev.balsa.broker.testing.NothingDurable;
 import dev.balsa.broker.testing.TestRetention;
+import dev.balsa.broker.testing.TestState;
 import dev.balsa.raft.log.Entry;
 import java.io.IOException;
 import java.time.Instant;
@@ -93,12 +92,12 @@ class MetadataGroupModelTest {
         }
 
         private void start(int i) throws IOException {
-            MetadataImage loaded = new StoredImage(stores[i], groups[i].self).load();
+            MetadataImage loaded = TestState.image(stores[i], groups[i].self).load();
             publishers[i] = new MetadataPublisher(loaded);
             MetadataPorts ports = new MetadataPorts(
                     ControllerSettings.DEFAULT,
                     List.of(0, 1, 2),
-                    new StoredImage(stores[i], groups[i].self),
+                    TestState.image(stores[i], groups[i].self),
                     publishers[i],
                     new BrokerLiveness(() -> 0, 1),
                     () -> new UUID(seed, ++ids),
@@ -107,12 +106,12 @@ class MetadataGroupModelTest {
                     status -> {},
                     new NoMoves(),
                     new TestRetention().ports(new ManualClock()),
-                    new NothingDurable(),
+                    Runnable::run,
                     reason -> {
                         throw new AssertionError("seed " + seed + ": " + reason);
                     });
-            replicas[i] = new MetadataGroup(groups[i], ports, loaded);
-            groups[i].attach(replicas[i]);
+            replicas[i] = new MetadataGroup(groups[i], ports);
+            groups[i].attach(replicas[i].listener());
             groups[i].committed = loaded.version();
         }
 
@@ -257,7 +256,7 @@ class MetadataGroupModelTest {
             for (int i = 0; i < REPLICAS; i++) {
                 assertEquals(image, publishers[i].image(), "seed " + seed + ": replica " + i);
                 assertEquals(
-                        image, new StoredImage(stores[i], groups[i].self).load(), "seed " + seed + ": stored " + i);
+                        image, TestState.image(stores[i], groups[i].self).load(), "seed " + seed + ": stored " + i);
             }
             int acknowledged = 0;
             for (Asked asked : created) {

@@ -8,23 +8,24 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.controller.ControllerCommand.CreateTopic;
 import dev.balsa.broker.controller.ControllerCommand.RegisterBroker;
-import dev.balsa.broker.entry.FactEntryFactory;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataPublisher;
+import dev.balsa.broker.statemachine.Checkpoint;
+import dev.balsa.broker.statemachine.FactEntryFactory;
 import dev.balsa.broker.store.MemoryStateStore;
-import dev.balsa.broker.store.StoredImage;
 import dev.balsa.broker.testing.ManualClock;
 import dev.balsa.broker.testing.NoMoves;
-import dev.balsa.broker.testing.NothingDurable;
 import dev.balsa.broker.testing.TestRetention;
+import dev.balsa.broker.testing.TestState;
 import dev.balsa.log.RetentionPlan;
 import dev.balsa.log.RetentionPolicy;
 import dev.balsa.log.entry.ControlPayload;
 import dev.balsa.log.entry.EntryFrame;
+import dev.balsa.raft.core.RejectReason;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryKind;
 import dev.balsa.wire.record.ProducerStamp;
@@ -38,6 +39,8 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -45,6 +48,7 @@ class MetadataGroupTest {
     private static final long SECOND = 1_000_000_000L;
 
     private long nowNanos;
+    private Executor worker = Runnable::run;
 
     private final InstantSource wallClock = InstantSource.fixed(Instant.ofEpochMilli(1_000));
     private final ScriptedGroup group = new ScriptedGroup(1, new FactEntryFactory(wallClock));
@@ -53,13 +57,13 @@ class MetadataGroupTest {
     private final List<String> fatal = new ArrayList<>();
     private final BrokerLiveness liveness = new BrokerLiveness(() -> nowNanos, 3 * SECOND);
     private final TestRetention retention = new TestRetention();
-    private MetadataGroup controller = start(MetadataImage.EMPTY);
+    private MetadataGroup controller = start();
 
-    private MetadataGroup start(MetadataImage loaded) {
+    private MetadataGroup start() {
         MetadataPorts ports = new MetadataPorts(
                 ControllerSettings.DEFAULT,
                 List.of(1),
-                new StoredImage(memory, group.self),
+                TestState.image(memory, group.self),
                 publisher,
                 liveness,
                 () -> new UUID(1, group.log.size()),
@@ -68,10 +72,10 @@ class MetadataGroupTest {
                 status -> {},
                 new NoMoves(),
                 retention.ports(new ManualClock()),
-                new NothingDurable(),
+                task -> worker.execute(task),
                 fatal::add);
-        MetadataGroup started = new MetadataGroup(group, ports, loaded);
-        group.attach(started);
+        MetadataGroup started = new MetadataGroup(group, ports);
+        group.attach(started.listener());
         return started;
     }
 
@@ -100,7 +104,7 @@ class MetadataGroupTest {
     }
 
     private static Failure failureOf(CompletableFuture<?> future) {
-        ExecutionException failed = assertThrows(ExecutionException.class, future::get);
+        ExecutionException failed = assertThrows(ExecutionException.class, () -> future.get(0, TimeUnit.SECONDS));
         return assertInstanceOf(FailureException.class, failed.getCause()).failure();
     }
 
@@ -209,20 +213,20 @@ class MetadataGroupTest {
 
     @Test
     void waitingCommandsAreBounded() {
-        for (int i = 0; i < LeaderTerm.MAX_WAITING; i++) {
+        for (int i = 0; i < MetadataGroup.OPTIONS.maxPendingRequests(); i++) {
             assertFalse(submit(topic("t" + i)).isDone());
         }
         assertEquals(ErrorReason.THROTTLED, failureOf(submit(topic("more"))).reason());
     }
 
     @Test
-    void aReplicaThatCannotApplyEndsTheBroker() {
+    void aReplicaThatCannotSaveEndsTheBroker() {
         commitAll();
         memory.failWrites();
         var _ = submit(register());
         commitAll();
         assertEquals(1, fatal.size());
-        assertTrue(fatal.getFirst().contains("cannot be applied"), fatal.getFirst());
+        assertTrue(fatal.getFirst().contains("cannot be saved"), fatal.getFirst());
         assertEquals(ErrorReason.NO_LEADER, failureOf(submit(topic("a"))).reason());
     }
 
@@ -244,9 +248,9 @@ class MetadataGroupTest {
         var _ = submit(register());
         commitAll();
         MetadataImage before = publisher.image();
-        MetadataImage loaded = new StoredImage(memory, group.self).load();
+        MetadataImage loaded = TestState.image(memory, group.self).load();
         assertEquals(before, loaded);
-        controller = start(loaded);
+        controller = start();
         group.lead(2);
         commitAll();
         CompletableFuture<CommandReply> reply = submit(topic("a"));
@@ -260,7 +264,7 @@ class MetadataGroupTest {
         group.run();
         group.commit(group.log.size());
         group.segments.upkeep().plan(new RetentionPlan(0, 7));
-        controller.tick(nowNanos);
+        controller.listener().tick(nowNanos);
         group.run();
         List<Entry> appended = group.log.subList((int) group.committed, group.log.size());
         assertEquals(
@@ -268,10 +272,86 @@ class MetadataGroupTest {
                 appended.stream().map(Entry::kind).toList());
         assertEquals(7, ControlPayload.logStart(appended.getLast()));
         group.segments.upkeep().plan(new RetentionPlan(0, 9));
-        controller.tick(nowNanos + 60 * SECOND);
+        controller.listener().tick(nowNanos + 60 * SECOND);
         group.run();
         assertEquals(2, group.log.size() - group.committed, "nothing more before that has been committed");
         group.commit(group.log.size());
         assertEquals(group.committed, publisher.image().version(), "control entries count as applied");
+    }
+
+    @Test
+    void aDeposedLeaderWithAValidLeaseConfirmsNothing() {
+        commitAll();
+        var _ = submit(register());
+        var _ = submit(topic("a"));
+        group.confirmed = false;
+        List<CompletableFuture<?>> replies = List.of(
+                controller.read(SECOND),
+                submit(register()),
+                submit(topic("a")),
+                submit(new CreateTopic("dry-run", 1, 1, Map.of(), true)));
+
+        // The followers acknowledged these entries before they elected another leader.
+        commitAll();
+        group.tick(nowNanos);
+        replies.forEach(reply -> assertFalse(reply.isDone()));
+
+        group.follow(2, null, List.copyOf(group.log));
+        replies.forEach(
+                reply -> assertEquals(ErrorReason.NO_LEADER, failureOf(reply).reason()));
+    }
+
+    @Test
+    void aReadIndexRoundConfirmsOnlyRequestsThatArrivedBeforeIt() {
+        commitAll();
+        group.confirmed = false;
+        var first = controller.read(SECOND);
+        var second = controller.read(SECOND);
+        var third = controller.read(SECOND);
+        group.run();
+        group.confirmOneRead();
+        assertTrue(first.isDone());
+        assertFalse(second.isDone());
+        group.confirmOneRead();
+        assertTrue(second.isDone() && third.isDone(), "they share the next round");
+    }
+
+    @Test
+    void aRejectedReadIndexIsRetriedUntilTheDeadline() {
+        commitAll();
+        group.confirmed = false;
+        var retried = controller.read(10 * SECOND);
+        var expired = controller.read(SECOND);
+        group.run();
+        group.failReads(RejectReason.OVERLOADED);
+        group.tick(2 * SECOND);
+        assertEquals(ErrorReason.QUORUM_LOST, failureOf(expired).reason());
+        group.confirmOneRead();
+        assertEquals(1, retried.resultNow().version());
+    }
+
+    @Test
+    void theEventLoopNeverWritesToTheStore() throws Exception {
+        List<Runnable> stalled = new ArrayList<>();
+        worker = stalled::add;
+        commitAll();
+        var _ = submit(register());
+        var created = submit(topic("a"));
+        commitAll();
+        assertEquals(3, created.resultNow().metadataVersion());
+        assertEquals(0, memory.writes());
+
+        assertEquals(1, stalled.size());
+        stalled.getFirst().run();
+        assertEquals(publisher.image(), TestState.image(memory, group.self).load());
+    }
+
+    @Test
+    void aLeaderWhoseStateIsNewerThanItsLogStopsTheBroker() throws Exception {
+        TestState.image(memory, group.self).save(new Checkpoint<>(9, MetadataImage.EMPTY.withVersion(9)));
+        controller = start();
+        group.lead(2);
+        commitAll();
+        assertTrue(fatal.getFirst().contains("newer than the log"), fatal.getFirst());
     }
 }

@@ -45,6 +45,7 @@ final class ScriptedGroup implements RaftGroup {
     private @Nullable GroupListener listener;
     private Role role = Role.FOLLOWER;
     private int term;
+    private final ArrayDeque<ReadCallback> reads = new ArrayDeque<>();
     private @Nullable ReplicaId leader;
 
     ScriptedGroup(int brokerId, EntryFactory entries) {
@@ -81,6 +82,7 @@ final class ScriptedGroup implements RaftGroup {
         role = Role.FOLLOWER;
         term = newTerm;
         leader = newLeader;
+        failReads(RejectReason.NOT_LEADER);
         listener().roleChanged(status());
         log.clear();
         log.addAll(leadersLog);
@@ -95,6 +97,7 @@ final class ScriptedGroup implements RaftGroup {
     }
 
     void tick(long nowNanos) {
+        confirmReads();
         listener().tick(nowNanos);
     }
 
@@ -144,7 +147,25 @@ final class ScriptedGroup implements RaftGroup {
 
     @Override
     public void readIndex(ReadCallback done) {
-        throw new UnsupportedOperationException();
+        reads.add(done);
+        tasks.add(this::confirmReads);
+    }
+
+    private void confirmReads() {
+        while (role == Role.LEADER && confirmed && !reads.isEmpty()) {
+            confirmOneRead();
+        }
+    }
+
+    /** A quorum responds to the oldest ReadIndex round. */
+    void confirmOneRead() {
+        reads.remove().ready(committed);
+    }
+
+    void failReads(RejectReason reason) {
+        while (!reads.isEmpty()) {
+            reads.remove().failed(reason);
+        }
     }
 
     @Override
@@ -189,7 +210,8 @@ final class ScriptedGroup implements RaftGroup {
 
     @Override
     public boolean mayServeReads(long nowNanos) {
-        return role == Role.LEADER && confirmed;
+        // The worst case: the lease of a deposed leader has not expired.
+        return role == Role.LEADER;
     }
 
     @Override

@@ -8,10 +8,13 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.controller.StoredImage;
+import dev.balsa.broker.group.GroupTopic;
 import dev.balsa.broker.group.decide.GroupSettings;
 import dev.balsa.broker.group.host.CoordinatorPorts;
 import dev.balsa.broker.group.host.Coordinators;
 import dev.balsa.broker.group.host.KnownTopics;
+import dev.balsa.broker.group.host.StoredGroups;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataDelta;
@@ -29,14 +32,12 @@ import dev.balsa.broker.partition.PartitionPorts;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.PartitionSettings;
 import dev.balsa.broker.partition.Replicas;
+import dev.balsa.broker.partition.StoredProducers;
 import dev.balsa.broker.store.MemoryStateStore;
-import dev.balsa.broker.store.StoredGroups;
-import dev.balsa.broker.store.StoredImage;
-import dev.balsa.broker.store.StoredProducers;
 import dev.balsa.broker.testing.ManualClock;
 import dev.balsa.broker.testing.NoMoves;
-import dev.balsa.broker.testing.NothingDurable;
 import dev.balsa.broker.testing.TestRetention;
+import dev.balsa.broker.testing.TestState;
 import dev.balsa.log.DataDirectory;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.log.LogStoreSettings;
@@ -58,6 +59,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
@@ -82,7 +84,7 @@ class ReplicaLifecycleTest {
     Path directory;
 
     private final MemoryStateStore memory = new MemoryStateStore();
-    private StoredImage images = new StoredImage(memory, SELF);
+    private StoredImage images = TestState.image(memory, SELF);
     private final ConcurrentLinkedQueue<Runnable> work = new ConcurrentLinkedQueue<>();
     private final List<String> fatal = new ArrayList<>();
     private MetadataImage image = MetadataImage.EMPTY;
@@ -110,7 +112,7 @@ class ReplicaLifecycleTest {
                             group -> new SplittableRandom(group.value()),
                             Runnable::run,
                             fatal::add));
-            StoredProducers producers = new StoredProducers(memory, Runnable::run, fatal::add);
+            StoredProducers producers = new StoredProducers(memory, TestState.snapshots(), Runnable::run, fatal::add);
             replicas = new Replicas(
                     host,
                     new PartitionPorts(
@@ -126,20 +128,19 @@ class ReplicaLifecycleTest {
                     new CoordinatorPorts(
                             GroupSettings.DEFAULT,
                             new KnownTopics(MetadataImage.EMPTY),
-                            new StoredGroups(memory),
+                            group -> new StoredGroups(memory, TestState.snapshots(), group),
                             Runnable::run,
                             InstantSource.system(),
                             System::nanoTime,
                             (group, term, leader) -> {},
                             group -> new NoMoves(),
                             new TestRetention().ports(new ManualClock()),
-                            (appliedIndex, loadedIndex) -> new NothingDurable(),
                             fatal::add));
             lifecycle = new ReplicaLifecycle(new LifecyclePorts(
                     SELF,
                     logs,
                     replicas,
-                    coordinators,
+                    Map.of(GroupTopic.NAME, coordinators),
                     images,
                     producers,
                     PartitionSettings.DEFAULT,
@@ -200,7 +201,7 @@ class ReplicaLifecycleTest {
         ImageBuilder builder =
                 new ImageBuilder(image).version(image.version() + 1).applyAll(List.of(facts));
         MetadataDelta delta = builder.delta();
-        images.apply(image, List.of(facts), delta);
+        TestState.save(images, delta);
         image = delta.image();
         life().lifecycle.metadataChanged(delta);
     }
@@ -408,7 +409,7 @@ class ReplicaLifecycleTest {
         decide(topicOfTwo());
         runWork();
         life().end();
-        images = new StoredImage(new MemoryStateStore(), SELF);
+        images = TestState.image(new MemoryStateStore(), SELF);
         image = MetadataImage.EMPTY;
         life = null;
         assertNotNull(life().replicas.find(MINE), "it runs, so that its partition can fail over");

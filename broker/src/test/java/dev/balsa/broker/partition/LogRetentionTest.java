@@ -125,7 +125,7 @@ class LogRetentionTest {
         }
         assertEquals(5, world.states.load(world.replica.group()).appliedIndex());
         assertEquals(1, upkeep.heldFromIndex(), "saved, but not durable");
-        world.states.flushSoon();
+        world.states.flushSoon(world.group.id());
         tickAfterMs(1_000);
         assertEquals(6, upkeep.heldFromIndex());
     }
@@ -137,7 +137,7 @@ class LogRetentionTest {
         for (int i = 0; i < 200; i++) {
             tickAfterMs(50);
         }
-        world.states.flushSoon();
+        world.states.flushSoon(world.group.id());
         world.group.pin(4, 500);
         tickAfterMs(1_000);
         assertEquals(11, upkeep.heldFromIndex(), "it is not there");

@@ -89,10 +89,15 @@ class ProducerSnapshotsTest {
     }
 
     @Test
-    void aLogThatBeginsBehindEverythingKnownStopsTheReplica() {
+    void stateOlderThanTheLogStartIsDroppedAndRebuiltFromTheRetainedLog() throws IOException {
         ReplicaWorld world = new ReplicaWorld();
         Anchor anchor = new Anchor(new dev.balsa.raft.log.EntryId(9, 1), 0, Configuration.EMPTY, new byte[0]);
-        assertThrows(IOException.class, () -> snapshots(world).install(anchor));
+        world.states.replace(
+                GROUP,
+                new ProducerStateStore.Saved(
+                        5, List.of(new ProducerState(1, 0, List.of(new WrittenBatch(0, 0, 3, 4, 5, 1))))));
+        snapshots(world).install(anchor);
+        assertEquals(new ProducerStateStore.Saved(9, List.of()), saved(world.states));
         assertThrows(IOException.class, () -> snapshots(world).open(anchor), "not this far itself");
     }
 

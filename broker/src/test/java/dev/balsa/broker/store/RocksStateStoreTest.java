@@ -29,6 +29,8 @@ import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class RocksStateStoreTest {
     private static final List<Family> FAMILIES = List.of(Family.values());
@@ -146,12 +148,43 @@ class RocksStateStoreTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"CURRENT", "MANIFEST", ".sst"})
+    void aCorruptDatabaseOpensEmptyOrIntact(String victim) throws IOException {
+        Path state = directory.resolve("state");
+        byte[] key = {1};
+        byte[] value = new byte[10_000];
+        for (String fault : List.of("flip", "truncate", "delete")) {
+            try (RocksStateStore rocks = RocksStateStore.open(new NioFileIo(), state)) {
+                rocks.write(new StateBatch().put(Family.META, key, value));
+            }
+            try (Stream<Path> files = Files.list(state)) {
+                for (Path file : files.filter(
+                                one -> one.getFileName().toString().contains(victim))
+                        .toList()) {
+                    byte[] bytes = Files.readAllBytes(file);
+                    bytes[bytes.length / 2] ^= 1;
+                    switch (fault) {
+                        case "flip" -> Files.write(file, bytes);
+                        case "truncate" -> Files.write(file, Arrays.copyOf(bytes, bytes.length / 2));
+                        default -> Files.delete(file);
+                    }
+                }
+            }
+            try (RocksStateStore rocks = RocksStateStore.open(new NioFileIo(), state)) {
+                byte[] found = rocks.get(Family.META, key);
+                assertTrue(found == null || Arrays.equals(value, found), fault);
+            }
+        }
+        assertTrue(Files.isDirectory(directory.resolve("state.corrupt")));
+    }
+
     @Test
-    void aDamagedDatabaseIsRefusedWithAdvice() throws IOException {
-        RocksStateStore.open(new NioFileIo(), directory).close();
-        Files.writeString(directory.resolve("CURRENT"), "MANIFEST-nowhere\n");
-        IOException refused = assertThrows(IOException.class, () -> RocksStateStore.open(new NioFileIo(), directory));
-        assertTrue(String.valueOf(refused.getMessage()).contains("format the data directory anew"));
+    void aLockedDatabaseIsNotDiscarded() throws IOException {
+        try (var _ = RocksStateStore.open(new NioFileIo(), directory.resolve("state"))) {
+            assertThrows(IOException.class, () -> RocksStateStore.open(new NioFileIo(), directory.resolve("state")));
+            assertFalse(Files.exists(directory.resolve("state.corrupt")));
+        }
     }
 
     /** The disk of the machine with as much room as the test says. */

@@ -49,6 +49,7 @@ public final class FakeGroup implements RaftGroup {
     private long quorumTick;
     private boolean mayServe = true;
     private boolean loopIsFull;
+    private boolean confirmsReads;
     private boolean answersAreHeld;
     private @Nullable RejectReason rejection;
     private int proposals;
@@ -180,6 +181,11 @@ public final class FakeGroup implements RaftGroup {
         mayServe = allowed;
     }
 
+    /** Whether new ReadIndex requests succeed without waiting for {@link #quorumHeard}. */
+    public void confirmsReads(boolean confirms) {
+        confirmsReads = confirms;
+    }
+
     public void rejectProposals(@Nullable RejectReason reason) {
         rejection = reason;
     }
@@ -272,7 +278,11 @@ public final class FakeGroup implements RaftGroup {
 
     @Override
     public void readIndex(ReadCallback done) {
-        reads.add(new AskedRead(tick, done));
+        if (confirmsReads) {
+            answers.add(() -> done.ready(commitIndex));
+        } else {
+            reads.add(new AskedRead(tick, done));
+        }
     }
 
     @Override

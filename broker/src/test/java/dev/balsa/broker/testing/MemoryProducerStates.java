@@ -72,8 +72,8 @@ public final class MemoryProducerStates implements ProducerStateStore {
     }
 
     @Override
-    public void flushSoon() {
-        groups.forEach((group, stored) -> durable.put(group, stored.appliedIndex));
+    public void flushSoon(GroupId group) {
+        groups.forEach((id, stored) -> durable.put(id, stored.appliedIndex));
     }
 
     @Override
@@ -92,7 +92,7 @@ public final class MemoryProducerStates implements ProducerStateStore {
         staged.remove(group);
         groups.remove(group);
         save(group, new Change(state.appliedIndex(), state.producers(), List.of()), () -> {});
-        flushSoon();
+        flushSoon(group);
     }
 
     @Override

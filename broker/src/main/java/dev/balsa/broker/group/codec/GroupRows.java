@@ -3,12 +3,12 @@ package dev.balsa.broker.group.codec;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.balsa.broker.group.state.CommittedOffset;
 import dev.balsa.broker.group.state.Group;
-import dev.balsa.broker.group.state.GroupFact;
 import dev.balsa.broker.group.state.GroupsState;
 import dev.balsa.broker.group.state.Member;
 import dev.balsa.broker.group.state.PartitionKey;
 import dev.balsa.broker.group.state.PersistentMap;
 import dev.balsa.broker.group.state.Rebalance;
+import dev.balsa.broker.statemachine.MapDiff;
 import dev.balsa.proto.internal.v1.StoredGroup;
 import dev.balsa.proto.internal.v1.StoredGroupCounters;
 import dev.balsa.proto.internal.v1.StoredMember;
@@ -18,10 +18,7 @@ import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
-import java.util.NoSuchElementException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -51,81 +48,23 @@ public final class GroupRows {
         record OfOffset(String group, PartitionKey partition) implements Row {}
     }
 
-    /**
-     * Calls {@code changed} for each row that the fact changes, some more than once.
-     *
-     * @param before the state the fact is applied to; a group that goes takes its rows with it
-     */
-    public static void changedBy(GroupFact fact, GroupsState before, Consumer<Row> changed) {
-        String group = fact.group();
-        switch (fact) {
-            case GroupFact.MetadataSeen ignored -> {}
-            case GroupFact.MemberStored stored -> member(group, stored.profile().id(), changed);
-            case GroupFact.MemberReplaced replaced -> {
-                member(group, replaced.replacedId(), changed);
-                member(group, replaced.profile().id(), changed);
+    /** Reports at least the rows in which two states differ. */
+    public static void diff(GroupsState before, GroupsState after, Consumer<Row> changed) {
+        changed.accept(new Row.Counters());
+        for (String name : MapDiff.changedKeys(before.groups(), after.groups())) {
+            Group older = before.groupOrNew(name, 0);
+            Group newer = after.groupOrNew(name, 0);
+            // An offset commit leaves the group's own row, with its rebalance history, unchanged.
+            if (before.group(name) == null
+                    || after.group(name) == null
+                    || !older.loaded(newer.members(), newer.offsets()).equals(newer)) {
+                changed.accept(new Row.OfGroup(name));
             }
-            case GroupFact.MemberRemoved removed -> member(group, removed.memberId(), changed);
-            case GroupFact.MemberAway away -> member(group, away.memberId(), changed);
-            case GroupFact.PartitionsChanged moved -> member(group, moved.memberId(), changed);
-            case GroupFact.AssignmentMade ignored -> changed.accept(new Row.OfGroup(group));
-            case GroupFact.RebalanceRecorded ignored -> changed.accept(new Row.OfGroup(group));
-            case GroupFact.RebalanceCompleted ignored -> changed.accept(new Row.OfGroup(group));
-            case GroupFact.OffsetsCommitted committed -> {
-                if (before.group(group) == null) {
-                    changed.accept(new Row.OfGroup(group));
-                }
-                committed.offsets().keySet().forEach(partition -> changed.accept(new Row.OfOffset(group, partition)));
-            }
-            case GroupFact.OffsetsRemoved removed ->
-                removed.partitions().forEach(partition -> changed.accept(new Row.OfOffset(group, partition)));
-            case GroupFact.GroupRemoved ignored -> all(before.group(group), changed);
+            MapDiff.changedKeys(older.members(), newer.members())
+                    .forEach(member -> changed.accept(new Row.OfMember(name, member)));
+            MapDiff.changedKeys(older.offsets(), newer.offsets())
+                    .forEach(partition -> changed.accept(new Row.OfOffset(name, partition)));
         }
-    }
-
-    private static void member(String group, String memberId, Consumer<Row> changed) {
-        changed.accept(new Row.OfGroup(group));
-        changed.accept(new Row.OfMember(group, memberId));
-    }
-
-    private static void all(@Nullable Group group, Consumer<Row> rows) {
-        if (group == null) {
-            return;
-        }
-        rows.accept(new Row.OfGroup(group.name()));
-        for (Map.Entry<String, Member> entry : group.members()) {
-            rows.accept(new Row.OfMember(group.name(), entry.getKey()));
-        }
-        for (Map.Entry<PartitionKey, CommittedOffset> entry : group.offsets()) {
-            rows.accept(new Row.OfOffset(group.name(), entry.getKey()));
-        }
-    }
-
-    /** All rows of a state, those of one group together, its own first. */
-    public static Iterator<Row> rows(GroupsState state) {
-        return new Iterator<>() {
-            private final Iterator<Map.Entry<String, Group>> groups =
-                    state.groups().iterator();
-            private Iterator<Row> present = List.<Row>of(new Row.Counters()).iterator();
-
-            @Override
-            public boolean hasNext() {
-                while (!present.hasNext() && groups.hasNext()) {
-                    List<Row> ofGroup = new ArrayList<>();
-                    all(groups.next().getValue(), ofGroup::add);
-                    present = ofGroup.iterator();
-                }
-                return present.hasNext();
-            }
-
-            @Override
-            public Row next() {
-                if (!hasNext()) {
-                    throw new NoSuchElementException();
-                }
-                return present.next();
-            }
-        };
     }
 
     public static byte[] key(Row row) {

@@ -2,7 +2,6 @@ package dev.balsa.broker.group.host;
 
 import dev.balsa.broker.group.decide.GroupSettings;
 import dev.balsa.broker.movement.WantedReplicas;
-import dev.balsa.broker.retention.DerivedState;
 import dev.balsa.broker.retention.RetentionPorts;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.runtime.MonotonicClock;
@@ -10,7 +9,6 @@ import java.time.InstantSource;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
 
 /**
  * What coordinators need from outside.
@@ -22,24 +20,15 @@ import java.util.function.LongSupplier;
 public record CoordinatorPorts(
         GroupSettings settings,
         KnownTopics topics,
-        GroupStore store,
+        Function<GroupId, StoredGroups> stores,
         Executor worker,
         InstantSource wallClock,
         MonotonicClock clock,
         LeadershipNews leadership,
         Function<GroupId, WantedReplicas> moves,
         RetentionPorts retention,
-        Durability durability,
+
         Consumer<String> fatal) {
-    /** Follows how much of a coordinator's state survives a power cut. */
-    @FunctionalInterface
-    public interface Durability {
-        /**
-         * @param appliedIndex what has been kept by now; any thread
-         * @param loadedIndex what was kept at the start
-         */
-        DerivedState of(LongSupplier appliedIndex, long loadedIndex);
-    }
 
     /** Hears of every change of role, term or leader, on the group's loop. */
     @FunctionalInterface

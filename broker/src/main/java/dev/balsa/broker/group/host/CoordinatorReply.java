@@ -8,7 +8,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What became of a request that was carried out, once everything it stands on is committed.
+ * The result of a request, confirmed by a quorum.
  *
  * @param member the member as it is then, for heartbeats only
  * @param partFailures for requests with several parts: one element a part, null where it was done

@@ -1,18 +1,20 @@
 package dev.balsa.broker.group.host;
 
-import dev.balsa.broker.entry.FactEntryFactory;
+import dev.balsa.broker.statemachine.FactEntryFactory;
+import dev.balsa.broker.statemachine.ReplicaFactory;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.core.RaftSettings;
-import dev.balsa.raft.runtime.RaftGroup;
 import dev.balsa.raft.runtime.RaftHost;
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /** The coordinators of this broker. Any thread. */
-public final class Coordinators {
+public final class Coordinators implements ReplicaFactory {
     private final RaftHost host;
     private final CoordinatorPorts ports;
     private final ConcurrentSkipListMap<GroupId, GroupCoordinator> byGroup = new ConcurrentSkipListMap<>();
@@ -22,46 +24,43 @@ public final class Coordinators {
         this.ports = ports;
     }
 
-    /** Reads the replica's saved state and starts it. Blocks; not for loops. */
+    @Override
     public void start(PartitionLog log, RaftSettings raft) throws IOException {
         GroupId group = log.descriptor().group();
-        GroupStore.Saved saved = ports.store().load(group);
-        // Before the group runs: from then on the store may delete what the log has given up.
-        log.upkeep().holdFrom(saved.appliedIndex() + 1);
-        Starting starting = new Starting();
-        host.start(log, raft, new FactEntryFactory(ports.wallClock()), saved.appliedIndex(), handle -> {
-            GroupCoordinator coordinator = coordinator(log, handle, saved);
-            starting.coordinator = coordinator;
-            return coordinator;
+        StoredGroups store = ports.stores().apply(group);
+        store.load();
+        AtomicReference<GroupCoordinator> started = new AtomicReference<>();
+        host.start(log, raft, new FactEntryFactory(ports.wallClock()), store.attach(log), handle -> {
+            GroupCoordinator coordinator = new GroupCoordinator(log.descriptor().partition(), handle, ports, store);
+            started.set(coordinator);
+            return coordinator.listener();
         });
-        GroupCoordinator made = starting.coordinator;
-        if (made == null) {
-            throw new IllegalStateException("the host started " + group + " without a listener");
-        }
-        byGroup.put(group, made);
+        byGroup.put(group, Objects.requireNonNull(started.get()));
     }
 
-    private GroupCoordinator coordinator(PartitionLog log, RaftGroup handle, GroupStore.Saved saved) {
-        return new GroupCoordinator(log.descriptor().partition(), handle, ports, saved);
+    @Override
+    public boolean isMember(GroupId group) {
+        GroupCoordinator coordinator = byGroup.get(group);
+        return coordinator != null && coordinator.isMember();
     }
 
-    /**
-     * Stops a coordinator.
-     *
-     * @param whenStopped run once nothing of the group is called or written any more, at once if it does not run
-     */
+    @Override
     public void stop(GroupId group, Runnable whenStopped) {
         GroupCoordinator coordinator = byGroup.remove(group);
         if (coordinator == null) {
             whenStopped.run();
             return;
         }
-        host.stop(group, () -> coordinator.stopped(whenStopped));
+        host.stop(group, () -> {
+            coordinator.listener().halted("stopped");
+            // Queued after any pending checkpoint.
+            ports.worker().execute(whenStopped);
+        });
     }
 
-    /** Forgets what was saved of a replica that is gone for good. Blocks. */
+    @Override
     public void forget(GroupId group) throws IOException {
-        ports.store().forget(group);
+        ports.stores().apply(group).delete();
     }
 
     public @Nullable GroupCoordinator find(GroupId group) {
@@ -80,10 +79,5 @@ public final class Coordinators {
 
     public List<GroupCoordinator> all() {
         return List.copyOf(byGroup.values());
-    }
-
-    /** The host asks for the listener while it starts the group, and gives its handle only then. */
-    private static final class Starting {
-        private volatile @Nullable GroupCoordinator coordinator;
     }
 }

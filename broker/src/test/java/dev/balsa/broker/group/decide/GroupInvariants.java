@@ -10,7 +10,9 @@ import dev.balsa.broker.group.state.Group;
 import dev.balsa.broker.group.state.GroupsState;
 import dev.balsa.broker.group.state.Member;
 import dev.balsa.broker.group.state.PartitionKey;
+import java.util.ArrayList;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -93,7 +95,9 @@ final class GroupInvariants {
 
     static GroupsState reloaded(GroupsState state) {
         TreeMap<byte[], byte[]> rows = new TreeMap<>(java.util.Arrays::compareUnsigned);
-        Iterator<GroupRows.Row> all = GroupRows.rows(state);
+        List<GroupRows.Row> names = new ArrayList<>();
+        GroupRows.diff(GroupsState.EMPTY, state, names::add);
+        Iterator<GroupRows.Row> all = names.iterator();
         while (all.hasNext()) {
             GroupRows.Row row = all.next();
             rows.put(GroupRows.key(row), Objects.requireNonNull(GroupRows.value(row, state)));

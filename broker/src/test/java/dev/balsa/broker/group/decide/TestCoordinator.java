@@ -1,14 +1,22 @@
 package dev.balsa.broker.group.decide;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.group.codec.GroupFactBatch;
 import dev.balsa.broker.group.codec.GroupFormatException;
+import dev.balsa.broker.group.host.StoredGroups;
 import dev.balsa.broker.group.state.Group;
 import dev.balsa.broker.group.state.GroupFact;
 import dev.balsa.broker.group.state.GroupsState;
 import dev.balsa.broker.group.state.Member;
 import dev.balsa.broker.group.state.PartitionKey;
 import dev.balsa.broker.group.state.Subscription;
+import dev.balsa.broker.statemachine.Checkpoint;
+import dev.balsa.broker.store.MemoryStateStore;
+import dev.balsa.broker.testing.TestState;
+import dev.balsa.raft.GroupId;
+import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
 import java.util.SortedSet;
@@ -24,6 +32,10 @@ final class TestCoordinator {
     GroupsState follower = GroupsState.EMPTY;
     long nowMs = 1_000;
     List<GroupFact> lastFacts = List.of();
+
+    private final MemoryStateStore memory = new MemoryStateStore();
+    private final StoredGroups store = new StoredGroups(memory, TestState.snapshots(), new GroupId(1));
+    private long index;
 
     TestCoordinator(FixedTopics topics) {
         this.topics = topics;
@@ -53,7 +65,14 @@ final class TestCoordinator {
             try {
                 GroupFactBatch received = GroupFactBatch.decode(new GroupFactBatch(lastFacts, nowMs).encode());
                 follower = follower.apply(received.facts(), received.timeMs());
-            } catch (GroupFormatException e) {
+                if (++index % 7 == 0) {
+                    store.save(new Checkpoint<>(index, state));
+                    assertEquals(
+                            state,
+                            new StoredGroups(memory, TestState.snapshots(), new GroupId(1)).load(),
+                            "checkpoint");
+                }
+            } catch (GroupFormatException | IOException e) {
                 throw new AssertionError(e);
             }
         }

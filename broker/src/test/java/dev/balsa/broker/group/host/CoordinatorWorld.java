@@ -12,14 +12,13 @@ import dev.balsa.broker.metadata.MetadataFact.TopicCreated;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.store.MemoryStateStore;
-import dev.balsa.broker.store.StoredGroups;
 import dev.balsa.broker.testing.FakeGroup;
 import dev.balsa.broker.testing.FakeHost;
 import dev.balsa.broker.testing.FakeLog;
 import dev.balsa.broker.testing.ManualClock;
 import dev.balsa.broker.testing.NoMoves;
-import dev.balsa.broker.testing.NothingDurable;
 import dev.balsa.broker.testing.TestRetention;
+import dev.balsa.broker.testing.TestState;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftSettings;
@@ -69,14 +68,13 @@ final class CoordinatorWorld {
                 new CoordinatorPorts(
                         GroupSettings.DEFAULT,
                         topics,
-                        new StoredGroups(memory),
+                        group -> new StoredGroups(memory, TestState.snapshots(), group),
                         this::work,
                         () -> Instant.ofEpochMilli(clock.millis()),
                         clock,
                         (group, term, leader) -> {},
                         group -> new NoMoves(),
                         retention.ports(clock),
-                        (appliedIndex, loadedIndex) -> new NothingDurable(),
                         fatal::add));
         try {
             coordinators.start(
@@ -87,6 +85,7 @@ final class CoordinatorWorld {
             throw new UncheckedIOException(e);
         }
         raft = Objects.requireNonNull(host.group(ID));
+        raft.confirmsReads(true);
         coordinator = Objects.requireNonNull(coordinators.find(ID));
     }
 

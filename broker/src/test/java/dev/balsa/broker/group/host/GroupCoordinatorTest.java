@@ -16,7 +16,7 @@ import dev.balsa.broker.group.state.GroupsState;
 import dev.balsa.broker.group.state.Member;
 import dev.balsa.broker.group.state.PartitionKey;
 import dev.balsa.broker.metadata.MetadataDelta;
-import dev.balsa.broker.store.StoredGroups;
+import dev.balsa.broker.testing.TestState;
 import dev.balsa.raft.core.RejectReason;
 import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.Entry;
@@ -187,6 +187,7 @@ class GroupCoordinatorTest {
         world.raft.leadReady(1);
         world.joined("a");
         world.raft.mayServeReads(false);
+        world.raft.confirmsReads(false);
         world.tick(2 * SESSION_MS);
         assertNotNull(group().member("a"));
         CompletableFuture<CoordinatorReply> unsure =
@@ -194,6 +195,7 @@ class GroupCoordinatorTest {
         assertEquals("open", reason(unsure), "a member must not be told that it lives by who may be deposed");
         world.raft.mayServeReads(true);
         world.tick(50);
+        world.raft.quorumHeard();
         assertTrue(unsure.isDone());
     }
 
@@ -272,7 +274,7 @@ class GroupCoordinatorTest {
         world.submit(commit(0, 7), 0);
         world.raft.commitAll();
         Anchor here = anchor();
-        SnapshotReader reader = world.coordinator.snapshots().open(here);
+        SnapshotReader reader = world.coordinator.listener().snapshots().open(here);
         world.submit(commit(0, 8), 0);
         world.raft.commitAll();
 
@@ -282,12 +284,11 @@ class GroupCoordinatorTest {
         peer.submit(commit(0, 1), 0);
         peer.raft.commitAll();
         peer.raft.tick(peer.clock);
-        send(reader, here, peer.coordinator.snapshots());
-        peer.coordinator.snapshots().install(here);
-        peer.coordinator.restarted(here);
+        send(reader, here, peer.coordinator.listener().snapshots());
+        peer.coordinator.listener().snapshots().install(here);
+        peer.coordinator.listener().restarted(here);
         peer.storeGoesOn();
-        GroupsState taken =
-                new StoredGroups(peer.memory).load(CoordinatorWorld.ID).state();
+        GroupsState taken = new StoredGroups(peer.memory, TestState.snapshots(), CoordinatorWorld.ID).load();
         assertEquals(7, offset(taken, 0), "what was to be written before must not overwrite it");
         assertNotNull(
                 Objects.requireNonNull(taken.group(CoordinatorWorld.GROUP)).member("a"));
@@ -343,6 +344,7 @@ class GroupCoordinatorTest {
 
     @Test
     void aReadWaitsForAMajority() {
+        world.raft.confirmsReads(false);
         world.raft.leadReady(1);
         world.joined("a");
         CompletableFuture<GroupCoordinator.Look> look = world.coordinator.look("g", world.clock.inMs(10_000));
@@ -410,7 +412,7 @@ class GroupCoordinatorTest {
     private GroupsState savedState() {
         world.raft.tick(world.clock);
         try {
-            return new StoredGroups(world.memory).load(CoordinatorWorld.ID).state();
+            return new StoredGroups(world.memory, TestState.snapshots(), CoordinatorWorld.ID).load();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -443,5 +445,28 @@ class GroupCoordinatorTest {
         world.tick(100);
         world.raft.commitAll();
         assertEquals(6, member("a").target().size());
+    }
+
+    @Test
+    void aDeposedLeaderWithAValidLeaseConfirmsNothing() {
+        world.raft.leadReady(1);
+        world.joined("a");
+        long epoch = member("a").epoch();
+        world.submit(commit(0, 7), 0);
+        world.raft.confirmsReads(false);
+        List<CompletableFuture<?>> replies = List.of(
+                world.coordinator.look("g", world.clock.inMs(10_000)),
+                world.submit(beat("a", epoch, null), 0),
+                world.submit(beat("a", epoch + 1, null), 0),
+                world.submit(beat("unknown", epoch, null), 0));
+
+        // The followers acknowledged the offset commit before they elected another leader.
+        world.raft.commitAll();
+        world.tick(200);
+        assertTrue(world.raft.mayServeReads(world.clock.nanos()));
+        replies.forEach(reply -> assertEquals("open", reason(reply)));
+
+        world.raft.follow(2, 2);
+        replies.forEach(reply -> assertEquals("NOT_COORDINATOR", reason(reply)));
     }
 }

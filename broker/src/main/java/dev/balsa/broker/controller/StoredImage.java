@@ -1,0 +1,261 @@
+package dev.balsa.broker.controller;
+
+import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.metadata.FactCodec;
+import dev.balsa.broker.metadata.ImageBuilder;
+import dev.balsa.broker.metadata.ImageStore;
+import dev.balsa.broker.metadata.MetadataDelta;
+import dev.balsa.broker.metadata.MetadataFact;
+import dev.balsa.broker.metadata.MetadataFact.BrokerRegistered;
+import dev.balsa.broker.metadata.MetadataFact.DirectoriesFenced;
+import dev.balsa.broker.metadata.MetadataFact.FeatureLevelRaised;
+import dev.balsa.broker.metadata.MetadataFact.PartitionCreated;
+import dev.balsa.broker.metadata.MetadataFact.TopicCreated;
+import dev.balsa.broker.metadata.MetadataFormatException;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.PartitionAssignment;
+import dev.balsa.broker.metadata.PartitionImage;
+import dev.balsa.broker.metadata.ReplicaTask;
+import dev.balsa.broker.metadata.TopicImage;
+import dev.balsa.broker.statemachine.MapDiff;
+import dev.balsa.broker.statemachine.SnapshotFiles;
+import dev.balsa.broker.statemachine.StoredState;
+import dev.balsa.broker.store.StateBatch;
+import dev.balsa.broker.store.StateKeys;
+import dev.balsa.broker.store.StateRows;
+import dev.balsa.broker.store.StateStore;
+import dev.balsa.broker.store.StateStore.Family;
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.ReplicaId;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Function;
+
+/**
+ * The metadata image in the state store: one row a broker, topic and partition, holding the fact that made it, under the
+ * metadata group's prefix; and this broker's replica tasks apart from it.
+ */
+public final class StoredImage extends StoredState<MetadataImage> implements ImageStore {
+    private static final GroupId GROUP = GroupId.METADATA;
+    private static final byte COUNTERS = 2;
+    private static final byte BROKERS = 3;
+    private static final byte TOPICS = 4;
+    private static final byte PARTITIONS = 5;
+    private static final byte CLUSTER = 6;
+    private static final int NEXT_GROUP_ID = 1;
+    private static final int NEXT_PRODUCER_ID = 2;
+    private static final int FEATURE_LEVEL = 1;
+    private static final int FENCED = 2;
+
+    /** Precedes the group in the keys of tasks. */
+    private static final byte TASKS = 1;
+
+    private final StateStore store;
+    private final ReplicaId self;
+
+    /** Tasks since the last checkpoint. The event loop adds to them without taking the lock. */
+    private final Map<GroupId, ReplicaTask> unsavedTasks = new ConcurrentSkipListMap<>();
+
+    /** @param self whose replicas' tasks are kept */
+    public StoredImage(StateStore store, SnapshotFiles snapshots, ReplicaId self) {
+        super(store, snapshots, GROUP, MetadataImage.EMPTY);
+        this.store = store;
+        this.self = self;
+    }
+
+    @Override
+    protected void diff(MetadataImage before, MetadataImage after, RowWriter rows) {
+        rows.write(StateKeys.row(GROUP, COUNTERS, NEXT_GROUP_ID), StateKeys.value(after.nextGroupId()));
+        rows.write(StateKeys.row(GROUP, COUNTERS, NEXT_PRODUCER_ID), StateKeys.value(after.nextProducerId()));
+        if (before.featureLevel() != after.featureLevel()) {
+            rows.write(
+                    StateKeys.row(GROUP, CLUSTER, FEATURE_LEVEL),
+                    FactCodec.encode(new FeatureLevelRaised(after.featureLevel())));
+        }
+        if (!before.fenced().equals(after.fenced())) {
+            rows.write(
+                    StateKeys.row(GROUP, CLUSTER, FENCED),
+                    FactCodec.encode(new DirectoriesFenced(List.copyOf(after.fenced()))));
+        }
+        diffTable(
+                before.brokers(),
+                after.brokers(),
+                broker -> StateKeys.row(GROUP, BROKERS, broker.id()),
+                BrokerRegistered::new,
+                rows);
+        diffTable(
+                before.topics(),
+                after.topics(),
+                topic -> StateKeys.row(GROUP, TOPICS, topic.id()),
+                topic -> new TopicCreated(topic.name(), topic.id(), topic.replicationFactor(), topic.configs()),
+                rows);
+        diffTable(
+                before.partitions(),
+                after.partitions(),
+                one -> StateKeys.row(
+                        GROUP, PARTITIONS, one.topicId(), one.partition().partition()),
+                one -> new PartitionCreated(one.topicId(), one.partition()),
+                rows);
+    }
+
+    private static <K extends Comparable<? super K>, V> void diffTable(
+            NavigableMap<K, V> before,
+            NavigableMap<K, V> after,
+            Function<V, byte[]> key,
+            Function<V, MetadataFact> record,
+            RowWriter rows) {
+        List<K> changed = MapDiff.changedKeys(before.entrySet(), after.entrySet());
+        // Row keys are not map keys: a topic that is recreated under its name moves to another row.
+        changed.stream().map(before::get).filter(Objects::nonNull).forEach(old -> rows.write(key.apply(old), null));
+        changed.stream()
+                .map(after::get)
+                .filter(Objects::nonNull)
+                .forEach(value -> rows.write(key.apply(value), FactCodec.encode(record.apply(value))));
+    }
+
+    /** Adds the replica tasks of a committed change to the next checkpoint. Does not block. */
+    public void addTasks(MetadataDelta delta) {
+        unsavedTasks.putAll(delta.tasksFor(self));
+    }
+
+    @Override
+    protected void onReplace(MetadataImage before, MetadataImage after) {
+
+        addTasks(MetadataDelta.between(before, after));
+    }
+
+    @Override
+    protected void write(StateBatch batch) throws IOException {
+        Map<GroupId, ReplicaTask> tasks = new TreeMap<>();
+        unsavedTasks.forEach(tasks::put);
+        tasks.forEach((group, task) -> batch.put(Family.LOCAL, taskKey(group), new byte[] {code(task)}));
+        store.write(batch);
+        tasks.forEach(unsavedTasks::remove);
+    }
+
+    @Override
+    protected MetadataImage read(StateRows rows, long version) throws IOException {
+        NavigableMap<Integer, BrokerRegistration> brokers = new TreeMap<>();
+        for (MetadataFact fact : facts(rows, BROKERS)) {
+            if (fact instanceof BrokerRegistered broker) {
+                brokers.put(broker.registration().id(), broker.registration());
+            }
+        }
+        NavigableMap<UUID, TopicCreated> created = new TreeMap<>();
+        NavigableMap<UUID, List<PartitionImage>> placed = new TreeMap<>();
+        for (MetadataFact fact : facts(rows, TOPICS)) {
+            if (fact instanceof TopicCreated topic) {
+                created.put(topic.topicId(), topic);
+                placed.put(topic.topicId(), new ArrayList<>());
+            }
+        }
+        NavigableMap<GroupId, PartitionAssignment> partitions = new TreeMap<>();
+        for (MetadataFact fact : facts(rows, PARTITIONS)) {
+            if (fact instanceof PartitionCreated partition) {
+                TopicCreated topic = created.get(partition.topicId());
+                List<PartitionImage> siblings = placed.get(partition.topicId());
+                if (topic == null || siblings == null) {
+                    throw new IOException("the state database has a partition of the unknown topic id "
+                            + partition.topicId() + "; move it away and start again");
+                }
+                siblings.add(partition.partition());
+                partitions.put(
+                        partition.partition().group(),
+                        new PartitionAssignment(topic.name(), topic.topicId(), partition.partition()));
+            }
+        }
+        NavigableMap<String, TopicImage> topics = new TreeMap<>();
+        NavigableMap<UUID, String> names = new TreeMap<>();
+        created.forEach((id, topic) -> {
+            topics.put(
+                    topic.name(),
+                    new TopicImage(
+                            topic.name(),
+                            id,
+                            topic.replicationFactor(),
+                            topic.configs(),
+                            placed.getOrDefault(id, List.of())));
+            names.put(id, topic.name());
+        });
+        MetadataImage cluster = new ImageBuilder(MetadataImage.EMPTY)
+                .applyAll(facts(rows, CLUSTER))
+                .image();
+        return new MetadataImage(
+                version,
+                counter(rows, NEXT_GROUP_ID, MetadataImage.EMPTY.nextGroupId()),
+                counter(rows, NEXT_PRODUCER_ID, MetadataImage.EMPTY.nextProducerId()),
+                brokers,
+                topics,
+                names,
+                partitions,
+                cluster.featureLevel(),
+                cluster.fenced());
+    }
+
+    private static List<MetadataFact> facts(StateRows rows, byte table) throws IOException {
+        List<MetadataFact> facts = new ArrayList<>();
+        rows.scan(Family.META, StateKeys.table(GROUP, table), (key, value) -> {
+            try {
+                facts.add(FactCodec.decode(ByteBuffer.wrap(value)));
+            } catch (MetadataFormatException e) {
+                throw new IOException("the state database holds an unreadable row: " + e.getMessage(), e);
+            }
+        });
+        return facts;
+    }
+
+    private static long counter(StateRows rows, int number, long otherwise) throws IOException {
+        byte[] value = rows.get(Family.META, StateKeys.row(GROUP, COUNTERS, number));
+        return value == null ? otherwise : ByteBuffer.wrap(value).getLong();
+    }
+
+    @Override
+    public synchronized SortedMap<GroupId, ReplicaTask> tasks() throws IOException {
+        SortedMap<GroupId, ReplicaTask> tasks = new TreeMap<>();
+        store.scan(Family.LOCAL, new byte[] {TASKS}, (key, value) -> {
+            GroupId group = new GroupId(ByteBuffer.wrap(key).getLong(1));
+            tasks.put(group, task(value[0]));
+        });
+        tasks.putAll(unsavedTasks);
+        return tasks;
+    }
+
+    @Override
+    public synchronized void taskDone(GroupId group, ReplicaTask task) throws IOException {
+        byte[] key = taskKey(group);
+        byte[] saved = store.get(Family.LOCAL, key);
+        // An unsaved task supersedes the saved one. A newer task of the other kind must survive this call.
+        boolean wasUnsaved = unsavedTasks.remove(group, task);
+        if (saved != null && (wasUnsaved || saved[0] == code(task))) {
+            store.write(new StateBatch().delete(Family.LOCAL, key));
+        }
+    }
+
+    private static byte[] taskKey(GroupId group) {
+        return ByteBuffer.allocate(9).put(TASKS).putLong(group.value()).array();
+    }
+
+    private static byte code(ReplicaTask task) {
+        return switch (task) {
+            case CREATE -> 1;
+            case DELETE -> 2;
+        };
+    }
+
+    private static ReplicaTask task(byte code) throws IOException {
+        return switch (code) {
+            case 1 -> ReplicaTask.CREATE;
+            case 2 -> ReplicaTask.DELETE;
+            default -> throw new IOException("the state database holds a task of the unknown kind " + code);
+        };
+    }
+}
