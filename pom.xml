@@ -14,6 +14,7 @@
   <modules>
     <module>proto</module>
     <module>raft</module>
+    <module>mutation-kit</module>
     <module>simulation</module>
     <module>log-store</module>
     <module>client</module>
@@ -98,6 +99,11 @@
       <dependency>
         <groupId>dev.balsa</groupId>
         <artifactId>balsa-raft</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.balsa</groupId>
+        <artifactId>balsa-mutation-kit</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

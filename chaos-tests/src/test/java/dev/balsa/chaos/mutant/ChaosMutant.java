@@ -1,7 +1,12 @@
 package dev.balsa.chaos.mutant;
 
 import dev.balsa.chaos.check.Anomaly;
+import dev.balsa.mutation.MutantCompiler;
+import dev.balsa.mutation.MutantCompiler.Edit;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -19,23 +24,8 @@ record ChaosMutant(
         List<Edit> edits,
         @Nullable UnitTest test,
         Set<Anomaly> finds) {
-    /** @param original whole lines, that occur exactly once in the file */
-    record Edit(String original, String replacement) {}
-
-    /** @throws IllegalStateException if the source has changed so much that the bug has no place any more */
-    String appliedTo(String source) {
-        String mutated = source;
-        for (Edit edit : edits) {
-            int at = mutated.indexOf(edit.original());
-            if (at < 0 || mutated.indexOf(edit.original(), at + 1) >= 0) {
-                throw new IllegalStateException("mutant " + name + " is outdated: this must occur exactly once in "
-                        + sourceFile + ":\n" + edit.original());
-            }
-            mutated = mutated.substring(0, at)
-                    + edit.replacement()
-                    + mutated.substring(at + edit.original().length());
-        }
-        return mutated;
+    Map<String, byte[]> compile() throws IOException {
+        return MutantCompiler.compile(name, Path.of("..", sourceFile), edits);
     }
 
     @Override

@@ -1,26 +1,17 @@
 package dev.balsa.chaos.mutant;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import dev.balsa.chaos.check.Anomaly;
+import dev.balsa.mutation.MutantCompiler.Edit;
 import java.io.IOException;
-import java.io.StringWriter;
-import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Objects;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
-import javax.tools.JavaCompiler;
-import javax.tools.JavaFileObject;
-import javax.tools.SimpleJavaFileObject;
-import javax.tools.StandardJavaFileManager;
-import javax.tools.StandardLocation;
-import javax.tools.ToolProvider;
 
 /**
  * The bugs of {@code src/mutants}, a file each: lines that begin with {@code #} say what it does, {@code finds:} names
@@ -44,7 +35,7 @@ final class ChaosMutants {
 
     private static ChaosMutant read(Path file) throws IOException {
         List<String> meaning = new ArrayList<>();
-        List<ChaosMutant.Edit> edits = new ArrayList<>();
+        List<Edit> edits = new ArrayList<>();
         Set<Anomaly> finds = EnumSet.noneOf(Anomaly.class);
         UnitTest test = null;
         String sourceFile = "";
@@ -63,7 +54,7 @@ final class ChaosMutants {
                 sourceFile = line.substring("file:".length()).strip();
             } else if (line.startsWith("- ")) {
                 if (!replacement.isEmpty()) {
-                    edits.add(new ChaosMutant.Edit(original.toString(), replacement.toString()));
+                    edits.add(new Edit(original.toString(), replacement.toString()));
                     original.setLength(0);
                     replacement.setLength(0);
                 }
@@ -74,7 +65,7 @@ final class ChaosMutants {
                 throw new IllegalStateException(file + " has a line of an unknown kind: " + line);
             }
         }
-        edits.add(new ChaosMutant.Edit(original.toString(), replacement.toString()));
+        edits.add(new Edit(original.toString(), replacement.toString()));
         String name = String.valueOf(file.getFileName());
         return new ChaosMutant(
                 name.substring(0, name.length() - SUFFIX.length()),
@@ -100,33 +91,10 @@ final class ChaosMutants {
 
     /** Puts the classes of the mutated source file into this directory, which must exist. */
     static void compile(ChaosMutant mutant, Path directory) throws IOException {
-        JavaCompiler compiler =
-                Objects.requireNonNull(ToolProvider.getSystemJavaCompiler(), "the tests need a JDK, not only a JRE");
-        StringWriter errors = new StringWriter();
-        List<String> options = List.of("-classpath", System.getProperty("java.class.path"), "-proc:none", "-nowarn");
-        String text = mutant.appliedTo(Files.readString(Path.of("..").resolve(mutant.sourceFile())));
-        try (StandardJavaFileManager files = compiler.getStandardFileManager(null, null, UTF_8)) {
-            files.setLocationFromPaths(StandardLocation.CLASS_OUTPUT, List.of(directory));
-            boolean isCompiled = compiler.getTask(
-                            errors, files, null, options, null, List.of(new Source(mutant.sourceFile(), text)))
-                    .call();
-            if (!isCompiled) {
-                throw new IllegalStateException("mutant " + mutant + " does not compile:\n" + errors);
-            }
-        }
-    }
-
-    private static final class Source extends SimpleJavaFileObject {
-        private final String text;
-
-        Source(String path, String text) {
-            super(URI.create("memory:///" + path), JavaFileObject.Kind.SOURCE);
-            this.text = text;
-        }
-
-        @Override
-        public CharSequence getCharContent(boolean ignoreEncodingErrors) {
-            return text;
+        for (Map.Entry<String, byte[]> compiled : mutant.compile().entrySet()) {
+            Path file = directory.resolve(compiled.getKey().replace('.', '/') + ".class");
+            Files.createDirectories(file.getParent());
+            Files.write(file, compiled.getValue());
         }
     }
 }

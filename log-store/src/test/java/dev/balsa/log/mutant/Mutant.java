@@ -1,6 +1,11 @@
 package dev.balsa.log.mutant;
 
+import dev.balsa.mutation.MutantCompiler;
+import dev.balsa.mutation.MutantCompiler.Edit;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.function.LongFunction;
 
 /**
@@ -11,11 +16,9 @@ import java.util.function.LongFunction;
  * @param probe finds it within some seeds: says what is wrong, or nothing
  */
 record Mutant(String name, String sourceFile, Class<? extends LongFunction<String>> probe, List<Edit> edits) {
-    /**
-     * @param original text that occurs exactly once in the file
-     * @param replacement what stands there instead
-     */
-    record Edit(String original, String replacement) {}
+    Map<String, byte[]> compile() throws IOException {
+        return MutantCompiler.compile(name, Path.of("src/main/java", sourceFile), edits);
+    }
 
     @Override
     public String toString() {

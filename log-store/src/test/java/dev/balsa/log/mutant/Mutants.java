@@ -3,7 +3,7 @@ package dev.balsa.log.mutant;
 import dev.balsa.log.HistoryProbe;
 import dev.balsa.log.LogRestartCut;
 import dev.balsa.log.journal.ClassifierProbe;
-import dev.balsa.log.mutant.Mutant.Edit;
+import dev.balsa.mutation.MutantCompiler.Edit;
 import java.util.List;
 
 /** The catalogue: what a log store gets wrong most easily, and worst. */
@@ -16,7 +16,7 @@ final class Mutants {
                     "force-skipped",
                     JOURNAL + "Journal.java",
                     HistoryProbe.class,
-                    List.of(new Edit("writer.force();", ""))),
+                    List.of(new Edit("writer.end();\n        writer.force();", "writer.end();"))),
             new Mutant(
                     "acknowledged-before-force",
                     LOG + "GroupCommit.java",

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.fail;
 
 import dev.balsa.log.HistoryProbe;
 import dev.balsa.log.journal.ClassifierProbe;
+import dev.balsa.mutation.MutantLoader;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -25,8 +26,8 @@ class StoreMutantsTest {
     @MethodSource("mutants")
     void isFound(Mutant mutant) throws Exception {
         long startedNs = System.nanoTime();
-        try (MutantLoader loader = new MutantLoader(MutantCompiler.compile(mutant))) {
-            LongFunction<?> probe = loader.probe(mutant.probe());
+        try (MutantLoader loader = new MutantLoader(mutant.compile())) {
+            LongFunction<?> probe = (LongFunction<?>) loader.newInstance(mutant.probe());
             for (long seed = 1; seed <= SEED_BUDGET; seed++) {
                 String wrong = String.valueOf(probe.apply(seed));
                 if (!wrong.isEmpty()) {
@@ -43,7 +44,7 @@ class StoreMutantsTest {
     void unchangedStoreIsNotFound() throws Exception {
         try (MutantLoader loader = new MutantLoader(Map.of())) {
             for (var type : List.of(HistoryProbe.class, ClassifierProbe.class)) {
-                LongFunction<?> probe = loader.probe(type);
+                LongFunction<?> probe = (LongFunction<?>) loader.newInstance(type);
                 for (long seed = 1; seed <= 10; seed++) {
                     assertEquals("", probe.apply(seed));
                 }

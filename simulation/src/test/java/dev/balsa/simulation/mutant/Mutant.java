@@ -1,5 +1,12 @@
 package dev.balsa.simulation.mutant;
 
+import dev.balsa.mutation.MutantCompiler;
+import dev.balsa.mutation.MutantCompiler.Edit;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+
 /**
  * A bug of one line.
  *
@@ -10,17 +17,9 @@ package dev.balsa.simulation.mutant;
  * @param replacement what stands there instead
  */
 record Mutant(String name, String meaning, String sourceFile, String original, String replacement) {
-    /**
-     * @param source the whole of the source file
-     * @throws IllegalStateException if the core has changed so that this is no longer the bug it was
-     */
-    String appliedTo(String source) {
-        int at = source.indexOf(original);
-        if (at < 0 || source.indexOf(original, at + 1) >= 0) {
-            throw new IllegalStateException("mutant " + name + " is outdated: this must occur exactly once in "
-                    + sourceFile + ", so adapt src/mutants/" + name + ".mutant:\n" + original);
-        }
-        return source.substring(0, at) + replacement + source.substring(at + original.length());
+    Map<String, byte[]> compile() throws IOException {
+        return MutantCompiler.compile(
+                name, Path.of("../raft/src/main/java", sourceFile), List.of(new Edit(original, replacement)));
     }
 
     @Override

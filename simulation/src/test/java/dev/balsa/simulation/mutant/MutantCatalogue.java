@@ -35,16 +35,6 @@ final class MutantCatalogue {
         }
     }
 
-    /** The source file of a mutant with the bug in it. */
-    String mutatedSource(Mutant mutant) {
-        try {
-            return mutant.appliedTo(
-                    Files.readString(module.resolve("../raft/src/main/java").resolve(mutant.sourceFile())));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
     private static Mutant read(Path file) {
         List<String> meaning = new ArrayList<>();
         List<String> original = new ArrayList<>();

@@ -1,9 +1,9 @@
 package dev.balsa.simulation.mutant;
 
+import dev.balsa.mutation.MutantLoader;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
-import java.nio.file.Path;
 import java.util.Map;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
@@ -36,8 +36,7 @@ final class MutantHunt {
 
     /** The module directory is the working directory of its tests. */
     static MutantHunt of(Mutant mutant) throws IOException {
-        String source = new MutantCatalogue(Path.of("")).mutatedSource(mutant);
-        return new MutantHunt(MutantCompiler.compile(mutant, source));
+        return new MutantHunt(mutant.compile());
     }
 
     /** Nothing to find: must come back with nothing. */

@@ -11,6 +11,7 @@ import dev.balsa.raft.core.RaftCore;
 import dev.balsa.simulation.Simulation;
 import java.io.File;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -76,8 +77,7 @@ class MutantsTest {
         for (Mutant mutant : ALL) {
             assertFalse(mutant.meaning().isEmpty(), () -> mutant + " does not say what it is");
             assertFalse(mutant.original().equals(mutant.replacement()), () -> mutant + " changes nothing");
-            assertFalse(MutantCompiler.compile(mutant, catalogue.mutatedSource(mutant))
-                    .isEmpty());
+            assertFalse(mutant.compile().isEmpty());
         }
     }
 
@@ -119,7 +119,8 @@ class MutantsTest {
     @Test
     void nothingOfThemIsShipped() throws IOException {
         for (Class<?> shipped : List.of(Simulation.class, RaftCore.class)) {
-            List<String> names = names(Path.of(MutantCompiler.location(shipped)));
+            List<String> names = names(Path.of(URI.create(
+                    shipped.getProtectionDomain().getCodeSource().getLocation().toString())));
             assertTrue(names.contains(shipped.getName().replace('.', '/') + ".class"), names::toString);
             assertEquals(
                     List.of(),
