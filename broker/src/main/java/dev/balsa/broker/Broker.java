@@ -4,7 +4,6 @@ import dev.balsa.broker.client.ClientMemory;
 import dev.balsa.broker.cluster.health.BrokerInspector;
 import dev.balsa.broker.cluster.health.HealthChecker;
 import dev.balsa.broker.cluster.health.HealthPeers;
-import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ControllerVoter;
 import dev.balsa.broker.config.Endpoint;
 import dev.balsa.broker.controller.BrokerLiveness;
@@ -50,6 +49,7 @@ import dev.balsa.broker.session.BrokerVitals;
 import dev.balsa.broker.session.ControllerLink;
 import dev.balsa.broker.statemachine.FactEntryFactory;
 import dev.balsa.broker.transport.GrpcPeerTransport;
+import dev.balsa.broker.transport.PeerAdmission;
 import dev.balsa.broker.transport.PeerIdentity;
 import dev.balsa.broker.transport.TransportSettings;
 import dev.balsa.log.PartitionLog;
@@ -71,7 +71,6 @@ import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -89,6 +88,7 @@ public final class Broker implements AutoCloseable {
     private static final long HURRIED_FLUSH_MS = 5_000;
 
     private final BrokerSettings settings;
+    private final Node node;
     private final FatalErrors fatal;
     private final ResourceStack opened = new ResourceStack();
     private final FaultSeams faults;
@@ -123,37 +123,35 @@ public final class Broker implements AutoCloseable {
     private volatile boolean caughtUp;
 
     private volatile boolean closed;
+    private volatile List<ReplicaId> controllerVoters = List.of();
 
     /**
-     * Recovers the data directory and begins to serve. Blocks until the listeners are bound, not until there is a leader.
+     * Begins to serve from recovered storage. Blocks until the listeners are bound, not until there is a leader.
      *
-     * @param end told once, on a thread of its own, if the broker cannot go on; it has to close the broker then
      * @throws IOException naming what cannot be used and what to do
-     * @throws ConfigException if the configuration does not fit the data directory
      */
-    public static Broker start(BrokerSettings settings, BrokerPorts ports, Consumer<String> end)
-            throws IOException, ConfigException {
-        return new Broker(settings, ports, new FatalErrors(end, ports.platform()));
-    }
-
-    private Broker(BrokerSettings settings, BrokerPorts given, FatalErrors fatal) throws IOException, ConfigException {
+    Broker(BrokerSettings settings, Node node, Membership membership, FatalErrors fatal) throws IOException {
         this.settings = settings;
+        this.node = node;
         this.fatal = fatal;
-        faults = FaultSeams.of(settings, given, opened);
+        faults = membership.faults();
         ports = faults.ports();
         boolean complete = false;
         try {
-            storage = BrokerStorage.open(settings, ports, opened);
+            storage = membership.storage();
             identity = new BrokerIdentity(
                     storage.identity().clusterId(), storage.identity().brokerId());
             threads = BrokerThreads.start(ports.platform(), opened);
             clients = new ClientMemory(ports.clock(), ClientMemory.Limits.DEFAULT);
             publisher = new MetadataPublisher(storage.loaded());
             leaderships = new LeadershipTable(identity.brokerId(), MAX_KNOWN_GROUPS);
+
             leaders = new KnownLeaders(publisher, leaderships, this::isDead);
-            addresses = new ClusterAddresses(storage.controllers(), publisher, settings.controllerAddresses());
-            network = opened.add("network threads", ports.platform().network());
-            transport = opened.add("peer transport", transport());
+            addresses = new ClusterAddresses(
+                    storage.controllers(), publisher, settings.controllerAddresses(), node.prober());
+            network = node.network();
+            transport = opened.add("peer transport", transport(membership.detector()));
+
             host = opened.add("replicas' loops", host());
             producers = new StoredProducers(storage.state(), storage.snapshots(), threads.state(), fatal);
             arrivals = new ArrivedReplicas(publisher);
@@ -254,7 +252,24 @@ public final class Broker implements AutoCloseable {
         return !session.isAlive(brokerId) && !transport.isConnected(brokerId);
     }
 
+    MetadataImage image() {
+        return publisher.image();
+    }
+
+    List<ReplicaId> controllerVoters() {
+        return controllerVoters;
+    }
+
+    GrpcPeerTransport peers() {
+        return transport;
+    }
+
+    String clusterId() {
+        return identity.clusterId();
+    }
+
     private static int cores() {
+
         return Runtime.getRuntime().availableProcessors();
     }
 
@@ -262,13 +277,14 @@ public final class Broker implements AutoCloseable {
         return storage.controllers().stream().map(ControllerVoter::brokerId).toList();
     }
 
-    private GrpcPeerTransport transport() {
+    private GrpcPeerTransport transport(PeerAdmission admission) {
         return new GrpcPeerTransport(
                 new PeerIdentity(
                         identity.clusterId(),
                         identity.brokerId(),
                         storage.self().incarnation()),
                 addresses,
+                admission,
                 leaderships,
                 network.lanes(TransportSettings.DEFAULT),
                 ports.platform().timer("balsa-peers"),
@@ -392,12 +408,13 @@ public final class Broker implements AutoCloseable {
                 storage.logs(),
                 disk,
                 session::isReady,
-                List::of,
+                node::divergences,
                 BrokerSettings.TICK_MS);
         return new BrokerInspector(sources, peers, threads.control(), ports.clock());
     }
 
     private void controllerStatusChanged(RaftStatus status) {
+        controllerVoters = status.configuration().voters();
         ReplicaId leader = status.leader();
         leaderships.observe(GroupId.METADATA, status.term(), leader == null ? Leadership.UNKNOWN : leader.brokerId());
     }
@@ -438,6 +455,7 @@ public final class Broker implements AutoCloseable {
         Server server = BoundServer.bind(
                 faults.peers(builder)
                         .addService(transport.start(faults.inFrontOf(host)))
+                        .addService(node.handOverPeerListener())
                         .addService(controllerService)
                         .addService(positions)
                         .addService(new ReportService(identity, inspector))

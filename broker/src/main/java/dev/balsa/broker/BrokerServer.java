@@ -34,39 +34,51 @@ public final class BrokerServer {
      */
     public static int run(BrokerConfig config) throws ConfigException, IOException {
         BrokerLogging.install();
-        long startedNanos = System.nanoTime();
+
         BrokerSettings settings = BrokerSettings.of(config);
         settings.warnings().forEach(LOG::warn);
         CountDownLatch ended = new CountDownLatch(1);
         AtomicInteger status = new AtomicInteger(STOPPED);
-        Broker broker = Broker.start(settings, BrokerPorts.ofMachine(), reason -> {
+        Node node = Node.start(settings, BrokerPorts.ofMachine(), reason -> {
             status.set(FAILED);
             ended.countDown();
         });
-        LOG.info("started in {} ms", (System.nanoTime() - startedNanos) / 1_000_000);
-        Thread stopper = Thread.ofPlatform().name("balsa-stop").unstarted(broker::close);
+
+        Thread stopper = Thread.ofPlatform().name("balsa-stop").unstarted(node::close);
         Runtime.getRuntime().addShutdownHook(stopper);
         try {
             ended.await();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        String diskFailure = broker.disk().failure();
+        Broker broker = node.broker();
+        Exception failure = node.failure();
+        // While a broker runs, the node's own I/O is limited to the history file.
+        String diskFailure = broker == null
+                ? null
+                : failure instanceof IOException
+                        ? failure.toString()
+                        : broker.disk().failure();
         if (diskFailure != null) {
-            endAfterDiskFailure(broker, diskFailure);
+            endAfterDiskFailure(node, diskFailure);
             return DISK_FAILED;
         }
-        broker.close();
-        return status.get();
+        node.close();
+        return switch (failure) {
+            case IOException e -> throw e;
+            case ConfigException e -> throw e;
+            case RuntimeException e -> throw e;
+            case null, default -> status.get();
+        };
     }
 
     /** A disk that fails may as well hang, and a broker that half lives is worse than none: what takes long is cut off. */
-    private static void endAfterDiskFailure(Broker broker, String failure) {
+    private static void endAfterDiskFailure(Node node, String failure) {
         LOG.error(
                 "the disk has failed and this broker exits with {}; check the disk before its data directory is used again: {}",
                 DISK_FAILED,
                 failure);
-        Thread closing = Thread.ofPlatform().name("balsa-close").daemon().start(broker::close);
+        Thread closing = Thread.ofPlatform().name("balsa-close").daemon().start(node::close);
         try {
             closing.join(CLOSE_AFTER_DISK_FAILURE_MS);
         } catch (InterruptedException e) {

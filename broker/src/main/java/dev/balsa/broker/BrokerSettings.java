@@ -4,6 +4,8 @@ import dev.balsa.broker.client.ClientMemory;
 import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.ConfigException;
+import dev.balsa.broker.config.ConfigKey;
+import dev.balsa.broker.config.ControllerVoter;
 import dev.balsa.broker.config.Endpoint;
 import dev.balsa.broker.config.ProcessRole;
 import dev.balsa.broker.controller.ControllerSettings;
@@ -19,6 +21,8 @@ import dev.balsa.broker.topic.TopicDefaults;
 import dev.balsa.log.LogStoreSettings;
 import dev.balsa.log.RetentionPolicy;
 import dev.balsa.log.segment.SegmentSettings;
+import dev.balsa.proto.internal.v1.NodeState;
+import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.runtime.HostSettings;
 import io.grpc.ServerBuilder;
@@ -28,6 +32,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /** A configuration as the parts of a broker take it. What the options say about each other has been checked. */
@@ -73,15 +78,9 @@ public final class BrokerSettings {
                 "peer.listener",
                 config.get(BrokerKeys.ADVERTISED_PEER_LISTENER).isPresent(),
                 problems);
-        Map<Integer, Endpoint> addresses = new TreeMap<>();
-        for (String text : config.get(BrokerKeys.CONTROLLER_ADDRESSES)) {
-            try {
-                int at = text.indexOf('@');
-                addresses.put(
-                        Integer.parseInt(at < 0 ? "" : text.substring(0, at)), Endpoint.parse(text.substring(at + 1)));
-            } catch (IllegalArgumentException e) {
-                problems.add("controller.addresses: '" + text + "' is not id@host:port");
-            }
+        Map<Integer, Endpoint> addresses = addresses(config, BrokerKeys.CONTROLLER_ADDRESSES, problems);
+        if (!config.get(BrokerKeys.QUORUM_VOTERS).isEmpty()) {
+            addresses = addresses(config, BrokerKeys.QUORUM_VOTERS, problems);
         }
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);
@@ -89,11 +88,63 @@ public final class BrokerSettings {
         return new BrokerSettings(config, addresses);
     }
 
+    private static Map<Integer, Endpoint> addresses(
+            BrokerConfig config, ConfigKey<List<String>> key, List<String> problems) {
+        Map<Integer, Endpoint> addresses = new TreeMap<>();
+        for (String text : config.get(key)) {
+            try {
+                int at = text.indexOf('@');
+                int id = Integer.parseInt(at < 0 ? "" : text.substring(0, at));
+                Endpoint endpoint = Endpoint.parse(text.substring(at + 1));
+                if (id < 0 || endpoint.port() == 0) {
+                    problems.add(key.name() + ": '" + text + "' has a negative id or port 0");
+                } else if (addresses.containsValue(endpoint) || addresses.put(id, endpoint) != null) {
+                    problems.add(key.name() + ": '" + text + "' repeats an id or an address");
+                }
+            } catch (IllegalArgumentException e) {
+                problems.add(key.name() + ": '" + text + "' is not id@host:port");
+            }
+        }
+        return addresses;
+    }
+
+    /** Checks the options that a node with empty directories needs, and returns its id. */
+    int requireBootstrapOptions() throws ConfigException {
+        Optional<Integer> nodeId = config.get(BrokerKeys.NODE_ID);
+        if (nodeId.isEmpty() || config.get(BrokerKeys.QUORUM_VOTERS).isEmpty()) {
+            throw new ConfigException(
+                    dataDirectories().getFirst() + " is empty or does not exist; correct log.dir, or set node.id and"
+                            + " controller.quorum.voters=ID@HOST:PORT,... (all controllers) to create or join a cluster");
+        }
+        boolean isVoter = controllerAddresses.containsKey(nodeId.get());
+        List<ProcessRole> roles = config.get(BrokerKeys.PROCESS_ROLES);
+        if (!roles.isEmpty() && roles.contains(ProcessRole.CONTROLLER) != isVoter) {
+            throw new ConfigException(
+                    "process.roles " + (isVoter ? "leaves out" : "names") + " controller, but node " + nodeId.get()
+                            + " is " + (isVoter ? "" : "not ") + "in controller.quorum.voters; correct one of them");
+        }
+        return nodeId.get();
+    }
+
+    /** @param initial the stored controllers, which stand in for a missing controller.quorum.voters */
+    NodeState.Builder nodeState(ReplicaId self, List<ControllerVoter> initial) {
+        NodeState.Builder state = NodeState.newBuilder()
+                .setNodeId(self.brokerId())
+                .setIncarnation(self.incarnation().toString())
+                .setEndpoint(advertisedPeerListener(peerListener().port()).toString());
+        if (config.get(BrokerKeys.QUORUM_VOTERS).isEmpty()) {
+            initial.forEach(
+                    voter -> state.putVoters(voter.brokerId(), voter.endpoint().toString()));
+        }
+        controllerAddresses.forEach((id, endpoint) -> state.putVoters(id, endpoint.toString()));
+        return state;
+    }
+
     private static void checkDirectories(BrokerConfig config, List<String> problems) {
         String alone = config.get(BrokerKeys.LOG_DIR);
         List<String> several = config.get(BrokerKeys.LOG_DIRS);
         if (config.dataDirectories().isEmpty()) {
-            problems.add("log.dir is not set; name the data directory that was formatted for this broker");
+            problems.add("log.dir is not set; name this broker's data directory");
         } else if (!alone.isEmpty() && !several.isEmpty() && !several.equals(List.of(alone))) {
             problems.add("log.dir and log.dirs are both set; name all data directories in log.dirs and remove log.dir");
         }
@@ -175,7 +226,7 @@ public final class BrokerSettings {
                 .orElse(peerListener().withPort(port));
     }
 
-    /** Controllers that have moved. */
+    /** The configured addresses of controllers. */
     Map<Integer, Endpoint> controllerAddresses() {
         return controllerAddresses;
     }

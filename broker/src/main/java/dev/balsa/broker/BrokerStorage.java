@@ -135,7 +135,7 @@ record BrokerStorage(
         if (loaded.version() > 0) {
             // Made anew it would vote as a controller that has never acknowledged anything.
             throw new IOException("the metadata log is gone from this data directory although index " + loaded.version()
-                    + " of it was applied; restore the directory, or format a new one for this broker");
+                    + " of it was applied; restore the directory, or start this broker with an empty one");
         }
         GroupDescriptor descriptor = new GroupDescriptor(
                 GroupId.METADATA,

@@ -1,5 +1,6 @@
 package dev.balsa.broker;
 
+import dev.balsa.broker.bootstrap.Prober;
 import dev.balsa.broker.config.ControllerVoter;
 import dev.balsa.broker.config.Endpoint;
 import dev.balsa.broker.metadata.MetadataSource;
@@ -11,15 +12,18 @@ import java.util.TreeMap;
 
 /**
  * Where brokers listen for each other: the first controllers as they were formatted, then what brokers registered, then what
- * the configuration says. Any thread.
+ * the configuration says, and above all the address at which a probe reached the broker. Any thread.
  */
 final class ClusterAddresses implements PeerAddresses {
     private final List<ControllerVoter> controllers;
     private final MetadataSource metadata;
     private final Map<Integer, Endpoint> moved;
+    private final Prober prober;
 
-    /** @param moved overrides everything else */
-    ClusterAddresses(List<ControllerVoter> controllers, MetadataSource metadata, Map<Integer, Endpoint> moved) {
+    /** @param moved the configured addresses */
+    ClusterAddresses(
+            List<ControllerVoter> controllers, MetadataSource metadata, Map<Integer, Endpoint> moved, Prober prober) {
+        this.prober = prober;
         this.controllers = controllers;
         this.metadata = metadata;
         this.moved = moved;
@@ -33,13 +37,16 @@ final class ClusterAddresses implements PeerAddresses {
         }
         metadata.image().brokers().forEach((id, broker) -> put(addresses, id, Endpoint.parse(broker.peerEndpoint())));
         moved.forEach((id, endpoint) -> put(addresses, id, endpoint));
+        prober.reached().forEach((id, endpoint) -> put(addresses, id, Endpoint.parse(endpoint)));
         return addresses;
     }
 
-    /** host:port, empty when unknown. */
+    /** host:port, empty when unknown or when another node listens there. */
     String endpoint(int brokerId) {
         PeerAddress address = current().get(brokerId);
-        return address == null ? "" : new Endpoint(address.host(), address.port()).toString();
+        return address == null || prober.isMisdirected(brokerId)
+                ? ""
+                : new Endpoint(address.host(), address.port()).toString();
     }
 
     private static void put(Map<Integer, PeerAddress> addresses, int id, Endpoint endpoint) {

@@ -47,20 +47,26 @@ class BrokerStartTest {
     @TempDir
     Path directory;
 
-    private static Broker start(Map<String, String> options) throws IOException, ConfigException {
-        return Broker.start(
-                BrokerSettings.of(new ConfigReader().overrides(options).read()), BrokerPorts.ofMachine(), reason -> {
-                    throw new AssertionError(reason);
-                });
+    private static void startAndStop(Map<String, String> options) throws Exception {
+        try (Node node = Node.start(
+                BrokerSettings.of(new ConfigReader().overrides(options).read()), BrokerPorts.ofMachine(), _ -> {})) {
+            Awaitility.await()
+                    .atMost(Duration.ofSeconds(30))
+                    .until(() -> node.broker() != null || node.failure() != null);
+            Exception failure = node.failure();
+            if (failure != null) {
+                throw failure;
+            }
+        }
     }
 
     private void assertRefused(Map<String, String> options, String advice) {
-        Exception refused = assertThrows(Exception.class, () -> start(options).close());
+        Exception refused = assertThrows(Exception.class, () -> startAndStop(options));
         assertTrue(refused instanceof IOException || refused instanceof ConfigException, () -> "a bug: " + refused);
         assertTrue(String.valueOf(refused.getMessage()).contains(advice), refused::getMessage);
     }
 
-    private static void awaitReady(Broker broker) {
+    private static void awaitReady(Node broker) {
         Awaitility.await()
                 .atMost(Duration.ofSeconds(10))
                 .pollInterval(Duration.ofMillis(10))
@@ -71,14 +77,22 @@ class BrokerStartTest {
     void wrongConfigurationsAreRefusedAndChangeNothing() throws Exception {
         try (LocalBrokers brokers = new LocalBrokers(directory, 2, 1)) {
             Map<String, String> options = brokers.options(1);
+            brokers.start(1);
+            String clusterId = brokers.clusterId();
+            brokers.stop(1);
             List<String> before = files();
             assertRefused(with(options, "node.id", "2"), "formatted for broker 1");
-            assertRefused(with(options, "cluster.id", "other"), "formatted for cluster " + LocalBrokers.CLUSTER);
+            assertRefused(with(options, "cluster.id", "other"), "formatted for cluster " + clusterId);
             assertRefused(with(options, "process.roles", "broker"), "leaves out controller");
             assertRefused(with(brokers.options(2), "process.roles", "controller,broker"), "names controller");
             assertRefused(with(options, "log.dir", ""), "log.dir is not set");
             assertRefused(with(options, "log.dirs", "/a,/b"), "log.dir and log.dirs are both set");
-            assertRefused(with(options, "log.dir", directory.resolve("nowhere").toString()), "does not exist");
+            assertRefused(
+                    with(
+                            with(options, "controller.quorum.voters", ""),
+                            "log.dir",
+                            directory.resolve("nowhere").toString()),
+                    "does not exist");
             assertRefused(with(options, "peer.listener", "0.0.0.0:1"), "advertised.peer.listener");
             assertRefused(
                     with(options, "listener", Objects.requireNonNull(options.get("peer.listener"))),
@@ -87,6 +101,7 @@ class BrokerStartTest {
             assertRefused(with(options, "controller.addresses", "x@h:1"), "is not id@host:port");
             assertRefused(with(options, "journal.file.bytes", "4194305"), "not a multiple");
             assertRefused(with(options, "message.max.bytes", "3MiB"), "at least twice message.max.bytes");
+            assertRefused(with(options, "controller.quorum.voters", "1@h:1,1@h:2"), "repeats an id");
             assertEquals(before, files());
         }
     }
@@ -116,7 +131,7 @@ class BrokerStartTest {
             }
             brokers.start(1);
             assertRefused(options, "in use");
-            awaitReady(brokers.broker(1));
+            awaitReady(brokers.node(1));
         }
     }
 

@@ -52,7 +52,8 @@ class ClientLimitsTest {
     @Test
     void connectionsThatAreTooManyAreToldSo() throws Exception {
         try (LocalBrokers brokers = new LocalBrokers(directory, 1, 1).option("max.connections", "2")) {
-            Broker broker = brokers.start(1);
+            brokers.start(1);
+            Broker broker = brokers.broker(1);
             ManagedChannel first = connect(broker);
             metadata(first);
             metadata(connect(broker));
@@ -70,7 +71,8 @@ class ClientLimitsTest {
     @Test
     void requestsThatNobodyHasAUseForAreRefused() throws Exception {
         try (LocalBrokers brokers = new LocalBrokers(directory, 1, 1)) {
-            ManagedChannel channel = connect(brokers.start(1));
+            brokers.start(1);
+            ManagedChannel channel = connect(brokers.broker(1));
             StatusRuntimeException refused =
                     assertThrows(StatusRuntimeException.class, () -> metadata(channel, "x".repeat(2 << 20)));
             assertEquals(Status.Code.INVALID_ARGUMENT, refused.getStatus().getCode());

@@ -19,7 +19,6 @@ import dev.balsa.proto.v1.ReplicaProgress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -143,7 +142,7 @@ class ClusterHealthTest {
     @Test
     void anotherBrokerMayBeLostAsSoonAsAReplacedDiskIsHealthy() throws Exception {
         brokers.kill(3);
-        brokers.replaceDisk(3, new UUID(8, 3));
+        brokers.replaceDisk(3);
         brokers.start(3);
         awaitHealthy();
         brokers.kill(1);

@@ -18,7 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
-import java.util.UUID;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
@@ -45,7 +44,6 @@ class DiskDamageTest {
     private final SplittableRandom random = new SplittableRandom(SEED);
     private final Map<Integer, List<String>> written = new TreeMap<>();
     private final Map<String, Integer> counts = new TreeMap<>();
-    private long incarnations;
 
     @Test
     void damageToAMinorityIsRepairedAndNothingIsLostOrServedWrong() throws Exception {
@@ -109,7 +107,7 @@ class DiskDamageTest {
 
     private void replace(LocalBrokers brokers, int rotten, String why) throws IOException, ConfigException {
         counts.merge("broker " + why + " and got an empty disk", 1, Integer::sum);
-        brokers.replaceDisk(rotten, new UUID(9, ++incarnations));
+        brokers.replaceDisk(rotten);
         brokers.start(rotten);
     }
 

@@ -1,12 +1,11 @@
 package dev.balsa.broker;
 
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ConfigReader;
-import dev.balsa.broker.config.ControllerVoter;
-import dev.balsa.broker.config.Endpoint;
 import dev.balsa.broker.config.PortBlock;
-import dev.balsa.log.DataDirectory;
-import dev.balsa.log.DirectorySet;
 import dev.balsa.log.file.FileIo;
 import dev.balsa.log.file.NioFileIo;
 import io.grpc.ManagedChannel;
@@ -14,32 +13,32 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
-import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
 
 /** Real brokers in this process: own directories, real files, loopback ports. */
 final class LocalBrokers implements AutoCloseable {
-    static final String CLUSTER = "test-cluster";
 
     private final Path directory;
     private final int disks;
-    private final List<ControllerVoter> controllers = new ArrayList<>();
+    private final List<Integer> controllers;
     private final PortBlock ports = PortBlock.take();
     private final Map<String, String> more = new TreeMap<>();
-    private final Map<Integer, Broker> running = new TreeMap<>();
+    private final Map<Integer, Node> running = new TreeMap<>();
     private final Map<Integer, ManagedChannel> channels = new ConcurrentHashMap<>();
     private final ConcurrentLinkedQueue<String> fatal = new ConcurrentLinkedQueue<>();
 
-    /** Formats directories for brokers 1 to {@code brokers}, of which the first {@code voters} are controllers. */
+    /** Configures brokers 1 to {@code brokers}, of which the first {@code voters} are controllers. */
     LocalBrokers(Path directory, int brokers, int voters) throws IOException {
         this(directory, brokers, voters, 1);
     }
@@ -49,44 +48,31 @@ final class LocalBrokers implements AutoCloseable {
         BrokerLogging.install();
         this.directory = directory;
         this.disks = disks;
+        controllers = IntStream.rangeClosed(1, voters).boxed().toList();
         for (int id = 1; id <= brokers; id++) {
-            if (id <= voters) {
-                controllers.add(new ControllerVoter(id, new Endpoint("127.0.0.1", peerPort(id)), new UUID(7, id)));
-            }
-        }
-        for (int id = 1; id <= brokers; id++) {
-            format(id, new UUID(7, id));
+            Files.createDirectories(directory(id));
         }
     }
 
-    private void format(int id, UUID incarnation) throws IOException {
-        DirectorySet.format(
-                new NioFileIo(),
-                directories(id),
-                new DataDirectory.Identity(
-                        CLUSTER,
-                        id,
-                        incarnation,
-                        controllers.stream().map(ControllerVoter::toString).toList()),
-                UUID::randomUUID);
+    String clusterId() {
+        return broker(runningIds().getFirst()).clusterId();
     }
 
     int clientPort(int id) {
         return ports.first() + 2 * id;
     }
 
-    private int peerPort(int id) {
+    int peerPort(int id) {
         return clientPort(id) + 1;
     }
 
     /** Gives a broker that does not run an empty disk. */
-    void replaceDisk(int id, UUID incarnation) throws IOException {
+    void replaceDisk(int id) throws IOException {
         try (Stream<Path> files = Files.walk(directory(id))) {
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
                 Files.delete(file);
             }
         }
-        format(id, incarnation);
     }
 
     /** All that a broker has on disk. */
@@ -125,25 +111,58 @@ final class LocalBrokers implements AutoCloseable {
                 "1MiB",
                 "shutdown.timeout.ms",
                 "200"));
+        options.put("node.id", Integer.toString(id));
+        options.put("rollback.check.timeout.ms", "0");
+        options.put(
+                "controller.quorum.voters",
+                controllers.stream()
+                        .map(voter -> voter + "@127.0.0.1:" + peerPort(voter))
+                        .collect(Collectors.joining(",")));
         options.putAll(more);
         return options;
     }
 
-    Broker start(int id) throws IOException, ConfigException {
+    Node start(int id) throws IOException, ConfigException {
         return start(id, new NioFileIo());
     }
 
-    Broker start(int id, FileIo files) throws IOException, ConfigException {
-        Broker broker = Broker.start(
-                BrokerSettings.of(new ConfigReader().overrides(options(id)).read()),
+    /** Starts a node and waits until it serves. A new cluster serves only once its last controller is started. */
+    Node start(int id, FileIo files) throws IOException, ConfigException {
+        boolean formed = Files.exists(directories(id).getFirst().resolve("balsa.properties"))
+                || running.values().stream().anyMatch(other -> other.broker() != null);
+        Node node = launch(id, options(id), files);
+        if (formed) {
+            awaitServing(node);
+        } else if (running.keySet().containsAll(controllers)) {
+            running.values().forEach(LocalBrokers::awaitServing);
+        }
+        return node;
+    }
+
+    /** Starts a node without waiting for it. */
+    Node launch(int id, Map<String, String> options, FileIo files) throws IOException, ConfigException {
+        Node node = Node.start(
+                BrokerSettings.of(new ConfigReader().overrides(options).read()),
                 BrokerPorts.ofMachine().withFiles(files),
                 reason -> fatal.add("broker " + id + ": " + reason));
-        running.put(id, broker);
-        return broker;
+        running.put(id, node);
+        return node;
+    }
+
+    private static void awaitServing(Node node) {
+        Awaitility.await()
+                .atMost(Duration.ofSeconds(60))
+                .pollInterval(Duration.ofMillis(10))
+                .failFast(() -> assertNull(node.failure()))
+                .untilAsserted(() -> assertNotNull(node.broker(), node::waitingFor));
+    }
+
+    Node node(int id) {
+        return Objects.requireNonNull(running.get(id));
     }
 
     Broker broker(int id) {
-        return Objects.requireNonNull(running.get(id));
+        return Objects.requireNonNull(node(id).broker());
     }
 
     List<Integer> runningIds() {
@@ -152,8 +171,8 @@ final class LocalBrokers implements AutoCloseable {
 
     /** As a killed process: says nothing to anybody. */
     void kill(int id) {
-        Broker broker = Objects.requireNonNull(running.remove(id));
-        broker.vanish();
+        broker(id).vanish();
+        stop(id);
     }
 
     void stop(int id) {

@@ -13,11 +13,11 @@ import dev.balsa.proto.v1.ReplicaStatus;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.log.HardState;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.awaitility.Awaitility;
@@ -27,8 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** A broker whose disk was replaced is another replica: it gets everything again, and never votes as the one it was. */
 class ReplacedDiskTest {
     private static final String TOPIC = "kept";
-    private static final UUID ANOTHER = new UUID(8, 3);
-    private static final UUID THE_SAME = new UUID(7, 3);
 
     @TempDir
     private Path directory;
@@ -52,7 +50,7 @@ class ReplacedDiskTest {
                 BrokerCalls.produceSurely(brokers, 1, TOPIC, 0, "v" + i);
             }
             brokers.kill(3);
-            brokers.replaceDisk(3, ANOTHER);
+            brokers.replaceDisk(3);
             brokers.start(3);
             Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> {
                 List<ReplicaStatus> replicas = replicasOn(brokers, 3);
@@ -79,7 +77,7 @@ class ReplacedDiskTest {
     @Test
     void emptyDiskDoesNotHelpToElectALeaderThatLacksRecords() throws Exception {
         try (LocalBrokers brokers = new LocalBrokers(directory, 3, 3)) {
-            Map<GroupId, HardState> votes = leaveTwoThatLackTheRecords(brokers, ANOTHER);
+            Map<GroupId, HardState> votes = leaveTwoThatLackTheRecords(brokers, false);
             Awaitility.await()
                     .during(Duration.ofSeconds(4))
                     .atMost(Duration.ofSeconds(20))
@@ -102,13 +100,13 @@ class ReplacedDiskTest {
     @Test
     void withTheOldIdentityItWouldElectOne() throws Exception {
         try (LocalBrokers brokers = new LocalBrokers(directory, 3, 3)) {
-            leaveTwoThatLackTheRecords(brokers, THE_SAME);
+            leaveTwoThatLackTheRecords(brokers, true);
             Awaitility.await().atMost(Duration.ofSeconds(20)).until(() -> hasLeader(brokers, 2));
         }
     }
 
     /** @return terms and votes of broker 2 before it is alone with the empty disk */
-    private static Map<GroupId, HardState> leaveTwoThatLackTheRecords(LocalBrokers brokers, UUID incarnation)
+    private static Map<GroupId, HardState> leaveTwoThatLackTheRecords(LocalBrokers brokers, boolean forgeIdentity)
             throws Exception {
         for (int id = 1; id <= 3; id++) {
             brokers.start(id);
@@ -120,7 +118,15 @@ class ReplacedDiskTest {
         BrokerCalls.produceSurely(brokers, 1, TOPIC, 0, "second");
         brokers.kill(1);
         brokers.kill(3);
-        brokers.replaceDisk(3, incarnation);
+        Path identityFile = brokers.directory(3).resolve("balsa.properties");
+        byte[] identity = Files.readAllBytes(identityFile);
+        brokers.replaceDisk(3);
+        if (forgeIdentity) {
+            Files.createDirectories(brokers.directory(3));
+            Files.write(identityFile, identity);
+            // Broker 2 would otherwise detect the forgery as a rollback.
+            Files.delete(brokers.directory(2).resolve("balsa.history"));
+        }
         Map<GroupId, HardState> votes = votes(brokers, 2);
         brokers.start(2);
         brokers.start(3);

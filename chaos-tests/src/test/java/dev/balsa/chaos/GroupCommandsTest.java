@@ -64,7 +64,6 @@ class GroupCommandsTest {
     @BeforeEach
     void start() throws Exception {
         Path data = directory.resolve("broker");
-        SingleBroker.format(data);
         broker = SingleBroker.start(data, new NioFileIo());
         broker.createTopic(TOPIC, 2);
         produce(0, 10);

@@ -94,7 +94,6 @@ class GroupTopicsTest {
     @BeforeEach
     void start() throws Exception {
         Path data = directory.resolve("broker");
-        SingleBroker.format(data);
         broker = SingleBroker.start(data, new NioFileIo());
         admin = new BalsaAdmin(Map.of("bootstrap.servers", broker.bootstrap()));
         broker.createTopic("a", 2);

@@ -101,7 +101,6 @@ class PowerCutImagesTest {
         Path mountPoint = HOME.resolve("disk");
         try (LoopVolume volume = LoopVolume.create(HOME.resolve("disk.img"), mountPoint, VOLUME_BYTES)) {
             Path directory = mountPoint.resolve("broker");
-            SingleBroker.format(directory);
             try (SingleBroker broker = SingleBroker.start(directory, stoppable)) {
                 broker.createTopic(TOPIC, PARTITIONS);
                 try (KeyedLoad load = new KeyedLoad(broker.bootstrap(), TOPIC, PARTITIONS, 24)) {

@@ -73,42 +73,16 @@ class CommandTreeTest {
     }
 
     @Test
-    void formattingTwiceIsRefusedAndChangesNothing(@TempDir Path directory) {
-        String[] format = {
-            "server",
-            "format",
-            "--override",
-            "node.id=1",
-            "--override",
-            "log.dir=" + directory.resolve("data"),
-            "--cluster-id",
-            "c",
-            "--incarnation",
-            "00000000-0000-0000-0000-000000000001",
-            "--controllers",
-            "1@127.0.0.1:9192:00000000-0000-0000-0000-000000000001"
-        };
-        assertEquals(ExitCode.OK, run(format).exitCode());
-        Run again = run(format);
-        assertEquals(ExitCode.FAILED, again.exitCode());
-        assertTrue(again.errors().startsWith("error: "), again.errors());
+    void anOperatorCannotSupplyAnIncarnation() {
+        assertEquals(ExitCode.USAGE, run("server", "format").exitCode());
+        assertEquals(ExitCode.USAGE, run("server", "new-id").exitCode());
     }
 
     @Test
-    void aControllerWithAnotherIncarnationThanTheOthersExpectIsRefused(@TempDir Path directory) {
-        Run run = run(
-                "server",
-                "format",
-                "--override",
-                "node.id=1",
-                "--override",
-                "log.dir=" + directory.resolve("data"),
-                "--cluster-id",
-                "c",
-                "--controllers",
-                "1@127.0.0.1:9192:00000000-0000-0000-0000-000000000001");
+    void anEmptyDirectoryNeedsTheVoters(@TempDir Path directory) {
+        Run run = run("server", "start", "--override", "node.id=1", "--override", "log.dir=" + directory);
         assertEquals(ExitCode.USAGE, run.exitCode());
-        assertTrue(run.errors().contains("--incarnation"), run.errors());
+        assertTrue(run.errors().contains("controller.quorum.voters"), run.errors());
     }
 
     private static Run run(String... arguments) {

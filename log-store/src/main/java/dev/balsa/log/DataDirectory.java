@@ -16,7 +16,13 @@ public final class DataDirectory implements AutoCloseable {
     private static final String UNFINISHED = "balsa.properties.unfinished";
 
     /** What may be in a directory that is formatted: a file system's own, and what a crash during formatting left. */
-    private static final Set<String> HARMLESS = Set.of("lost+found", UNFINISHED, "balsa.lock");
+    static final Set<String> HARMLESS = Set.of(
+            "lost+found",
+            UNFINISHED,
+            "balsa.lock",
+            Provisioning.PENDING,
+            Provisioning.TEMPORARY,
+            Provisioning.QUARANTINE);
 
     private final Path path;
     private final Identity identity;
@@ -138,10 +144,10 @@ public final class DataDirectory implements AutoCloseable {
         Path file = new StoreLayout(directory).identity();
         if (!io.exists(file)) {
             if (!io.exists(directory)) {
-                throw new IOException(directory + " does not exist. Format it first, or correct the path.");
+                throw new IOException(directory + " does not exist. Mount its disk, or correct the path.");
             }
             refuseForeign(io, directory, "Correct the path");
-            throw new IOException(directory + " is not formatted. Format it first, or correct the path.");
+            throw new IOException(directory + " is not formatted. Mount its disk, or correct the path.");
         }
         try (FileHandle handle = io.open(file)) {
             long size = Math.min(handle.size(), IdentityFile.MAX_BYTES);

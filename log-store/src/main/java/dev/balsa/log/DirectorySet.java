@@ -10,7 +10,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import java.util.function.Supplier;
 
 /**
  * The data directories of one broker, all of them, locked. Which ones belong together is fixed when they are formatted and stands in
@@ -18,30 +17,12 @@ import java.util.function.Supplier;
  */
 public final class DirectorySet implements AutoCloseable {
     private static final String ANEW =
-            " If it is lost, so is what its replicas have promised: format empty directories and let the broker join as a new replica.";
+            " If it is lost, so is what its replicas have promised: empty all directories of log.dirs and let the broker join as a new replica.";
 
     private final List<DataDirectory> directories;
 
     private DirectorySet(List<DataDirectory> directories) {
         this.directories = directories;
-    }
-
-    /**
-     * Formats directories that belong together. Nothing is written if any of them is formatted already or holds anything else.
-     *
-     * @param first identity of the first one; the others differ from it in their ids
-     * @param newIds never twice the same
-     */
-    public static void format(FileIo io, List<Path> paths, Identity first, Supplier<UUID> newIds) throws IOException {
-        for (Path path : paths) {
-            DataDirectory.requireFormattable(io, path);
-        }
-        List<UUID> ids = new ArrayList<>(List.of(first.incarnation()));
-        paths.stream().skip(1).forEach(path -> ids.add(newIds.get()));
-        // The first one last: without it nothing begins.
-        for (int i = paths.size() - 1; i >= 0; i--) {
-            DataDirectory.format(io, paths.get(i), first.directory(ids.get(i), ids));
-        }
     }
 
     private record Found(Path path, Identity identity) {}

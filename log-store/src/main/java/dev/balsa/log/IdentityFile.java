@@ -102,7 +102,7 @@ final class IdentityFile {
                     + VERSION + " and " + VERSION_OF_SEVERAL + " and nothing else. "
                     + (version > VERSION_OF_SEVERAL
                             ? "A newer Balsa wrote it: start that one."
-                            : "An older Balsa wrote it, and no version upgrades it in place: start that one, or format an empty"
+                            : "An older Balsa wrote it, and no version upgrades it in place: start that one, or start with an empty"
                                     + " directory and let the broker join as a new replica.")
                     + " Nothing was changed.");
         }
@@ -110,7 +110,7 @@ final class IdentityFile {
 
     private static IOException damaged(String where, String what) {
         return new IOException(where + " is damaged: " + what
-                + ". Put back the original file if there is a copy of it; otherwise format an empty directory and let the broker join"
+                + ". Put back the original file if there is a copy of it; otherwise start with an empty directory and let the broker join"
                 + " as a new replica.");
     }
 

@@ -11,6 +11,7 @@ import dev.balsa.log.segment.SegmentPool;
 import dev.balsa.log.segment.SegmentPosition;
 import dev.balsa.log.segment.SegmentedLog;
 import dev.balsa.raft.GroupId;
+import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.log.DiskState;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.RecoveredLog;
@@ -23,8 +24,11 @@ import dev.balsa.raft.runtime.WriterListener;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -60,6 +64,7 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
     private final Map<GroupId, GroupStorage> groups = new ConcurrentSkipListMap<>();
     private final Map<GroupId, GroupStorage> droppedGroups = new ConcurrentSkipListMap<>();
     private final List<GroupLog> found;
+    private final Set<List<ReplicaId>> recoveredVoters = new LinkedHashSet<>();
     private final LongAdder tailBytes;
     private final GroupCommit commit;
     private final SegmentWriter segmentWriter;
@@ -75,6 +80,7 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
     private @Nullable StorageThread journalThread;
     private @Nullable StorageThread backgroundThread;
     private boolean closed;
+    private boolean filesClosed;
 
     private JournaledLogStore(
             FileIo io,
@@ -141,6 +147,15 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
                 clock.nanos());
         for (StoreOpening.Group one : opened.groups()) {
             GroupReplay replay = one.replay();
+            var changes = one.log().configurations();
+            // The last change may be uncommitted, so the configuration before it counts too.
+            if (changes.size() < 2) {
+                recoveredVoters.add(one.log().baseConfiguration().voters());
+            }
+            changes.reversed().stream()
+                    .limit(2)
+                    .forEach(
+                            change -> recoveredVoters.add(change.configuration().voters()));
             GroupStorage group = new GroupStorage(
                     replay.descriptor(),
                     replay.segments(),
@@ -364,6 +379,16 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
         return writer;
     }
 
+    /** Returns the number of the last durable journal frame. Only restoring an older copy lowers it. Any thread. */
+    public long journalPosition() {
+        return journal.position();
+    }
+
+    /** Returns the distinct voter sets that the logs had when the store was opened. Any thread. */
+    public Set<List<ReplicaId>> recoveredVoters() {
+        return Collections.unmodifiableSet(recoveredVoters);
+    }
+
     /** What opening has found and done. */
     public RecoveryReport recoveryReport() {
         return report;
@@ -436,12 +461,12 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
 
     /** At most one frame; whether something was done. For a store without threads only. */
     public boolean turnJournal() {
-        return commit.runOnce();
+        return !filesClosed && commit.runOnce();
     }
 
     /** A bounded piece of background work; nanoseconds until the next is due, 0 for at once. For a store without threads only. */
     public long turnBackground() {
-        return background.runOnce(clock.nanos());
+        return filesClosed ? StorageThread.UNTIL_WOKEN : background.runOnce(clock.nanos());
     }
 
     private <T> T await(CompletableFuture<T> done) throws IOException {
@@ -500,6 +525,7 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
     }
 
     private void closeFiles() throws IOException {
+        filesClosed = true;
         reserve.close();
         try (pool;
                 journal) {

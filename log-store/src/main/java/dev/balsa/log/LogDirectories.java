@@ -119,7 +119,7 @@ public final class LogDirectories implements LogStore {
                                     + descriptor.group() + ") stands in " + other.directory() + " and in "
                                     + store.directory()
                                     + ": one of them is a copy that has forgotten what the other promised. Put back the files as the"
-                                    + " broker left them; otherwise format empty directories and let it join as a new replica.");
+                                    + " broker left them; otherwise start with empty directories and let it join as a new replica.");
                 }
             }
         }

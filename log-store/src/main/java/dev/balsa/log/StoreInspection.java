@@ -7,12 +7,15 @@ import dev.balsa.log.segment.EntryPlaces;
 import dev.balsa.log.segment.SegmentInspection;
 import dev.balsa.log.segment.SegmentPosition;
 import dev.balsa.raft.GroupId;
+import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.runtime.GroupDescriptor;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.function.LongConsumer;
 
 /** A data directory as it stands on disk, for people who look at it while no broker uses it. Reads only. */
 public final class StoreInspection implements AutoCloseable {
@@ -103,6 +106,62 @@ public final class StoreInspection implements AutoCloseable {
             }
         });
         return replicas.values().stream().map(replica -> replica.with(places)).toList();
+    }
+
+    /** Receives entries in index order. */
+    public interface EntryVisitor {
+        void accept(Entry entry) throws IOException;
+    }
+
+    /** Reads a replica's whole log: its segments up to the checkpoint, then the journal, including any uncommitted tail. */
+    public void entries(Replica replica, EntryVisitor visitor) throws IOException {
+        try (SegmentInspection segments = segments(replica)) {
+            for (SegmentInspection.Segment segment : segments.segments()) {
+                if (segment.countedBytes() > 0) {
+                    segments.entries(segment, (entry, _) -> visitor.accept(entry));
+                }
+            }
+            // Two passes, since the journal may not fit into memory: the first finds the entries that were not
+            // replaced.
+            NavigableMap<Long, Integer> terms = new TreeMap<>();
+            replay(
+                    replica,
+                    segments,
+                    entry -> terms.put(entry.index(), entry.term()),
+                    index -> terms.tailMap(index, true).clear());
+            terms.headMap(replica.position().lastIndex(), true).clear();
+            replay(
+                    replica,
+                    segments,
+                    entry -> {
+                        if (terms.remove(entry.index(), entry.term())) {
+                            visitor.accept(entry);
+                        }
+                    },
+                    _ -> {});
+        }
+    }
+
+    private void replay(Replica replica, SegmentInspection segments, EntryVisitor appended, LongConsumer truncated)
+            throws IOException {
+        journal.frames((frame, records) -> {
+            for (JournalRecord record : records) {
+                if (frame.lsn() < replica.sinceLsn() || !record.group().equals(replica.group())) {
+                    continue;
+                }
+                List<Entry> entries = List.of();
+                if (record instanceof JournalRecord.Entries inline) {
+                    entries = inline.entries();
+                } else if (record instanceof JournalRecord.EntriesInPlace direct) {
+                    entries = segments.read(direct.places());
+                } else if (record instanceof JournalRecord.Truncated cut) {
+                    truncated.accept(cut.fromIndex());
+                }
+                for (Entry entry : entries) {
+                    appended.accept(entry);
+                }
+            }
+        });
     }
 
     /** The segments of a replica; to be closed. */

@@ -121,7 +121,7 @@ final class StoreRecovery {
         if (journal.isUnused() && !io.list(layout.topics()).isEmpty()) {
             throw new IOException(layout.journal() + " holds no journal, but " + layout.topics()
                     + " holds partitions: the journal was removed, and with it votes and acknowledged entries. Put the files back;"
-                    + " otherwise format an empty directory and let the broker join as a new replica.");
+                    + " otherwise start with an empty directory and let the broker join as a new replica.");
         }
         journal.replayCatalog((lsn, record) -> {
             switch (record) {
@@ -250,7 +250,7 @@ final class StoreRecovery {
             if (!empty) {
                 throw new IOException(directory + " is missing, but the journal says that " + descriptor.group()
                         + " has entries up to index " + state.position().lastIndex()
-                        + " there. Put the directory back; otherwise format an empty data directory and let the broker join as a new"
+                        + " there. Put the directory back; otherwise start with an empty data directory and let the broker join as a new"
                         + " replica.");
             }
             io.createDirectories(directory);

@@ -8,7 +8,6 @@ import dev.balsa.log.crash.CrashFs;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -31,7 +30,7 @@ class DirectorySetTest {
     }
 
     private void format(DataDirectory.Identity broker, Path... paths) throws IOException {
-        DirectorySet.format(disk, List.of(paths), broker, this::newId);
+        new Provisioning(disk, List.of(paths), this::newId).format(broker);
     }
 
     private void assertRefused(List<Path> paths, String... saying) {
@@ -128,31 +127,5 @@ class DirectorySetTest {
         format(BROKER, B);
         assertThrows(IOException.class, () -> format(BROKER, A, B));
         assertTrue(!disk.exists(A.resolve("balsa.properties")), "the other one is as it was");
-    }
-
-    @Test
-    void formattingCutAnywhereIsACompleteSetOrNone() throws IOException {
-        List<String> outcomes = new ArrayList<>();
-        for (int i = 1; i < 30; i++) {
-            CrashFs fresh = new CrashFs(i);
-            fresh.cutAtOperation(i);
-            try {
-                DirectorySet.format(fresh, List.of(A, B, C), BROKER, this::newId);
-            } catch (RuntimeException cut) {
-                assertTrue(fresh.isCut());
-            }
-            CrashFs after = fresh.afterPowerCut(new SplittableRandom(i));
-            String outcome;
-            try (DirectorySet open = DirectorySet.open(after, List.of(A, B, C))) {
-                outcome = "formatted " + open.paths().size();
-            } catch (IOException e) {
-                String said = String.valueOf(e.getMessage());
-                assertTrue(said.contains("not formatted") || said.contains("does not exist"), said);
-                outcome = "refused";
-            }
-            outcomes.add(outcome);
-        }
-        assertEquals("refused", outcomes.getFirst());
-        assertEquals("formatted 3", outcomes.getLast());
     }
 }

@@ -42,11 +42,8 @@ class LogDirectoriesTest {
 
     @BeforeEach
     void format() throws IOException {
-        DirectorySet.format(
-                disk,
-                ALL,
-                new DataDirectory.Identity("c", 1, StoreRig.SELF.incarnation(), List.of()),
-                () -> new UUID(9, ++ids));
+        new Provisioning(disk, ALL, () -> new UUID(9, ++ids))
+                .format(new DataDirectory.Identity("c", 1, StoreRig.SELF.incarnation(), List.of()));
     }
 
     @AfterEach

@@ -9,20 +9,20 @@ public final class BrokerKeys {
             "node.id",
             ConfigType.optional(ConfigType.number(0, Integer.MAX_VALUE)),
             "",
-            "Id of this broker. Fixed when the data directory is formatted; if set here it is compared with that.");
+            "Id of this node, unique in the cluster. Required while the data directory is empty; later compared with the stored id.");
     public static final ConfigKey<Optional<String>> CLUSTER_ID = new ConfigKey<>(
             "cluster.id",
             ConfigType.optional(ConfigType.text(64)),
             "",
-            "Id of the cluster. Fixed when the data directory is formatted; if set here it is compared with that.");
+            "Id of an existing cluster, as balsa cluster status shows it. If set, the node joins no other cluster and never creates one.");
     public static final ConfigKey<List<ProcessRole>> PROCESS_ROLES = new ConfigKey<>(
             "process.roles",
             ConfigType.list(ConfigType.choice(ProcessRole.class)),
             "",
-            "What this process does: controller, broker or both. Empty: hosts partitions, and votes if the data"
-                    + " directory was formatted as a controller's.");
-    public static final ConfigKey<String> LOG_DIR =
-            new ConfigKey<>("log.dir", ConfigType.text(4_096), "", "The formatted data directory.");
+            "What this process does: controller, broker or both. Empty: hosts partitions, and votes if node.id"
+                    + " is one of controller.quorum.voters.");
+    public static final ConfigKey<String> LOG_DIR = new ConfigKey<>(
+            "log.dir", ConfigType.text(4_096), "", "The data directory. An empty one is formatted at start.");
     public static final ConfigKey<List<String>> LOG_DIRS = new ConfigKey<>(
             "log.dirs",
             ConfigType.list(ConfigType.text(4_096)),
@@ -42,11 +42,21 @@ public final class BrokerKeys {
             ConfigType.optional(ConfigType.endpoint()),
             "",
             "Where other brokers are told to connect, if not to the peer listener's own address.");
+    public static final ConfigKey<List<String>> QUORUM_VOTERS = new ConfigKey<>(
+            "controller.quorum.voters",
+            ConfigType.list(ConfigType.text(300)),
+            "",
+            "The controllers as id@host:port of their peer listeners, the same on every node. Required while the data directory is empty.");
+    public static final ConfigKey<Integer> ROLLBACK_CHECK_TIMEOUT_MS = new ConfigKey<>(
+            "rollback.check.timeout.ms",
+            ConfigType.number(0, Integer.MAX_VALUE),
+            "3000",
+            "How long a starting node retries unreachable peers, which may know that its data directory is an older copy.");
     public static final ConfigKey<List<String>> CONTROLLER_ADDRESSES = new ConfigKey<>(
             "controller.addresses",
             ConfigType.list(ConfigType.text(300)),
             "",
-            "id@host:port of controllers that have moved since the cluster was formatted.");
+            "Deprecated: id@host:port of controllers that have moved. controller.quorum.voters takes precedence.");
     public static final ConfigKey<String> RACK =
             new ConfigKey<>("broker.rack", ConfigType.text(128), "", "Where this broker stands; shown, not yet used.");
 
@@ -174,6 +184,8 @@ public final class BrokerKeys {
             ADVERTISED_LISTENER,
             PEER_LISTENER,
             ADVERTISED_PEER_LISTENER,
+            QUORUM_VOTERS,
+            ROLLBACK_CHECK_TIMEOUT_MS,
             CONTROLLER_ADDRESSES,
             RACK,
             NUM_PARTITIONS,

@@ -42,7 +42,7 @@ public record ControllerVoter(int brokerId, Endpoint endpoint, UUID incarnation)
             voters.add(voter);
         }
         if (voters.isEmpty()) {
-            throw new IllegalArgumentException("the data directory names no controllers: format it anew");
+            throw new IllegalArgumentException("the data directory names no controllers: start with an empty one");
         }
         return List.copyOf(voters);
     }

@@ -207,6 +207,7 @@ public final class ControllerClient implements ControllerLink {
                 || reason == ErrorReason.NO_LEADER
                 || reason == ErrorReason.LEADERSHIP_LOST
                 || reason == ErrorReason.SHUTTING_DOWN
+                || reason == ErrorReason.WRONG_CLUSTER
                 || reason == ErrorReason.INTERNAL;
     }
 

@@ -140,7 +140,7 @@ public final class BrokerSession {
             registered = false;
             return 0;
         }
-        if (failure.reason() == ErrorReason.INVALID_CONFIG || failure.reason() == ErrorReason.WRONG_CLUSTER) {
+        if (failure.reason() == ErrorReason.INVALID_CONFIG) {
             refused(failure);
             return settings.heartbeatNanos();
         }

@@ -40,6 +40,7 @@ public final class GrpcPeerTransport implements PeerTransport {
     public GrpcPeerTransport(
             PeerIdentity self,
             PeerAddresses addresses,
+            PeerAdmission admission,
             LeadershipTable leaderships,
             LaneChannels channels,
             ScheduledExecutorService scheduler,
@@ -48,7 +49,7 @@ public final class GrpcPeerTransport implements PeerTransport {
             RandomGenerator random) {
         this.addresses = addresses;
         this.ports = new TransportPorts(
-                self, settings, clock, random, leaderships, channels, new TransportCounters(), scheduler);
+                self, admission, settings, clock, random, leaderships, channels, new TransportCounters(), scheduler);
         leaderships.addListener(this::leadershipChanged);
     }
 
@@ -108,6 +109,22 @@ public final class GrpcPeerTransport implements PeerTransport {
             return;
         }
         link.send(messages);
+    }
+
+    /** Connects at once to a peer that was admitted, or closes all connections with one that no longer is. Any thread. */
+    public void admissionChanged(int brokerId, boolean admitted) {
+        if (admitted) {
+            peerSeen(brokerId);
+            return;
+        }
+        PeerLink link = links.get(brokerId);
+        if (link != null) {
+            link.reconnect();
+        }
+        LaneAcceptor accepting = acceptor;
+        if (accepting != null) {
+            accepting.disconnect(brokerId);
+        }
     }
 
     /** Whether both lanes to this broker stand. */

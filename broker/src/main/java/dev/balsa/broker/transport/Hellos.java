@@ -8,6 +8,9 @@ import org.jspecify.annotations.Nullable;
 /** How two brokers make sure that they belong together before anything else is said. */
 final class Hellos {
 
+    static final Status NOT_ADMITTED =
+            Status.UNAVAILABLE.withDescription("the history of the data directory has not been verified");
+
     private Hellos() {}
 
     static PeerHello of(PeerIdentity self, LaneKind lane) {
@@ -67,7 +70,7 @@ final class Hellos {
         if (!hello.getClusterId().equals(self.clusterId())) {
             return Status.FAILED_PRECONDITION.withDescription("broker " + hello.getBrokerId() + " belongs to cluster "
                     + printable(hello.getClusterId()) + ", broker " + self.brokerId() + " to cluster "
-                    + self.clusterId() + ": correct the peer addresses or format the data directory for this cluster");
+                    + self.clusterId() + ": correct the peer addresses or log.dir");
         }
         return null;
     }

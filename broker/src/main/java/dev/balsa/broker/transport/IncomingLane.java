@@ -88,10 +88,14 @@ final class IncomingLane implements StreamObserver<LaneRequest> {
             refuse(refusal == null ? Status.INVALID_ARGUMENT : refusal);
             return;
         }
+        if (!acceptor.admission().admits(hello)) {
+            refuse(Hellos.NOT_ADMITTED);
+            return;
+        }
         PeerIdentity sender = Hellos.identity(hello);
         peer = sender;
         call.onNext(LaneResponse.newBuilder()
-                .setHello(Hellos.of(acceptor.self(), kind))
+                .setHello(acceptor.admission().stamp(Hellos.of(acceptor.self(), kind)))
                 .build());
         int requests = kind == LaneKind.DATA
                 ? acceptor.settings().dataRequests()

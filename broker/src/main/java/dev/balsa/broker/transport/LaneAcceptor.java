@@ -96,4 +96,17 @@ final class LaneAcceptor implements BindableService {
     private static Status stopping() {
         return Status.UNAVAILABLE.withDescription("this broker stops");
     }
+
+    PeerAdmission admission() {
+        return ports.admission();
+    }
+
+    void disconnect(int brokerId) {
+        for (LaneKind kind : LaneKind.values()) {
+            IncomingLane lane = lanes.remove(new Place(brokerId, kind));
+            if (lane != null) {
+                lane.close(Hellos.NOT_ADMITTED);
+            }
+        }
+    }
 }

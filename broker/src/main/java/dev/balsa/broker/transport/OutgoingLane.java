@@ -126,6 +126,15 @@ final class OutgoingLane implements LaneConnection.Events {
         });
     }
 
+    /** Drops an established connection, so that the handshake is repeated. */
+    void reconnect() {
+        tasks.submit(() -> {
+            if (state == State.UP) {
+                lost(Hellos.NOT_ADMITTED);
+            }
+        });
+    }
+
     /** The peer has shown that it lives: there is no reason to wait any longer. */
     void retryNow() {
         tasks.submit(() -> {
@@ -174,10 +183,12 @@ final class OutgoingLane implements LaneConnection.Events {
                 return;
             }
             Status refusal = Hellos.refusal(hello, ports.self(), peerId);
-            if (refusal == null) {
+            if (refusal != null) {
+                lost(refusal);
+            } else if (ports.admission().admits(hello)) {
                 up();
             } else {
-                lost(refusal);
+                lost(Hellos.NOT_ADMITTED);
             }
         });
     }
@@ -212,7 +223,7 @@ final class OutgoingLane implements LaneConnection.Events {
         connectingSinceNanos = ports.clock().nanos();
         LaneConnection opened = new LaneConnection(ports.channels().open(target), this);
         connection = opened;
-        opened.open(Hellos.of(ports.self(), kind));
+        opened.open(ports.admission().stamp(Hellos.of(ports.self(), kind)));
     }
 
     private void up() {

@@ -79,6 +79,11 @@ final class PeerLink implements OutgoingLane.Owner {
         data.retryNow();
     }
 
+    void reconnect() {
+        control.reconnect();
+        data.reconnect();
+    }
+
     void maintain() {
         control.maintain();
         data.maintain();

@@ -10,6 +10,7 @@ import java.util.random.RandomGenerator;
 /** What every lane needs. {@code random} and {@code scheduler} are used by many threads. */
 record TransportPorts(
         PeerIdentity self,
+        PeerAdmission admission,
         TransportSettings settings,
         MonotonicClock clock,
         RandomGenerator random,

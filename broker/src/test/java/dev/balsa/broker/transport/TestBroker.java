@@ -54,6 +54,7 @@ final class TestBroker implements PeerListener, AutoCloseable {
         this.transport = new GrpcPeerTransport(
                 identity,
                 () -> Map.copyOf(addresses),
+                _ -> true,
                 leaderships,
                 new NettyLaneChannels(settings, loops),
                 Executors.newSingleThreadScheduledExecutor(

@@ -1,23 +1,19 @@
 package dev.balsa.chaos.cluster;
 
-import dev.balsa.broker.Broker;
 import dev.balsa.broker.BrokerPorts;
 import dev.balsa.broker.BrokerSettings;
+import dev.balsa.broker.Node;
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ConfigReader;
 import dev.balsa.broker.config.PortBlock;
-import dev.balsa.log.DataDirectory;
 import dev.balsa.log.file.FileIo;
-import dev.balsa.log.file.NioFileIo;
 import dev.balsa.proto.v1.CreateTopicRequest;
 import dev.balsa.proto.v1.TopicServiceGrpc;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -28,27 +24,15 @@ import java.util.concurrent.locks.LockSupport;
  */
 public final class SingleBroker implements AutoCloseable {
     private static final long READY_NANOS = TimeUnit.SECONDS.toNanos(20);
-    /** Of the only controller there is, whom nobody ever has to find. */
-    private static final int UNUSED_PORT = 1;
 
-    private final Broker broker;
+    private final Node broker;
     private final PortBlock ports;
     private final ConcurrentLinkedQueue<String> fatal;
 
-    private SingleBroker(Broker broker, PortBlock ports, ConcurrentLinkedQueue<String> fatal) {
+    private SingleBroker(Node broker, PortBlock ports, ConcurrentLinkedQueue<String> fatal) {
         this.broker = broker;
         this.ports = ports;
         this.fatal = fatal;
-    }
-
-    /** Makes a data directory for it. */
-    public static void format(Path directory) throws IOException {
-        UUID incarnation = UUID.randomUUID();
-        DataDirectory.format(
-                new NioFileIo(),
-                directory,
-                new DataDirectory.Identity(
-                        "chaos", 1, incarnation, List.of("1@127.0.0.1:" + UNUSED_PORT + ":" + incarnation)));
     }
 
     /**
@@ -59,18 +43,29 @@ public final class SingleBroker implements AutoCloseable {
     public static SingleBroker start(Path directory, FileIo files) throws IOException {
         ConcurrentLinkedQueue<String> fatal = new ConcurrentLinkedQueue<>();
         PortBlock ports = PortBlock.take();
-        Broker started;
+        Node started;
         try {
-            started = Broker.start(
+            started = Node.start(
                     BrokerSettings.of(new ConfigReader()
                             .overrides(Map.of(
-                                    "log.dir", directory.toString(),
-                                    "listener", "127.0.0.1:" + ports.first(),
-                                    "peer.listener", "127.0.0.1:" + (ports.first() + 1),
-                                    "journal.file.bytes", "4MiB",
-                                    "journal.files", "4",
-                                    "segment.bytes", "2MiB",
-                                    "shutdown.timeout.ms", "100"))
+                                    "node.id",
+                                    "1",
+                                    "controller.quorum.voters",
+                                    "1@127.0.0.1:" + (ports.first() + 1),
+                                    "log.dir",
+                                    directory.toString(),
+                                    "listener",
+                                    "127.0.0.1:" + ports.first(),
+                                    "peer.listener",
+                                    "127.0.0.1:" + (ports.first() + 1),
+                                    "journal.file.bytes",
+                                    "4MiB",
+                                    "journal.files",
+                                    "4",
+                                    "segment.bytes",
+                                    "2MiB",
+                                    "shutdown.timeout.ms",
+                                    "100"))
                             .read()),
                     BrokerPorts.ofMachine().withFiles(files),
                     fatal::add);
@@ -98,7 +93,7 @@ public final class SingleBroker implements AutoCloseable {
     }
 
     public String bootstrap() {
-        return broker.clientEndpoint().toString();
+        return "127.0.0.1:" + ports.first();
     }
 
     public void createTopic(String name, int partitions) throws IOException {

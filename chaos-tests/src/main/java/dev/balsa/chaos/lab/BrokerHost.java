@@ -3,8 +3,6 @@ package dev.balsa.chaos.lab;
 import dev.balsa.chaos.Shell;
 import dev.balsa.chaos.disk.BrokerDisk;
 import dev.balsa.chaos.disk.FaultPage;
-import dev.balsa.log.DataDirectory;
-import dev.balsa.log.file.NioFileIo;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
@@ -15,7 +13,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +28,7 @@ public final class BrokerHost implements AutoCloseable {
     /** How a broker ends that was not able to start, and what it says if its journal lacks what it has promised. */
     private static final int NOT_STARTED = 1;
 
-    private static final String WANTS_EMPTY_DISK = "format an empty one and let this broker join as a new replica";
+    private static final String WANTS_EMPTY_DISK = "start with an empty one and let this broker join as a new replica";
     private static final int LAST_WORDS_BYTES = 4_096;
 
     /** Hears of every end of a process, on a thread of its own. */
@@ -148,10 +145,9 @@ public final class BrokerHost implements AutoCloseable {
         return home.resolve("server.log");
     }
 
-    /** Gives it an empty data directory, with an identity of its own. */
-    public synchronized void format(String clusterId, UUID incarnation, List<String> controllers) throws IOException {
-        DataDirectory.format(
-                new NioFileIo(), disk.data(), new DataDirectory.Identity(clusterId, id, incarnation, controllers));
+    /** Empties its disk. */
+    public synchronized void wipe() throws IOException {
+        disk.wipe();
         isRotten = false;
     }
 

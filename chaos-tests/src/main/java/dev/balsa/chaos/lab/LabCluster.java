@@ -17,7 +17,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
@@ -34,7 +33,7 @@ public final class LabCluster implements AutoCloseable {
 
     private final LabSettings settings;
     private final BrokerNetwork network;
-    private final String clusterId = UUID.randomUUID().toString();
+
     private final Map<Integer, BrokerHost> hosts = new LinkedHashMap<>();
     private final List<String> controllers = new ArrayList<>();
     private final Thread endsWithJvm;
@@ -78,22 +77,17 @@ public final class LabCluster implements AutoCloseable {
 
     private void build(BrokerHost.ExitListener exits) throws IOException {
         FaultyLibc libc = settings.isPlain() ? null : FaultyLibc.compile(settings.home());
-        Map<Integer, UUID> incarnations = new LinkedHashMap<>();
-        for (int id = 1; id <= settings.brokers(); id++) {
-            incarnations.put(id, UUID.randomUUID());
-            if (id <= Math.min(CONTROLLERS, settings.brokers())) {
-                controllers.add(id + "@" + network.peerEndpoint(id) + ":" + incarnations.get(id));
-            }
+        for (int id = 1; id <= Math.min(CONTROLLERS, settings.brokers()); id++) {
+            controllers.add(id + "@" + network.peerEndpoint(id));
         }
-        for (Map.Entry<Integer, UUID> broker : incarnations.entrySet()) {
-            int id = broker.getKey();
+        for (int id = 1; id <= settings.brokers(); id++) {
             Path home = settings.home().resolve("broker-" + id);
             Files.createDirectories(home);
             BrokerDisk disk =
                     settings.isPlain() ? BrokerDisk.directory(home) : BrokerDisk.volume(home, settings.diskBytes());
             BrokerHost host = newHost(id, home, disk, libc, exits);
             hosts.put(id, host);
-            host.format(clusterId, broker.getValue(), controllers);
+
             host.writeConfig(config(id, network, disk));
         }
     }
@@ -121,6 +115,7 @@ public final class LabCluster implements AutoCloseable {
     private List<String> config(int id, BrokerNetwork network, BrokerDisk disk) {
         List<String> lines = new ArrayList<>(List.of(
                 "node.id=" + id,
+                "controller.quorum.voters=" + String.join(",", controllers),
                 "process.roles=" + (id <= controllers.size() ? "controller,broker" : "broker"),
                 "listener=" + network.endpoint(id),
                 "peer.listener=" + network.peerEndpoint(id),
@@ -138,8 +133,7 @@ public final class LabCluster implements AutoCloseable {
 
     /** Replaces the disk of a broker that has ended by an empty one, as the documentation tells operators to. */
     public void replaceDisk(BrokerHost host) throws IOException {
-        host.disk().wipe();
-        host.format(clusterId, UUID.randomUUID(), controllers);
+        host.wipe();
     }
 
     public List<BrokerHost> hosts() {

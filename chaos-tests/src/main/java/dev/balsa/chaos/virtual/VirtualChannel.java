@@ -92,7 +92,7 @@ final class VirtualChannel extends ManagedChannel {
         if (isShutdown) {
             return;
         }
-        if (server != null && !server.process().isDead()) {
+        if (server != null && !server.process().isDead() && !server.isShutdown()) {
             connected(server);
         } else if (isAnswered) {
             failed(Status.UNAVAILABLE
@@ -112,6 +112,7 @@ final class VirtualChannel extends ManagedChannel {
         VirtualConnection made = new VirtualConnection(network, process, server.process(), patience.keepAliveUs());
         connection = made;
         peer = server;
+        server.accepted(made);
         List<VirtualClientCall<?, ?>> calls = List.copyOf(waiting);
         waiting.clear();
         calls.forEach(call -> call.begin(made, server));

@@ -1,12 +1,12 @@
 package dev.balsa.chaos.virtual;
 
-import dev.balsa.broker.Broker;
 import dev.balsa.broker.BrokerPorts;
 import dev.balsa.broker.BrokerSettings;
+import dev.balsa.broker.Node;
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ConfigReader;
 import dev.balsa.broker.store.MemoryStateStore;
-import dev.balsa.log.DataDirectory;
+import dev.balsa.broker.store.StateStore;
 import dev.balsa.log.JournaledLogStore;
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.crash.PowerCutException;
@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
@@ -51,6 +52,8 @@ final class VirtualMachine {
     private long wallOffsetMs;
     private int syncDelayMs;
     private int starts;
+    private String voters = "";
+    private @Nullable Node node;
     private @Nullable VirtualProcess process;
     private @Nullable VirtualPlatform platform;
     private boolean isJournalDue;
@@ -71,8 +74,24 @@ final class VirtualMachine {
         return id;
     }
 
-    void format(DataDirectory.Identity identity) throws IOException {
-        DataDirectory.format(disk, DATA, identity);
+    /** Sets controller.quorum.voters for the following starts. */
+    void configure(String voters) {
+        this.voters = voters;
+    }
+
+    /** Returns the divergences that the running node reports. */
+    List<String> divergences() {
+        return process == null || node == null ? List.of() : node.divergences();
+    }
+
+    /** The store stands for the files in its directory, and is lost when they are wiped or quarantined. */
+    private StateStore openState(Path directory) throws IOException {
+        if (!disk.exists(directory)) {
+            state = new MemoryStateStore();
+            disk.createDirectories(directory);
+        }
+        disk.syncDirectory(DATA);
+        return state;
     }
 
     boolean isRunning() {
@@ -98,7 +117,7 @@ final class VirtualMachine {
 
     private void open(VirtualProcess self) {
         Randomness seeds = Randomness.stream(world.seed(), "broker-" + id + "-" + starts);
-        VirtualPlatform runsOn = new VirtualPlatform(world, network, self, state, seeds);
+        VirtualPlatform runsOn = new VirtualPlatform(world, network, self, this::openState, seeds);
         platform = runsOn;
         InstantSource wallClock =
                 () -> Instant.ofEpochMilli(EPOCH_MS + world.queue().nowUs() / 1_000 + wallOffsetMs);
@@ -110,7 +129,7 @@ final class VirtualMachine {
                 () -> new UUID(seeds.nextLong(), seeds.nextLong()),
                 runsOn);
         try {
-            Broker.start(settings(), ports, reason -> fatal = reason);
+            node = Node.start(settings(), ports, reason -> fatal = reason);
         } catch (IOException | ConfigException e) {
             fatal = "it does not start: " + e;
         }
@@ -119,14 +138,26 @@ final class VirtualMachine {
     private BrokerSettings settings() throws ConfigException {
         return BrokerSettings.of(new ConfigReader()
                 .overrides(Map.of(
-                        "log.dir", DATA.toString(),
-                        "listener", Hosts.listener(id),
-                        "peer.listener", Hosts.peerListener(id),
-                        "journal.file.bytes", "2MiB",
-                        "journal.files", "4",
-                        "raft.loops", "1",
-                        "offsets.topic.num.partitions", "2",
-                        "group.min.session.timeout.ms", "1000"))
+                        "node.id",
+                        Integer.toString(id),
+                        "controller.quorum.voters",
+                        voters,
+                        "log.dir",
+                        DATA.toString(),
+                        "listener",
+                        Hosts.listener(id),
+                        "peer.listener",
+                        Hosts.peerListener(id),
+                        "journal.file.bytes",
+                        "2MiB",
+                        "journal.files",
+                        "4",
+                        "raft.loops",
+                        "1",
+                        "offsets.topic.num.partitions",
+                        "2",
+                        "group.min.session.timeout.ms",
+                        "1000"))
                 .read());
     }
 

@@ -33,16 +33,21 @@ final class VirtualPlatform implements BrokerPlatform {
     private static final int JOURNAL_FILES = 3;
     private static final SegmentSettings SEGMENTS = new SegmentSettings(256 << 10, 4 << 10);
 
+    /** Opens the state store of a directory. */
+    interface StateStores {
+        StateStore open(Path directory) throws IOException;
+    }
+
     private final VirtualWorld world;
     private final VirtualNetwork network;
     private final VirtualProcess process;
-    private final StateStore state;
+    private final StateStores state;
     private final Randomness chance;
     private @Nullable MultiRaftHost loops;
     private @Nullable LogDirectories logs;
 
     VirtualPlatform(
-            VirtualWorld world, VirtualNetwork network, VirtualProcess process, StateStore state, Randomness chance) {
+            VirtualWorld world, VirtualNetwork network, VirtualProcess process, StateStores state, Randomness chance) {
         this.world = world;
         this.network = network;
         this.process = process;
@@ -91,8 +96,8 @@ final class VirtualPlatform implements BrokerPlatform {
     }
 
     @Override
-    public StateStore state(FileIo files, Path directory) {
-        return state;
+    public StateStore state(FileIo files, Path directory) throws IOException {
+        return state.open(directory);
     }
 
     @Override

@@ -10,18 +10,16 @@ import dev.balsa.chaos.plan.PlanGenerator;
 import dev.balsa.chaos.plan.PlanOptions;
 import dev.balsa.chaos.plan.PlanText;
 import dev.balsa.client.TopicPartition;
-import dev.balsa.log.DataDirectory;
 import dev.balsa.simulation.engine.EventQueue;
 import dev.balsa.simulation.engine.InvariantViolation;
-import dev.balsa.simulation.engine.Randomness;
 import dev.balsa.simulation.engine.Trace;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
@@ -157,19 +155,13 @@ public final class VirtualRun {
                 trace.tail());
     }
 
-    /** Formats the disks, starts the brokers, and has the topic made. */
-    private void form() throws IOException {
-        Randomness ids = world.chance("identities");
-        List<UUID> incarnations = new ArrayList<>();
-        List<String> controllers = new ArrayList<>();
+    /** Starts the brokers on empty disks and creates the topic. */
+    private void form() {
+        String voters = machines.stream()
+                .map(machine -> machine.id() + "@" + Hosts.peerListener(machine.id()))
+                .collect(Collectors.joining(","));
         for (VirtualMachine machine : machines) {
-            UUID incarnation = new UUID(ids.nextLong(), ids.nextLong());
-            incarnations.add(incarnation);
-            controllers.add(machine.id() + "@" + Hosts.peerListener(machine.id()) + ":" + incarnation);
-        }
-        for (VirtualMachine machine : machines) {
-            machine.format(new DataDirectory.Identity(
-                    "simulated", machine.id(), incarnations.get(machine.id() - 1), controllers));
+            machine.configure(voters);
             machine.start();
         }
         TopicMaker maker = new TopicMaker(site, crew.takeNumber(), TOPIC, PARTITIONS, REPLICAS);

@@ -10,7 +10,9 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import java.io.File;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -23,6 +25,7 @@ final class VirtualServer extends Server {
     private final String endpoint;
     private final int port;
     private final Map<String, ServerMethodDefinition<?, ?>> methods = new HashMap<>();
+    private final List<VirtualConnection> connections = new ArrayList<>();
     private boolean isShutdown;
 
     private VirtualServer(VirtualNetwork network, VirtualProcess process, String endpoint, int port) {
@@ -34,6 +37,11 @@ final class VirtualServer extends Server {
 
     VirtualProcess process() {
         return process;
+    }
+
+    void accepted(VirtualConnection connection) {
+        connections.removeIf(old -> !old.isOpen());
+        connections.add(connection);
     }
 
     String endpoint() {
@@ -61,6 +69,7 @@ final class VirtualServer extends Server {
     public Server shutdown() {
         isShutdown = true;
         network.silence(this);
+        connections.forEach(connection -> connection.closeBy(process));
         return this;
     }
 

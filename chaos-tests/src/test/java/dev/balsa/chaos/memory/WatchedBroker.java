@@ -3,7 +3,6 @@ package dev.balsa.chaos.memory;
 import static org.awaitility.Awaitility.await;
 
 import dev.balsa.broker.config.PortBlock;
-import dev.balsa.chaos.cluster.SingleBroker;
 import dev.balsa.cli.process.BrokerMain;
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.admin.BalsaAdmin;
@@ -41,10 +40,11 @@ final class WatchedBroker implements AutoCloseable {
     static WatchedBroker start(Path home, List<String> configs) throws IOException {
         PortBlock ports = PortBlock.take();
         Path data = home.resolve("data");
-        SingleBroker.format(data);
         List<String> lines = new ArrayList<>(List.of(
                 "listener=127.0.0.1:" + ports.first(),
                 "peer.listener=127.0.0.1:" + (ports.first() + 1),
+                "node.id=1",
+                "controller.quorum.voters=1@127.0.0.1:" + (ports.first() + 1),
                 "log.dir=" + data.toAbsolutePath()));
         lines.addAll(configs);
         Path properties = Files.write(home.resolve("broker.properties"), lines);

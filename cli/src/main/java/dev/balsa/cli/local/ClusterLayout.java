@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
  * Which brokers a local cluster has and where: kept in {@code cluster.properties} of its directory.
  *
  * @param port client port of broker 1; the others follow, and peers use ports that are 100 higher
- * @param controllers the first brokers, which vote on metadata, as {@code id@host:port:incarnation}; fixed when the cluster is formatted
+ * @param controllers the first brokers, which vote on metadata, as {@code id@host:port}
  */
-record ClusterLayout(Path directory, String clusterId, int brokers, int port, List<String> controllers) {
+record ClusterLayout(Path directory, int brokers, int port, List<String> controllers) {
     static final int DEFAULT_BROKERS = 3;
     static final int DEFAULT_PORT = 9092;
     static final int MAX_BROKERS = 32;
@@ -39,15 +39,17 @@ record ClusterLayout(Path directory, String clusterId, int brokers, int port, Li
         }
         return new ClusterLayout(
                 directory,
-                text(values, "cluster.id", file),
                 number(values, "brokers", file),
                 number(values, "port", file),
-                List.of(text(values, "controllers", file).split(",")));
+                // Earlier versions appended an incarnation to each controller.
+                List.of(text(values, "controllers", file)
+                        .replaceAll(":[0-9a-f-]{36}", "")
+                        .split(",")));
     }
 
     void save() throws IOException {
         Properties values = new Properties();
-        values.setProperty("cluster.id", clusterId);
+
         values.setProperty("brokers", Integer.toString(brokers));
         values.setProperty("port", Integer.toString(port));
         values.setProperty("controllers", String.join(",", controllers));
@@ -62,7 +64,7 @@ record ClusterLayout(Path directory, String clusterId, int brokers, int port, Li
     }
 
     ClusterLayout withBrokers(int count) {
-        return new ClusterLayout(directory, clusterId, count, port, controllers);
+        return new ClusterLayout(directory, count, port, controllers);
     }
 
     List<Integer> brokerIds() {

@@ -2,7 +2,7 @@ package dev.balsa.cli.local;
 
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
-import dev.balsa.log.DataDirectory;
+import dev.balsa.log.Provisioning;
 import dev.balsa.log.file.NioFileIo;
 import java.io.IOException;
 import java.net.BindException;
@@ -12,7 +12,6 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -38,7 +37,7 @@ final class LocalCluster {
     }
 
     /**
-     * Opens the cluster in a directory, or lays out a new one with formatted data directories. More brokers than before are
+     * Opens the cluster in a directory, or lays out a new one. More brokers than before are
      * added; fewer are refused, since their replicas would be lost.
      */
     static LocalCluster openOrCreate(Path directory, Wish wish) throws IOException {
@@ -53,23 +52,17 @@ final class LocalCluster {
     private static LocalCluster create(Path directory, Wish wish) throws IOException {
         int count = wish.brokers() == 0 ? ClusterLayout.DEFAULT_BROKERS : wish.brokers();
         int firstPort = wish.port() == 0 ? ClusterLayout.DEFAULT_PORT : wish.port();
-        Map<Integer, UUID> incarnations = new LinkedHashMap<>();
-        for (int id = 1; id <= count; id++) {
-            incarnations.put(id, UUID.randomUUID());
-        }
-        List<String> controllers = incarnations.entrySet().stream()
-                .limit(ClusterLayout.controllersFor(count))
-                .map(broker -> broker.getKey() + "@" + ClusterLayout.peerEndpoint(firstPort, broker.getKey()) + ":"
-                        + broker.getValue())
+        List<String> controllers = IntStream.rangeClosed(1, ClusterLayout.controllersFor(count))
+                .mapToObj(id -> id + "@" + ClusterLayout.peerEndpoint(firstPort, id))
                 .toList();
-        ClusterLayout layout =
-                new ClusterLayout(directory, UUID.randomUUID().toString(), count, firstPort, controllers);
+        ClusterLayout layout = new ClusterLayout(directory, count, firstPort, controllers);
         requireFreePorts(layout.allPorts());
         Files.createDirectories(directory);
-        for (Map.Entry<Integer, UUID> broker : incarnations.entrySet()) {
-            prepare(layout, broker.getKey(), broker.getValue(), wish.configs());
+        for (int id : layout.brokerIds()) {
+
+            prepare(layout, id, wish.configs());
         }
-        // Last: a creation that was cut off leaves no layout, and formatting then refuses the directories it finds.
+        // Last, so that an interrupted creation is repeated.
         layout.save();
         return new LocalCluster(layout);
     }
@@ -93,15 +86,14 @@ final class LocalCluster {
         }
         ClusterLayout larger = layout.withBrokers(brokers);
         for (int id = layout.brokers() + 1; id <= brokers; id++) {
-            prepare(larger, id, UUID.randomUUID(), wish.configs());
+            prepare(larger, id, wish.configs());
         }
         larger.save();
         return new LocalCluster(larger);
     }
 
     /**
-     * Gives a broker whose data directory is gone an empty one, with an incarnation of its own: the others take it for another
-     * replica and send it everything again.
+     * Checks whether a broker has lost its data directory. It then joins as a new replica when it starts.
      *
      * @return false if the directory is there
      */
@@ -123,11 +115,17 @@ final class LocalCluster {
                     "the data directories of brokers " + lost + " are gone, with them a majority of the controllers",
                     "restore them, or start a new cluster with another --dir");
         }
-        format(layout, brokerId, UUID.randomUUID());
+        Path config = layout.brokerDirectory(brokerId).resolve("broker.properties");
+        String options = Files.readString(config);
+        if (!options.contains("controller.quorum.voters")) {
+            // Written by a version that formatted the directories itself.
+            DurableFile.write(config, options + "\n" + votersOption(layout) + "\n");
+        }
         return true;
     }
 
     private boolean isLost(int brokerId) throws IOException {
+
         Path data = data(layout, brokerId);
         if (!Files.exists(data)) {
             return true;
@@ -141,24 +139,22 @@ final class LocalCluster {
         return layout.brokerDirectory(brokerId).resolve("data");
     }
 
-    private static void format(ClusterLayout layout, int brokerId, UUID incarnation) throws IOException {
-        DataDirectory.format(
-                new NioFileIo(),
-                data(layout, brokerId),
-                new DataDirectory.Identity(layout.clusterId(), brokerId, incarnation, layout.controllers()));
+    private static String votersOption(ClusterLayout layout) {
+        return "controller.quorum.voters=" + String.join(",", layout.controllers());
     }
 
-    private static void prepare(ClusterLayout layout, int brokerId, UUID incarnation, Map<String, String> configs)
-            throws IOException {
+    private static void prepare(ClusterLayout layout, int brokerId, Map<String, String> configs) throws IOException {
         Path home = layout.brokerDirectory(brokerId);
         Path data = data(layout, brokerId);
         Files.createDirectories(home);
-        format(layout, brokerId, incarnation);
+        // Makes the directory non-empty, so that it is not taken for a lost one before its first start.
+        new Provisioning(new NioFileIo(), List.of(data), UUID::randomUUID).reserveIncarnation(brokerId);
         boolean controller = brokerId <= layout.controllers().size();
         List<String> lines = new ArrayList<>();
         lines.add("# Broker " + brokerId + " of a local cluster, written by balsa up.");
         lines.add("node.id=" + brokerId);
         lines.add("process.roles=" + (controller ? "controller,broker" : "broker"));
+        lines.add(votersOption(layout));
         lines.add("listener=" + layout.endpoint(brokerId));
         lines.add("peer.listener=" + layout.peerEndpoint(brokerId));
         lines.add("log.dir=" + data.toAbsolutePath());

@@ -2,14 +2,25 @@ package dev.balsa.cli.log;
 
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Terminal;
+import dev.balsa.client.codec.Decompressor;
 import dev.balsa.log.StoreInspection;
 import dev.balsa.log.StoreInspection.Replica;
 import dev.balsa.log.entry.CorruptEntryException;
+import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.EntryHeader;
 import dev.balsa.log.journal.JournalInspection;
 import dev.balsa.log.segment.SegmentInspection;
+import dev.balsa.raft.log.Entry;
+import dev.balsa.raft.log.EntryKind;
+import dev.balsa.wire.record.BatchRecord;
+import dev.balsa.wire.record.InvalidBatchException;
+import dev.balsa.wire.record.RecordBatch;
+import dev.balsa.wire.record.RecordReader;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.HexFormat;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -18,7 +29,7 @@ import picocli.CommandLine.Option;
         name = "dump",
         description = {
             "Prints what stands in journal and segments: frames with their records, segments with their entries.",
-            "What lies beyond the last checkpoint does not count and is not printed: a start takes it from the journal."
+            "Entries after the last checkpoint are in the journal; --records includes them."
         },
         footer = {"", "Example:", "  balsa log dump /var/lib/balsa --partition logs-0 --entries"})
 final class DumpCommand implements Callable<Integer> {
@@ -31,6 +42,12 @@ final class DumpCommand implements Callable<Integer> {
     @Option(names = "--entries", description = "Also every entry of every segment.")
     private boolean entries;
 
+    @Option(
+            names = "--records",
+            description =
+                    "Print only records, including uncommitted ones: partition, offset, key and value, separated by tabs. Bytes that are not printable ASCII appear as \\xNN. Internal topics need --partition.")
+    private boolean records;
+
     @Override
     public Integer call() throws IOException {
         directory.forEach(this::show);
@@ -38,6 +55,14 @@ final class DumpCommand implements Callable<Integer> {
     }
 
     private void show(StoreInspection store) throws IOException {
+        if (records) {
+            for (Replica replica : directory.replicas(store)) {
+                if (!directory.isWhole() || !replica.name().startsWith("__")) {
+                    store.entries(replica, entry -> records(replica, entry));
+                }
+            }
+            return;
+        }
         if (directory.isWhole()) {
             identity(store);
             journal(store.journal());
@@ -92,7 +117,7 @@ final class DumpCommand implements Callable<Integer> {
             return;
         }
         try {
-            segments.entries(segment, this::entry);
+            segments.entries(segment, (entry, position) -> entry(EntryFrame.header(entry), position));
         } catch (CorruptEntryException damaged) {
             terminal.line("    damaged: " + damaged.getMessage());
         }
@@ -102,5 +127,41 @@ final class DumpCommand implements Callable<Integer> {
         terminal.line("    byte " + position + ": index " + entry.index() + " term " + entry.term() + " "
                 + entry.kind() + " offset " + entry.baseOffset() + " records " + entry.recordCount() + " bytes "
                 + entry.lengthBytes() + " appended " + entry.appendTimeMs());
+    }
+
+    private void records(Replica replica, Entry entry) throws IOException {
+        if (entry.kind() != EntryKind.DATA) {
+            return;
+        }
+        try {
+            RecordReader reader = RecordBatch.of(EntryFrame.payload(entry))
+                    .records(new Decompressor(), RecordBatch.MAX_PAYLOAD_BYTES);
+            while (reader.hasNext()) {
+                BatchRecord record = reader.next();
+                terminal.line(replica.name() + "\t" + record.offset() + "\t" + escape(record.key()) + "\t"
+                        + escape(record.value()));
+            }
+        } catch (InvalidBatchException e) {
+            throw new IOException(
+                    "Corrupt record batch in " + replica.name() + " at index " + entry.index() + ": " + e.getMessage(),
+                    e);
+        }
+    }
+
+    /** Lossless, so that binary records can be produced again. Null is {@code \N}. */
+    private static String escape(@Nullable ByteBuffer bytes) {
+        if (bytes == null) {
+            return "\\N";
+        }
+        StringBuilder text = new StringBuilder();
+        for (int i = bytes.position(); i < bytes.limit(); i++) {
+            byte next = bytes.get(i);
+            if (next >= ' ' && next <= '~' && next != '\\') {
+                text.append((char) next);
+            } else {
+                text.append("\\x").append(HexFormat.of().toHexDigits(next));
+            }
+        }
+        return text.toString();
     }
 }

@@ -6,13 +6,6 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "server",
-        description = "Prepares and runs one broker.",
-        subcommands = {
-            StartCommand.class,
-            FormatCommand.class,
-            CheckConfigCommand.class,
-            NewIdCommand.class,
-            SpeedUpCommand.class,
-            RehearseCommand.class
-        })
+        description = "Configures and runs one broker.",
+        subcommands = {StartCommand.class, CheckConfigCommand.class, SpeedUpCommand.class, RehearseCommand.class})
 public final class ServerCommand {}

@@ -31,6 +31,7 @@ public final class Journal implements AutoCloseable {
 
     private volatile JournalCounters counters = JournalCounters.NONE;
     private volatile long usedBlocksInCurrent;
+    private volatile long position;
 
     /** Begins at a free block; everything before {@code nextLsn} is durable. */
     Journal(
@@ -46,6 +47,8 @@ public final class Journal implements AutoCloseable {
         this.nextBlock = nextBlock;
         this.nextLsn = nextLsn;
         this.durableLsn = nextLsn - 1;
+        // The last frame is the seal that recovery wrote; the next recovery may reuse its number.
+        this.position = nextLsn - 2;
         this.previousGroups = previousGroups;
         this.usedBlocksInCurrent = nextBlock;
     }
@@ -81,6 +84,11 @@ public final class Journal implements AutoCloseable {
             case CONTROL -> spares > 0 ? maxBodyBytes() : leftBeforeCheckpoints;
             case CHECKPOINT -> maxBodyBytes();
         };
+    }
+
+    /** Returns the number of the last durable frame, not counting this start's seal. No crash lowers it. Any thread. */
+    public long position() {
+        return position;
     }
 
     /** The number that the next frame will get. */
@@ -123,6 +131,7 @@ public final class Journal implements AutoCloseable {
         nextBlock += blocks;
         nextLsn = lsn + 1;
         durableLsn = lsn;
+        position = lsn;
         previousGroups =
                 RecordCodec.groupsSize(0, groups.length) > maxBodyBytes() / OVERHEAD_SHARE ? NO_GROUPS : groups;
         usedBlocksInCurrent = nextBlock;

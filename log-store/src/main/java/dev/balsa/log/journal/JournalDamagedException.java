@@ -15,7 +15,7 @@ public final class JournalDamagedException extends IOException {
         super("The journal in " + directory + " is damaged where it was or may have been acknowledged: "
                 + damage.stream().map(JournalDamage::toString).collect(Collectors.joining("; "))
                 + ". Nothing was changed. This broker must not vote with it: if the other replicas are healthy, keep a copy of the"
-                + " data directory, format an empty one and let this broker join as a new replica, which gets everything from them."
+                + " data directory, start with an empty one and let this broker join as a new replica, which gets everything from them."
                 + " If the disk reports errors, replace it first.");
         this.damage = List.copyOf(damage);
     }
@@ -24,7 +24,7 @@ public final class JournalDamagedException extends IOException {
         super(
                 "The journal in " + directory + " contradicts itself: " + contradiction
                         + ". Nothing was changed. This broker must not vote with it: if the other replicas are healthy, keep a copy of the"
-                        + " data directory, format an empty one and let this broker join as a new replica, which gets everything from them.");
+                        + " data directory, start with an empty one and let this broker join as a new replica, which gets everything from them.");
         this.damage = List.of();
     }
 

@@ -1,9 +1,9 @@
 package dev.balsa.log.segment;
 
-import dev.balsa.log.entry.EntryHeader;
 import dev.balsa.log.file.FileHandle;
 import dev.balsa.log.file.FileIo;
 import dev.balsa.raft.GroupId;
+import dev.balsa.raft.log.Entry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -58,7 +58,7 @@ public final class SegmentInspection implements AutoCloseable {
     /** Takes entries in order; the payload was verified. */
     @FunctionalInterface
     public interface EntryConsumer {
-        void accept(EntryHeader header, long position);
+        void accept(Entry entry, long position) throws IOException;
     }
 
     /** Oldest first. Those that begin beyond the checkpoint do not count at all. */
@@ -138,12 +138,16 @@ public final class SegmentInspection implements AutoCloseable {
                 header.baseOffset(),
                 CHUNK_BYTES)) {
             while (!cursor.atEnd()) {
-                EntryHeader entry = cursor.header();
+
                 long position = cursor.position();
-                cursor.entry();
-                consumer.accept(entry, position);
+                consumer.accept(cursor.entry(), position);
             }
         }
+    }
+
+    /** Reads entries that were written directly to a segment; the list ends before the first one that is not intact. */
+    public List<Entry> read(EntryPlaces places) throws IOException {
+        return PlacedEntries.read(directory, places, places.firstIndex());
     }
 
     /** Reads everything that counts, and says what is not as it should be: ranges of segments, indexes, manifest. */
