@@ -23,10 +23,12 @@ import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The very first health check after a fault must report it, so these tests poll only for recovery. */
+@Tag("long")
 class ClusterHealthTest {
     @TempDir
     Path directory;

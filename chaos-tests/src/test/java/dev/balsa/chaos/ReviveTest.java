@@ -11,10 +11,12 @@ import java.time.Duration;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** {@code balsa up} brings back what is missing. */
+@Tag("long")
 @Timeout(120)
 class ReviveTest {
     @Test
@@ -36,4 +38,21 @@ class ReviveTest {
             assertTrue(cluster.process(1).isAlive());
         }
     }
+
+/** The first broker cannot become ready alone, so {@code up} must notice the others exiting while it waits for that one. */
+@Test void aMajorityThatIsStillExitingIsStartedAgain() throws Exception {
+Path home = Path.of("target/chaos/revive-majority").toAbsolutePath();
+try (ProcessCluster cluster = ProcessCluster.in(home, 3, Settings.SMALL_JOURNAL); ExecutorService executor = Executors.newSingleThreadExecutor()) {
+cluster.up();
+cluster.kill(1); cluster.pause(2); cluster.pause(3);
+Path profile = home.resolve("profile.properties");
+Files.delete(profile);
+Future<CommandResult> up = executor.submit(cluster::up);
+await().atMost(Duration.ofSeconds(60)).until(() -> Files.exists(profile));
+cluster.kill(2); cluster.kill(3);
+up.get();
+
+cluster.balsa("topic", "create", "t", "--replication-factor", "3").expectSuccess();
+}
+}
 }

@@ -111,7 +111,7 @@ public final class BrokerKeys {
             "offsets.topic.replication.factor",
             ConfigType.number(0, 7),
             "0",
-            "Replicas of the internal topic that keeps consumer groups. 0: 3, or the number of brokers if that is lower.");
+            "Replicas of the internal topic that keeps consumer groups. 0: one per broker, growing with the cluster up to 3.");
     public static final ConfigKey<Integer> GROUP_MIN_SESSION_TIMEOUT_MS = new ConfigKey<>(
             "group.min.session.timeout.ms",
             ConfigType.number(100, 3_600_000),
@@ -160,7 +160,7 @@ public final class BrokerKeys {
             "broker.session.timeout.ms",
             ConfigType.number(200, 120_000),
             "3000",
-            "A broker that has been silent for this long gets no new partitions and is shown as not alive.");
+            "A broker that has been silent for this long gets new partitions only if too few others are alive.");
     public static final ConfigKey<Integer> SHUTDOWN_TIMEOUT_MS = new ConfigKey<>(
             "shutdown.timeout.ms",
             ConfigType.number(0, 120_000),

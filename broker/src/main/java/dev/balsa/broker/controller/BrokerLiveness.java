@@ -68,4 +68,6 @@ public final class BrokerLiveness implements LiveBrokers {
         Contact contact = contacts.get(brokerId);
         return contact == null ? -1 : (clock.nanos() - contact.nanos()) / 1_000_000;
     }
+
+@Override public boolean isInGracePeriod() { return clock.nanos() - leadingSinceNanos < timeoutNanos; }
 }

@@ -101,8 +101,8 @@ final class CommandEvaluator {
         }
         List<MetadataFact> records = new ArrayList<>(FeatureControl.admit(image, wanted));
         BrokerRegistration known = image.broker(wanted.id());
-        if (wanted.equals(known)) {
-            return new Decision(List.of(), new CommandResult.BrokerRegistered());
+        List<MetadataFact> growth = settings.growsInternalTopics() ? PartitionMoves.growInternalTopics(image, wanted) : List.of();
+if (wanted.equals(known)) { return new Decision(growth, new CommandResult.BrokerRegistered());
         }
         if (known != null && !known.incarnation().equals(wanted.incarnation()) && live.isAlive(wanted.id())) {
             throw failure(
@@ -111,6 +111,7 @@ final class CommandEvaluator {
                             + " with another data directory; give this broker an id of its own, or stop the other one");
         }
         records.add(new BrokerRegistered(wanted));
+records.addAll(growth);
         return new Decision(records, new CommandResult.BrokerRegistered());
     }
 
@@ -144,13 +145,13 @@ final class CommandEvaluator {
     private Decision make(
             MetadataImage image, String name, int partitions, int replicationFactor, SortedMap<String, String> configs)
             throws FailureException {
-        List<BrokerRegistration> brokers = liveBrokers(image, replicationFactor);
+        PlacementCandidates brokers = PlacementCandidates.select(image, live, unregistered(image), replicationFactor);
         TopicCreated created = new TopicCreated(name, topicIds.get(), replicationFactor, configs);
         List<MetadataFact> facts = new ArrayList<>(List.of(created));
         facts.addAll(place(image, brokers, topicAfter(image, facts, name), partitions));
         TopicImage topic = topicAfter(image, facts, name);
         return new Decision(
-                facts, new CommandResult.TopicChanged(topic, TopicWarnings.of(image, topic, brokers.size())));
+                facts, new CommandResult.TopicChanged(topic, TopicWarnings.of(image, topic, brokers)));
     }
 
     private Decision addPartitions(MetadataImage image, AddPartitions wanted) throws FailureException {
@@ -163,7 +164,7 @@ final class CommandEvaluator {
                             + ": partitions are added, never removed; name a larger total");
         }
         checkPartitionCount(image, wanted.partitions(), wanted.partitions() - present);
-        List<BrokerRegistration> brokers = liveBrokers(image, topic.replicationFactor());
+        PlacementCandidates brokers = PlacementCandidates.select(image, live, unregistered(image), topic.replicationFactor());
         List<MetadataFact> facts = place(image, brokers, topic, wanted.partitions());
         return new Decision(facts, new CommandResult.TopicChanged(topicAfter(image, facts, topic.name()), List.of()));
     }
@@ -238,41 +239,22 @@ final class CommandEvaluator {
     }
 
     private int asManyAsUsual(MetadataImage image) {
-        return Math.min(3, Math.max(1, knownBrokers(image)));
-    }
+long registered = image.brokers().values().stream().filter(broker -> !broker.controllerOnly() && !image.fenced().contains(broker.replicaId())).count();
+return Math.clamp(registered + unregistered(image).size(), 1, ControllerSettings.USUAL_REPLICATION_FACTOR);
+}
 
-    private int knownBrokers(MetadataImage image) {
-        long registered = image.brokers().values().stream()
-                .filter(broker -> !broker.controllerOnly())
-                .count();
-        long unregistered = initialControllers.stream()
-                .filter(id -> image.broker(id) == null)
-                .count();
-        return (int) (registered + unregistered);
-    }
+private List<Integer> unregistered(MetadataImage image) { return initialControllers.stream().filter(id -> image.broker(id) == null).toList(); }
 
-    private List<BrokerRegistration> liveBrokers(MetadataImage image, int replicationFactor) throws FailureException {
-        List<BrokerRegistration> brokers = image.brokers().values().stream()
-                .filter(broker -> !broker.controllerOnly() && live.isAlive(broker.id()))
-                .toList();
-        if (brokers.size() < replicationFactor) {
-            throw failure(
-                    ErrorReason.TOO_FEW_BROKERS,
-                    "replication factor " + replicationFactor + " needs as many live brokers, and " + brokers.size()
-                            + " of " + knownBrokers(image)
-                            + " are alive; start more brokers or ask for a lower replication factor");
-        }
-        return brokers;
-    }
-
-    private static List<MetadataFact> place(
-            MetadataImage image, List<BrokerRegistration> brokers, TopicImage topic, int endPartition) {
-        ReplicaPlacement placement = new ReplicaPlacement(image, brokers);
+private static List<MetadataFact> place(
+            MetadataImage image, PlacementCandidates brokers, TopicImage topic, int endPartition) {
+        ReplicaPlacement placement = new ReplicaPlacement(image, brokers.live());
         List<MetadataFact> facts = new ArrayList<>();
         long groupId = image.nextGroupId();
         for (int partition = topic.partitions().size(); partition < endPartition; partition++) {
-            PartitionImage placed =
-                    new PartitionImage(partition, new GroupId(groupId++), placement.next(topic.replicationFactor()));
+            List<ReplicaId> replicas = new ArrayList<>(placement.next(topic.replicationFactor() - brokers.down().size()));
+replicas.addAll(brokers.down());
+PartitionImage placed =
+                    new PartitionImage(partition, new GroupId(groupId++), replicas);
             facts.add(new PartitionCreated(topic.id(), placed));
         }
         return facts;

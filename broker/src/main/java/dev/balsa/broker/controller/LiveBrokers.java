@@ -4,4 +4,7 @@ package dev.balsa.broker.controller;
 @FunctionalInterface
 interface LiveBrokers {
     boolean isAlive(int brokerId);
+
+/** Returns whether the controller took over so recently that running brokers may not have contacted it yet. */
+default boolean isInGracePeriod() { return false; }
 }

@@ -7,12 +7,15 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.ImageBuilder;
+import dev.balsa.broker.metadata.MetadataFact;
 import dev.balsa.broker.metadata.MetadataFact.PartitionMoveDecided;
 import dev.balsa.broker.metadata.MetadataFact.ReplicasChanged;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;
+import dev.balsa.broker.topic.TopicName;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 
@@ -46,7 +49,21 @@ final class PartitionMoves {
                 new CommandResult.PartitionMoving(moving == null ? partition : moving.partition()));
     }
 
-    private void checkBrokers(MetadataImage image, PartitionImage partition, List<Integer> brokers)
+    /** Assigns a registering broker to every partition of an internal topic that has fewer than three replicas. */
+static List<MetadataFact> growInternalTopics(MetadataImage image, BrokerRegistration broker) {
+if (broker.controllerOnly()) { return List.of(); }
+List<MetadataFact> records = new ArrayList<>();
+for (PartitionAssignment assignment : image.partitions().values()) {
+List<Integer> brokers = new ArrayList<>(assignment.partition().brokers());
+if (TopicName.isInternal(assignment.topic()) && brokers.size() < ControllerSettings.USUAL_REPLICATION_FACTOR && !brokers.contains(broker.id())) {
+brokers.add(broker.id());
+records.add(new PartitionMoveDecided(assignment.partition().group(), brokers));
+}
+}
+return records;
+}
+
+private void checkBrokers(MetadataImage image, PartitionImage partition, List<Integer> brokers)
             throws FailureException {
         if (brokers.isEmpty()
                 || brokers.size() > ControllerSettings.MAX_REPLICATION_FACTOR

@@ -1,5 +1,6 @@
 package dev.balsa.broker.metadata;
 
+import dev.balsa.broker.topic.TopicName;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -23,6 +24,10 @@ public record TopicImage(
     public TopicImage {
         configs = Collections.unmodifiableSortedMap(new TreeMap<>(configs));
         partitions = List.copyOf(partitions);
+if (TopicName.isInternal(name)) {
+// Internal topics grow with the cluster, so the value they were created with goes out of date.
+replicationFactor = partitions.stream().mapToInt(partition -> partition.replicas().size()).min().orElse(replicationFactor);
+}
     }
 
     TopicImage withPartition(PartitionImage added) {

@@ -1,14 +1,13 @@
 package dev.balsa.cli.local;
 
+import dev.balsa.cli.CommandFailure;
+import dev.balsa.cli.ExitCode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 
 /** The operating system's process of one broker. */
 final class BrokerProcess {
@@ -50,13 +49,14 @@ final class BrokerProcess {
     /** Ends the process in order and, if it does not go within the time, by force. Returns whether force was needed. */
     boolean stop(ProcessHandle process, Duration patience) throws IOException {
         process.destroy();
-        boolean forced = false;
-        if (!awaitExit(process, patience)) {
-            process.destroyForcibly();
-            awaitExit(process, patience);
-            forced = true;
-        }
-        pidFile.delete();
+        boolean forced = !Processes.awaitExit(process, patience);
+if (forced) {
+process.destroyForcibly();
+if (!Processes.awaitExit(process, patience)) {
+throw new CommandFailure(ExitCode.FAILED, "process " + process.pid() + " is still running after SIGKILL", "check that it belongs to this user and that the disk of " + directory + " responds");
+}
+}
+pidFile.delete();
         return forced;
     }
 
@@ -64,17 +64,4 @@ final class BrokerProcess {
         return directory.resolve(LOG_FILE);
     }
 
-    private static boolean awaitExit(ProcessHandle process, Duration patience) {
-        try {
-            process.onExit().get(patience.toMillis(), TimeUnit.MILLISECONDS);
-            return true;
-        } catch (TimeoutException e) {
-            return false;
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            return false;
-        } catch (ExecutionException e) {
-            throw new IllegalStateException("waiting for process " + process.pid() + " failed", e);
-        }
     }
-}

@@ -15,7 +15,9 @@ enum JvmCommandLine {
     /** Every other command. */
     CLI("cli", Balsa.class);
 
-    private final String name;
+    private static final int TESTED_JDK = 25;
+
+private final String name;
     private final Class<?> main;
 
     JvmCommandLine(String name, Class<?> main) {
@@ -60,7 +62,11 @@ enum JvmCommandLine {
             command.addAll(List.of("-Xms96m", "-Xmx1g", "--enable-native-access=ALL-UNNAMED"));
             command.add("--sun-misc-unsafe-memory-access=allow");
         }
-        if (this == SERVER) {
+        if (Runtime.version().feature() > TESTED_JDK) {
+// A later JDK may have dropped some of the tuning options.
+command.add("-XX:+IgnoreUnrecognizedVMOptions");
+}
+if (this == SERVER) {
             // Brokers of one machine start together: compiling ahead what an earlier run used takes the processor from
             // all.
             command.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-AOTReplayTraining"));

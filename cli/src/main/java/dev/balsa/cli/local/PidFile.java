@@ -1,11 +1,14 @@
 package dev.balsa.cli.local;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Says which process of this machine is a broker. Besides the pid it holds when the process was started, because pids are used again: a
@@ -17,6 +20,7 @@ import java.util.Optional;
  */
 public final class PidFile {
     private static final long FIRST_PROCESS = 1;
+private static final Pattern CONTENT = Pattern.compile("(\\d{1,9}) (-?\\d{1,18})");
 
     private final Path file;
 
@@ -39,17 +43,17 @@ public final class PidFile {
         if (!Files.exists(file)) {
             return Optional.empty();
         }
-        String[] words = Files.readString(file).strip().split(" ", -1);
-        if (words.length != 2) {
-            return Optional.empty();
-        }
-        Duration started = Duration.ofMillis(Long.parseLong(words[1]));
-        return ProcessHandle.of(Long.parseLong(words[0]))
-                .filter(ProcessHandle::isAlive)
-                .filter(process -> started(process).equals(started));
-    }
+        Matcher content = CONTENT.matcher(Files.readString(file, StandardCharsets.ISO_8859_1).strip());
+if (!content.matches()) {
+// The file is not synced, so a power failure can leave anything in it.
+return Optional.empty();
+}
+Duration started = Duration.ofMillis(Long.parseLong(content.group(2)));
+Optional<ProcessHandle> broker = ProcessHandle.of(Long.parseLong(content.group(1))).filter(process -> started(process).equals(started));
+return broker.isPresent() && Processes.isRunning(broker.get()) ? broker : Optional.empty();
+}
 
-    void delete() throws IOException {
+void delete() throws IOException {
         Files.deleteIfExists(file);
     }
 

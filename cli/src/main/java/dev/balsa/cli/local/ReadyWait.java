@@ -64,20 +64,17 @@ final class ReadyWait {
         }
     }
 
-    /** A broker that has ended is started, unless this command has done so before. */
-    private void keepStarting(int brokerId, long deadlineNanos) throws IOException {
-        if (cluster.running(brokerId).isEmpty()) {
-            if (!starts.has(brokerId)) {
-                // Killed just before, and still on its way out when `up` looked who runs.
-                starts.start(brokerId);
-                return;
-            }
-            throw new CommandFailure(
-                    ExitCode.FAILED,
-                    "broker " + brokerId + " ended while it was starting" + lastLines(brokerId),
-                    "read " + cluster.process(brokerId).log());
-        }
-        if (System.nanoTime() - deadlineNanos > 0) {
+    /** Watches all brokers while waiting for one, since that one cannot become ready without a quorum. */
+private void keepStarting(int brokerId, long deadlineNanos) throws IOException {
+for (int id : cluster.layout().brokerIds()) {
+if (cluster.running(id).isPresent()) { continue; }
+if (starts.has(id)) {
+throw new CommandFailure(ExitCode.FAILED, "broker " + id + " ended while it was starting" + lastLines(id), "read " + cluster.process(id).log());
+}
+// Its previous process was still exiting when this command began.
+starts.start(id);
+}
+if (System.nanoTime() - deadlineNanos > 0) {
             throw new CommandFailure(
                     ExitCode.UNAVAILABLE,
                     "broker " + brokerId + " does not serve yet",
