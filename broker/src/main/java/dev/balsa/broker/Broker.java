@@ -406,7 +406,7 @@ public final class Broker implements AutoCloseable {
                 host,
                 replicas,
                 storage.logs(),
-                disk,
+                this::vitals,
                 session::isReady,
                 node::divergences,
                 BrokerSettings.TICK_MS);

@@ -245,7 +245,8 @@ public final class BrokerSettings {
                 config.get(BrokerKeys.DEFAULT_REPLICATION_FACTOR),
                 MAX_PARTITIONS_PER_TOPIC,
                 MAX_PARTITIONS,
-                PRODUCER_ID_BLOCK, groupTopicReplicationFactor() == 0);
+                PRODUCER_ID_BLOCK,
+                groupTopicReplicationFactor() == 0);
     }
 
     PartitionSettings partition() {

@@ -20,56 +20,81 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Topics and consumer groups in a cluster that lacks some of its brokers. */
 class DegradedClusterTest {
-@TempDir Path directory;
+    @TempDir
+    Path directory;
 
-@Test void topicAndFirstGroupAreCreatedWithOneOfThreeBrokersDown() throws Exception {
-try (LocalBrokers brokers = new LocalBrokers(directory, 3, 3)) {
-for (int id = 1; id <= 3; id++) { brokers.start(id); }
-BrokerCalls.awaitReady(brokers);
-eventually(() -> BrokerCalls.metadata(brokers, 1).getBrokersList().stream().anyMatch(broker -> broker.getId() == 3 && broker.getAlive()));
-brokers.kill(3);
-eventually(() -> !BrokerCalls.metadata(brokers, 1).getBrokers(2).getAlive());
+    @Test
+    void topicAndFirstGroupAreCreatedWithOneOfThreeBrokersDown() throws Exception {
+        try (LocalBrokers brokers = new LocalBrokers(directory, 3, 3)) {
+            for (int id = 1; id <= 3; id++) {
+                brokers.start(id);
+            }
+            BrokerCalls.awaitReady(brokers);
+            eventually(() -> BrokerCalls.metadata(brokers, 1).getBrokersList().stream()
+                    .anyMatch(broker -> broker.getId() == 3 && broker.getAlive()));
+            brokers.kill(3);
+            eventually(() -> !BrokerCalls.metadata(brokers, 1).getBrokers(2).getAlive());
 
-BrokerCalls.create(brokers, 1, "t", 1, 3);
-BrokerCalls.produceSurely(brokers, 1, "t", 0, "degraded");
-commitOffset(brokers);
+            BrokerCalls.create(brokers, 1, "t", 1, 3);
+            BrokerCalls.produceSurely(brokers, 1, "t", 0, "degraded");
+            commitOffset(brokers);
 
-brokers.start(3);
-eventually(() -> BrokerCalls.cluster(brokers, 1).getHealthy());
-brokers.kill(1);
-assertOffsetSurvives(brokers);
-BrokerCalls.produceSurely(brokers, 3, "t", 0, "last");
-assertEquals("degraded", BrokerCalls.fetchAll(brokers, 3, "t", 0).getFirst());
-}
-}
+            brokers.start(3);
+            eventually(() -> BrokerCalls.cluster(brokers, 1).getHealthy());
+            brokers.kill(1);
+            assertOffsetSurvives(brokers);
+            BrokerCalls.produceSurely(brokers, 3, "t", 0, "last");
+            assertEquals("degraded", BrokerCalls.fetchAll(brokers, 3, "t", 0).getFirst());
+        }
+    }
 
-@Test void groupTopicGrowsWithTheCluster() throws Exception {
-try (LocalBrokers brokers = new LocalBrokers(directory, 3, 1)) {
-brokers.start(1);
-BrokerCalls.create(brokers, 1, "t", 1, 0);
-commitOffset(brokers);
+    @Test
+    void groupTopicGrowsWithTheCluster() throws Exception {
+        try (LocalBrokers brokers = new LocalBrokers(directory, 3, 1)) {
+            brokers.start(1);
+            BrokerCalls.create(brokers, 1, "t", 1, 0);
+            commitOffset(brokers);
 
-brokers.start(2); brokers.start(3);
-BrokerCalls.awaitReady(brokers);
-GetTopicRequest groups = GetTopicRequest.newBuilder().setName(GroupTopic.NAME).build();
-eventually(() -> TopicServiceGrpc.newBlockingStub(brokers.channel(1)).getTopic(groups).getReplicationFactor() == 3);
-eventually(() -> BrokerCalls.cluster(brokers, 1).getHealthy());
-brokers.kill(1);
-assertOffsetSurvives(brokers);
-}
-}
+            brokers.start(2);
+            brokers.start(3);
+            BrokerCalls.awaitReady(brokers);
+            GetTopicRequest groups =
+                    GetTopicRequest.newBuilder().setName(GroupTopic.NAME).build();
+            eventually(() -> TopicServiceGrpc.newBlockingStub(brokers.channel(1))
+                            .getTopic(groups)
+                            .getReplicationFactor()
+                    == 3);
+            eventually(() -> BrokerCalls.cluster(brokers, 1).getHealthy());
+            brokers.kill(1);
+            assertOffsetSurvives(brokers);
+        }
+    }
 
-private static void commitOffset(LocalBrokers brokers) {
-CommitOffsetsRequest request = CommitOffsetsRequest.newBuilder().setGroup("g").addOffsets(OffsetCommit.newBuilder().setTarget(BrokerCalls.target("t", 0)).setOffset(7)).build();
-eventually(() -> !offsets(brokers, 1).commitOffsets(request).getOffsets(0).hasError());
-}
+    private static void commitOffset(LocalBrokers brokers) {
+        CommitOffsetsRequest request = CommitOffsetsRequest.newBuilder()
+                .setGroup("g")
+                .addOffsets(OffsetCommit.newBuilder()
+                        .setTarget(BrokerCalls.target("t", 0))
+                        .setOffset(7))
+                .build();
+        eventually(
+                () -> !offsets(brokers, 1).commitOffsets(request).getOffsets(0).hasError());
+    }
 
-private static void assertOffsetSurvives(LocalBrokers brokers) {
-FetchOffsetsRequest request = FetchOffsetsRequest.newBuilder().setGroup("g").build();
-eventually(() -> offsets(brokers, 3).fetchOffsets(request).getOffsets(0).getOffset() == 7);
-}
+    private static void assertOffsetSurvives(LocalBrokers brokers) {
+        FetchOffsetsRequest request =
+                FetchOffsetsRequest.newBuilder().setGroup("g").build();
+        eventually(() -> offsets(brokers, 3).fetchOffsets(request).getOffsets(0).getOffset() == 7);
+    }
 
-private static OffsetServiceGrpc.OffsetServiceBlockingStub offsets(LocalBrokers brokers, int via) { return OffsetServiceGrpc.newBlockingStub(brokers.channel(via)).withDeadlineAfter(10, TimeUnit.SECONDS); }
+    private static OffsetServiceGrpc.OffsetServiceBlockingStub offsets(LocalBrokers brokers, int via) {
+        return OffsetServiceGrpc.newBlockingStub(brokers.channel(via)).withDeadlineAfter(10, TimeUnit.SECONDS);
+    }
 
-private static void eventually(Callable<Boolean> condition) { Awaitility.await().atMost(Duration.ofSeconds(40)).ignoreException(StatusRuntimeException.class).until(condition); }
+    private static void eventually(Callable<Boolean> condition) {
+        Awaitility.await()
+                .atMost(Duration.ofSeconds(40))
+                .ignoreException(StatusRuntimeException.class)
+                .until(condition);
+    }
 }

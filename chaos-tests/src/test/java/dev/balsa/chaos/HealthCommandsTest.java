@@ -21,25 +21,32 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Runs the health commands against broker processes that freeze one after another. */
-@Tag("long") @Timeout(180)
+@Tag("long")
+@Timeout(180)
 class HealthCommandsTest {
-@Test void frozenBrokersAreReportedEvenIfTheyComeFirstInTheBootstrapList() throws IOException {
-Path home = Path.of("target/chaos/health").toAbsolutePath();
-try (ProcessCluster cluster = ProcessCluster.in(home, 3, Settings.SMALL_JOURNAL); BalsaAdmin admin = new BalsaAdmin(Map.of("bootstrap.servers", cluster.bootstrap()))) {
-cluster.up();
-cluster.balsa("topic", "create", "t").expectSuccess();
-cluster.balsa(new ByteArrayInputStream("a\nb\n".getBytes(StandardCharsets.UTF_8)), "produce", "t").expectSuccess();
-await().atMost(Duration.ofSeconds(60)).until(() -> cluster.balsa("cluster", "health").output().startsWith("healthy: 3 "));
-String described = cluster.balsa("topic", "describe", "t").output();
-assertTrue(described.matches("(?s).* 1,2,3 +1,2,3 +0 +2\n"), described);
+    @Test
+    void frozenBrokersAreReportedEvenIfTheyComeFirstInTheBootstrapList() throws IOException {
+        Path home = Path.of("target/chaos/health").toAbsolutePath();
+        try (ProcessCluster cluster = ProcessCluster.in(home, 3, Settings.SMALL_JOURNAL);
+                BalsaAdmin admin = new BalsaAdmin(Map.of("bootstrap.servers", cluster.bootstrap()))) {
+            cluster.up();
+            cluster.balsa("topic", "create", "t").expectSuccess();
+            cluster.balsa(new ByteArrayInputStream("a\nb\n".getBytes(StandardCharsets.UTF_8)), "produce", "t")
+                    .expectSuccess();
+            await().atMost(Duration.ofSeconds(60))
+                    .until(() -> cluster.balsa("cluster", "health").output().startsWith("healthy: 3 "));
+            String described = cluster.balsa("topic", "describe", "t").output();
+            assertTrue(described.matches("(?s).* 1,2,3 +1,2,3 +0 +2\n"), described);
 
-cluster.pause(1); cluster.pause(2);
-assertFalse(assertTimeout(Duration.ofSeconds(5), admin::describeCluster).isHealthy());
-CommandResult health = cluster.balsa("cluster", "health");
-assertEquals(ExitCode.UNHEALTHY, health.exitCode());
-assertTrue(health.output().contains("the controller quorum has no leader"), health::output);
-String status = cluster.balsa("cluster", "status", "-o", "json").output();
-assertTrue(status.contains("\"leaderless\":[\"t-0\"]"), status);
-}
-}
+            cluster.pause(1);
+            cluster.pause(2);
+            assertFalse(
+                    assertTimeout(Duration.ofSeconds(5), admin::describeCluster).isHealthy());
+            CommandResult health = cluster.balsa("cluster", "health");
+            assertEquals(ExitCode.UNHEALTHY, health.exitCode());
+            assertTrue(health.output().contains("the controller quorum has no leader"), health::output);
+            String status = cluster.balsa("cluster", "status", "-o", "json").output();
+            assertTrue(status.contains("\"leaderless\":[\"t-0\"]"), status);
+        }
+    }
 }

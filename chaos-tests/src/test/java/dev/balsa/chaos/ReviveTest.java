@@ -39,20 +39,25 @@ class ReviveTest {
         }
     }
 
-/** The first broker cannot become ready alone, so {@code up} must notice the others exiting while it waits for that one. */
-@Test void aMajorityThatIsStillExitingIsStartedAgain() throws Exception {
-Path home = Path.of("target/chaos/revive-majority").toAbsolutePath();
-try (ProcessCluster cluster = ProcessCluster.in(home, 3, Settings.SMALL_JOURNAL); ExecutorService executor = Executors.newSingleThreadExecutor()) {
-cluster.up();
-cluster.kill(1); cluster.pause(2); cluster.pause(3);
-Path profile = home.resolve("profile.properties");
-Files.delete(profile);
-Future<CommandResult> up = executor.submit(cluster::up);
-await().atMost(Duration.ofSeconds(60)).until(() -> Files.exists(profile));
-cluster.kill(2); cluster.kill(3);
-up.get();
+    /** The first broker cannot become ready alone, so {@code up} must notice the others exiting while it waits for that one. */
+    @Test
+    void aMajorityThatIsStillExitingIsStartedAgain() throws Exception {
+        Path home = Path.of("target/chaos/revive-majority").toAbsolutePath();
+        try (ProcessCluster cluster = ProcessCluster.in(home, 3, Settings.SMALL_JOURNAL);
+                ExecutorService executor = Executors.newSingleThreadExecutor()) {
+            cluster.up();
+            cluster.kill(1);
+            cluster.pause(2);
+            cluster.pause(3);
+            Path profile = home.resolve("profile.properties");
+            Files.delete(profile);
+            Future<CommandResult> up = executor.submit(cluster::up);
+            await().atMost(Duration.ofSeconds(60)).until(() -> Files.exists(profile));
+            cluster.kill(2);
+            cluster.kill(3);
+            up.get();
 
-cluster.balsa("topic", "create", "t", "--replication-factor", "3").expectSuccess();
-}
-}
+            cluster.balsa("topic", "create", "t", "--replication-factor", "3").expectSuccess();
+        }
+    }
 }

@@ -16,42 +16,52 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the distribution's launcher with an empty environment, against a fake JDK that prints its arguments. */
 class LauncherTest {
-private static final Path LAUNCHER = Path.of("../deploy/src/dist/bin/balsa");
+    private static final Path LAUNCHER = Path.of("../deploy/src/dist/bin/balsa");
 
-@TempDir private Path directory;
+    @TempDir
+    private Path directory;
 
-private List<String> launch(String jdkVersion, String... arguments) throws IOException {
-Path jdk = directory.resolve("a jdk");
-script(jdk.resolve("bin/java"), "printf '%s\\n' fake-jdk \"$@\"");
-Files.writeString(jdk.resolve("release"), "JAVA_VERSION=\"" + jdkVersion + "\"\n");
-// Like BSD readlink, this one has no -f.
-script(directory.resolve("tools/readlink"), "[ $# = 1 ] && PATH=${PATH#*:} exec readlink \"$1\"");
-Files.copy(LAUNCHER, Files.createDirectories(directory.resolve("an installation/bin")).resolve("balsa"));
-Path link = Files.createSymbolicLink(directory.resolve("tools/balsa"), Path.of("../an installation/bin/balsa"));
+    private List<String> launch(String jdkVersion, String... arguments) throws IOException {
+        Path jdk = directory.resolve("a jdk");
+        script(jdk.resolve("bin/java"), "printf '%s\\n' fake-jdk \"$@\"");
+        Files.writeString(jdk.resolve("release"), "JAVA_VERSION=\"" + jdkVersion + "\"\n");
+        // Like BSD readlink, this one has no -f.
+        script(directory.resolve("tools/readlink"), "[ $# = 1 ] && PATH=${PATH#*:} exec readlink \"$1\"");
+        Files.copy(
+                LAUNCHER,
+                Files.createDirectories(directory.resolve("an installation/bin"))
+                        .resolve("balsa"));
+        Path link = Files.createSymbolicLink(directory.resolve("tools/balsa"), Path.of("../an installation/bin/balsa"));
 
-ProcessBuilder builder = new ProcessBuilder("bash", link.toString()).redirectErrorStream(true);
-builder.command().addAll(List.of(arguments));
-builder.environment().clear();
-builder.environment().put("PATH", directory.resolve("tools") + ":" + System.getenv("PATH"));
-builder.environment().put("JAVA_HOME", jdk.toString());
-try (BufferedReader output = builder.start().inputReader()) { return output.lines().toList(); }
-}
+        ProcessBuilder builder = new ProcessBuilder("bash", link.toString()).redirectErrorStream(true);
+        builder.command().addAll(List.of(arguments));
+        builder.environment().clear();
+        builder.environment().put("PATH", directory.resolve("tools") + ":" + System.getenv("PATH"));
+        builder.environment().put("JAVA_HOME", jdk.toString());
+        try (BufferedReader output = builder.start().inputReader()) {
+            return output.lines().toList();
+        }
+    }
 
-private static void script(Path file, String body) throws IOException {
-Files.createDirectories(file.getParent());
-assertTrue(Files.writeString(file, "#!/bin/sh\n" + body + "\n").toFile().setExecutable(true));
-}
+    private static void script(Path file, String body) throws IOException {
+        Files.createDirectories(file.getParent());
+        assertTrue(Files.writeString(file, "#!/bin/sh\n" + body + "\n").toFile().setExecutable(true));
+    }
 
-@ParameterizedTest @CsvSource({"25,false", "25.0.1,false", "26-ea,true", "100,true"})
-void runsWithoutHomeThroughASymbolicLink(String version, boolean toleratesUnknownOptions) throws IOException {
-List<String> command = launch(version, "produce", "two words");
+    @ParameterizedTest
+    @CsvSource({"25,false", "25.0.1,false", "26-ea,true", "100,true"})
+    void runsWithoutHomeThroughASymbolicLink(String version, boolean toleratesUnknownOptions) throws IOException {
+        List<String> command = launch(version, "produce", "two words");
 
-assertEquals("fake-jdk", command.getFirst());
-assertEquals("@" + directory.toRealPath().resolve("an installation/conf/cli.options"), command.get(1));
-assertEquals(toleratesUnknownOptions, command.contains("-XX:+IgnoreUnrecognizedVMOptions"));
-assertEquals("two words", command.getLast());
-}
+        assertEquals("fake-jdk", command.getFirst());
+        assertEquals("@" + directory.toRealPath().resolve("an installation/conf/cli.options"), command.get(1));
+        assertEquals(toleratesUnknownOptions, command.contains("-XX:+IgnoreUnrecognizedVMOptions"));
+        assertEquals("two words", command.getLast());
+    }
 
-@ParameterizedTest @ValueSource(strings = {"24.0.2", "1.8.0_402", ""})
-void skipsAnOlderJdk(String version) throws IOException { assertNotEquals(List.of(directory.resolve("a jdk/bin/java").toString()), launch(version, "--java")); }
+    @ParameterizedTest
+    @ValueSource(strings = {"24.0.2", "1.8.0_402", ""})
+    void skipsAnOlderJdk(String version) throws IOException {
+        assertNotEquals(List.of(directory.resolve("a jdk/bin/java").toString()), launch(version, "--java"));
+    }
 }

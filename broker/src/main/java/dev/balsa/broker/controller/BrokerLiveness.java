@@ -69,5 +69,8 @@ public final class BrokerLiveness implements LiveBrokers {
         return contact == null ? -1 : (clock.nanos() - contact.nanos()) / 1_000_000;
     }
 
-@Override public boolean isInGracePeriod() { return clock.nanos() - leadingSinceNanos < timeoutNanos; }
+    @Override
+    public boolean isInGracePeriod() {
+        return clock.nanos() - leadingSinceNanos < timeoutNanos;
+    }
 }

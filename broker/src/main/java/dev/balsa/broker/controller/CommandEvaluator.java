@@ -101,8 +101,10 @@ final class CommandEvaluator {
         }
         List<MetadataFact> records = new ArrayList<>(FeatureControl.admit(image, wanted));
         BrokerRegistration known = image.broker(wanted.id());
-        List<MetadataFact> growth = settings.growsInternalTopics() ? PartitionMoves.growInternalTopics(image, wanted) : List.of();
-if (wanted.equals(known)) { return new Decision(growth, new CommandResult.BrokerRegistered());
+        List<MetadataFact> growth =
+                settings.growsInternalTopics() ? PartitionMoves.growInternalTopics(image, wanted) : List.of();
+        if (wanted.equals(known)) {
+            return new Decision(growth, new CommandResult.BrokerRegistered());
         }
         if (known != null && !known.incarnation().equals(wanted.incarnation()) && live.isAlive(wanted.id())) {
             throw failure(
@@ -111,7 +113,7 @@ if (wanted.equals(known)) { return new Decision(growth, new CommandResult.Broker
                             + " with another data directory; give this broker an id of its own, or stop the other one");
         }
         records.add(new BrokerRegistered(wanted));
-records.addAll(growth);
+        records.addAll(growth);
         return new Decision(records, new CommandResult.BrokerRegistered());
     }
 
@@ -150,8 +152,7 @@ records.addAll(growth);
         List<MetadataFact> facts = new ArrayList<>(List.of(created));
         facts.addAll(place(image, brokers, topicAfter(image, facts, name), partitions));
         TopicImage topic = topicAfter(image, facts, name);
-        return new Decision(
-                facts, new CommandResult.TopicChanged(topic, TopicWarnings.of(image, topic, brokers)));
+        return new Decision(facts, new CommandResult.TopicChanged(topic, TopicWarnings.of(image, topic, brokers)));
     }
 
     private Decision addPartitions(MetadataImage image, AddPartitions wanted) throws FailureException {
@@ -164,7 +165,8 @@ records.addAll(growth);
                             + ": partitions are added, never removed; name a larger total");
         }
         checkPartitionCount(image, wanted.partitions(), wanted.partitions() - present);
-        PlacementCandidates brokers = PlacementCandidates.select(image, live, unregistered(image), topic.replicationFactor());
+        PlacementCandidates brokers =
+                PlacementCandidates.select(image, live, unregistered(image), topic.replicationFactor());
         List<MetadataFact> facts = place(image, brokers, topic, wanted.partitions());
         return new Decision(facts, new CommandResult.TopicChanged(topicAfter(image, facts, topic.name()), List.of()));
     }
@@ -239,22 +241,28 @@ records.addAll(growth);
     }
 
     private int asManyAsUsual(MetadataImage image) {
-long registered = image.brokers().values().stream().filter(broker -> !broker.controllerOnly() && !image.fenced().contains(broker.replicaId())).count();
-return Math.clamp(registered + unregistered(image).size(), 1, ControllerSettings.USUAL_REPLICATION_FACTOR);
-}
+        long registered = image.brokers().values().stream()
+                .filter(broker -> !broker.controllerOnly() && !image.fenced().contains(broker.replicaId()))
+                .count();
+        return Math.clamp(registered + unregistered(image).size(), 1, ControllerSettings.USUAL_REPLICATION_FACTOR);
+    }
 
-private List<Integer> unregistered(MetadataImage image) { return initialControllers.stream().filter(id -> image.broker(id) == null).toList(); }
+    private List<Integer> unregistered(MetadataImage image) {
+        return initialControllers.stream()
+                .filter(id -> image.broker(id) == null)
+                .toList();
+    }
 
-private static List<MetadataFact> place(
+    private static List<MetadataFact> place(
             MetadataImage image, PlacementCandidates brokers, TopicImage topic, int endPartition) {
         ReplicaPlacement placement = new ReplicaPlacement(image, brokers.live());
         List<MetadataFact> facts = new ArrayList<>();
         long groupId = image.nextGroupId();
         for (int partition = topic.partitions().size(); partition < endPartition; partition++) {
-            List<ReplicaId> replicas = new ArrayList<>(placement.next(topic.replicationFactor() - brokers.down().size()));
-replicas.addAll(brokers.down());
-PartitionImage placed =
-                    new PartitionImage(partition, new GroupId(groupId++), replicas);
+            List<ReplicaId> replicas = new ArrayList<>(
+                    placement.next(topic.replicationFactor() - brokers.down().size()));
+            replicas.addAll(brokers.down());
+            PartitionImage placed = new PartitionImage(partition, new GroupId(groupId++), replicas);
             facts.add(new PartitionCreated(topic.id(), placed));
         }
         return facts;

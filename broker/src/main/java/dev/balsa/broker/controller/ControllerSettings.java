@@ -13,9 +13,10 @@ public record ControllerSettings(
         int defaultReplicationFactor,
         int maxPartitionsPerTopic,
         int maxPartitions,
-        int producerIdBlock, boolean growsInternalTopics) {
-/** The smallest replication factor that survives the loss of a broker. */
-static final int USUAL_REPLICATION_FACTOR = 3;
+        int producerIdBlock,
+        boolean growsInternalTopics) {
+    /** The smallest replication factor that survives the loss of a broker. */
+    static final int USUAL_REPLICATION_FACTOR = 3;
 
     /** More copies than this only make writes slower. */
     public static final int MAX_REPLICATION_FACTOR = 7;

@@ -5,6 +5,8 @@ package dev.balsa.broker.controller;
 interface LiveBrokers {
     boolean isAlive(int brokerId);
 
-/** Returns whether the controller took over so recently that running brokers may not have contacted it yet. */
-default boolean isInGracePeriod() { return false; }
+    /** Returns whether the controller took over so recently that running brokers may not have contacted it yet. */
+    default boolean isInGracePeriod() {
+        return false;
+    }
 }

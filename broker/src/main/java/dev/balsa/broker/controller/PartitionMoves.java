@@ -50,20 +50,24 @@ final class PartitionMoves {
     }
 
     /** Assigns a registering broker to every partition of an internal topic that has fewer than three replicas. */
-static List<MetadataFact> growInternalTopics(MetadataImage image, BrokerRegistration broker) {
-if (broker.controllerOnly()) { return List.of(); }
-List<MetadataFact> records = new ArrayList<>();
-for (PartitionAssignment assignment : image.partitions().values()) {
-List<Integer> brokers = new ArrayList<>(assignment.partition().brokers());
-if (TopicName.isInternal(assignment.topic()) && brokers.size() < ControllerSettings.USUAL_REPLICATION_FACTOR && !brokers.contains(broker.id())) {
-brokers.add(broker.id());
-records.add(new PartitionMoveDecided(assignment.partition().group(), brokers));
-}
-}
-return records;
-}
+    static List<MetadataFact> growInternalTopics(MetadataImage image, BrokerRegistration broker) {
+        if (broker.controllerOnly()) {
+            return List.of();
+        }
+        List<MetadataFact> records = new ArrayList<>();
+        for (PartitionAssignment assignment : image.partitions().values()) {
+            List<Integer> brokers = new ArrayList<>(assignment.partition().brokers());
+            if (TopicName.isInternal(assignment.topic())
+                    && brokers.size() < ControllerSettings.USUAL_REPLICATION_FACTOR
+                    && !brokers.contains(broker.id())) {
+                brokers.add(broker.id());
+                records.add(new PartitionMoveDecided(assignment.partition().group(), brokers));
+            }
+        }
+        return records;
+    }
 
-private void checkBrokers(MetadataImage image, PartitionImage partition, List<Integer> brokers)
+    private void checkBrokers(MetadataImage image, PartitionImage partition, List<Integer> brokers)
             throws FailureException {
         if (brokers.isEmpty()
                 || brokers.size() > ControllerSettings.MAX_REPLICATION_FACTOR

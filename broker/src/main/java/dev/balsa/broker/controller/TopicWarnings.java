@@ -11,11 +11,14 @@ import java.util.List;
 final class TopicWarnings {
     private TopicWarnings() {}
 
-    
     static List<String> of(MetadataImage before, TopicImage topic, PlacementCandidates brokers) {
         List<String> warnings = new ArrayList<>();
         int replicas = topic.replicationFactor();
-        if (replicas == 1 && before.brokers().values().stream().filter(broker -> !broker.controllerOnly()).count() > 1) {
+        if (replicas == 1
+                && before.brokers().values().stream()
+                                .filter(broker -> !broker.controllerOnly())
+                                .count()
+                        > 1) {
             warnings.add("replication factor 1: each partition is on one broker only and is lost with it");
         } else if (replicas == 2) {
             warnings.add("replication factor 2: the loss of either replica stops writes; 3 survives the loss of one");
@@ -23,8 +26,10 @@ final class TopicWarnings {
             warnings.add("replication factor " + replicas + " survives the loss of " + (replicas - 1) / 2
                     + " replicas, as " + (replicas - 1) + " does");
         }
-        for (ReplicaId down : brokers.down()) { warnings.add("broker " + down.brokerId() + " is down: the topic is under-replicated until it returns"); }
-for (String other : before.topics().keySet()) {
+        for (ReplicaId down : brokers.down()) {
+            warnings.add("broker " + down.brokerId() + " is down: the topic is under-replicated until it returns");
+        }
+        for (String other : before.topics().keySet()) {
             if (TopicName.collides(other, topic.name())) {
                 warnings.add("the name differs from topic " + other
                         + " only in '.' and '_', which collide in the names of metrics");

@@ -24,10 +24,13 @@ public record TopicImage(
     public TopicImage {
         configs = Collections.unmodifiableSortedMap(new TreeMap<>(configs));
         partitions = List.copyOf(partitions);
-if (TopicName.isInternal(name)) {
-// Internal topics grow with the cluster, so the value they were created with goes out of date.
-replicationFactor = partitions.stream().mapToInt(partition -> partition.replicas().size()).min().orElse(replicationFactor);
-}
+        if (TopicName.isInternal(name)) {
+            // Internal topics grow with the cluster, so the value they were created with goes out of date.
+            replicationFactor = partitions.stream()
+                    .mapToInt(partition -> partition.replicas().size())
+                    .min()
+                    .orElse(replicationFactor);
+        }
     }
 
     TopicImage withPartition(PartitionImage added) {

@@ -111,7 +111,8 @@ class CommandEvaluatorTest {
         assertEquals(1, ((CommandResult.TopicChanged) made).topic().replicationFactor());
         // The other two controllers are known to exist: the default must not silently become 1 because they start
         // slowly.
-        assertEquals(ErrorReason.NO_LEADER,
+        assertEquals(
+                ErrorReason.NO_LEADER,
                 assertThrows(FailureException.class, () -> evaluator.evaluate(one, topic("b", 0, 0)))
                         .failure()
                         .reason());
@@ -204,7 +205,8 @@ class CommandEvaluatorTest {
         alive.remove(2);
         register(new BrokerRegistration(4, new UUID(4, 4), "h:4", "p:4", "", true));
         alive.add(4);
-        assertRefused(ErrorReason.TOO_FEW_BROKERS, topic("t", 1, 4)); carryOut(topic("t", 10, 2));
+        assertRefused(ErrorReason.TOO_FEW_BROKERS, topic("t", 1, 4));
+        carryOut(topic("t", 10, 2));
         requireNonNull(image.topic("t"))
                 .partitions()
                 .forEach(partition -> partition
@@ -372,42 +374,58 @@ class CommandEvaluatorTest {
         assertEquals(back, image.placedReplicas(onlyPartition()));
     }
 
-@Test void brokerThatIsDownFillsTheLastPlaceWhileAMajorityIsAlive() throws FailureException {
-alive.remove(1);
-CommandResult.TopicChanged created = assertInstanceOf(CommandResult.TopicChanged.class, carryOut(topic("t", 1, 0)));
-carryOut(new AddPartitions("t", 2));
-assertEquals(List.of("broker 1 is down: the topic is under-replicated until it returns"), created.warnings());
-assertEquals(List.of(List.of(2, 3, 1), List.of(3, 2, 1)), assignment("t"));
+    @Test
+    void brokerThatIsDownFillsTheLastPlaceWhileAMajorityIsAlive() throws FailureException {
+        alive.remove(1);
+        CommandResult.TopicChanged created =
+                assertInstanceOf(CommandResult.TopicChanged.class, carryOut(topic("t", 1, 0)));
+        carryOut(new AddPartitions("t", 2));
+        assertEquals(List.of("broker 1 is down: the topic is under-replicated until it returns"), created.warnings());
+        assertEquals(List.of(List.of(2, 3, 1), List.of(3, 2, 1)), assignment("t"));
 
-alive.remove(2);
-assertRefused(ErrorReason.TOO_FEW_BROKERS, topic("u", 1, 3));
-assertRefused(ErrorReason.TOO_FEW_BROKERS, topic("u", 1, 2));
-}
+        alive.remove(2);
+        assertRefused(ErrorReason.TOO_FEW_BROKERS, topic("u", 1, 3));
+        assertRefused(ErrorReason.TOO_FEW_BROKERS, topic("u", 1, 2));
+    }
 
-@Test void newControllerGivesBrokersTimeToRegister() throws FailureException {
-AtomicLong nanos = new AtomicLong();
-BrokerLiveness liveness = new BrokerLiveness(nanos::get, 100);
-liveness.beganToLead();
-assertEquals(ErrorReason.NO_LEADER, rejection(liveness, List.of(4), 1));
-assertEquals(ErrorReason.NO_LEADER, rejection(liveness, List.of(), 4));
-assertEquals(3, PlacementCandidates.select(image, liveness, List.of(), 3).live().size());
+    @Test
+    void newControllerGivesBrokersTimeToRegister() throws FailureException {
+        AtomicLong nanos = new AtomicLong();
+        BrokerLiveness liveness = new BrokerLiveness(nanos::get, 100);
+        liveness.beganToLead();
+        assertEquals(ErrorReason.NO_LEADER, rejection(liveness, List.of(4), 1));
+        assertEquals(ErrorReason.NO_LEADER, rejection(liveness, List.of(), 4));
+        assertEquals(
+                3,
+                PlacementCandidates.select(image, liveness, List.of(), 3).live().size());
 
-nanos.set(100);
-assertEquals(ErrorReason.TOO_FEW_BROKERS, rejection(liveness, List.of(), 4));
-}
+        nanos.set(100);
+        assertEquals(ErrorReason.TOO_FEW_BROKERS, rejection(liveness, List.of(), 4));
+    }
 
-private ErrorReason rejection(LiveBrokers liveness, List<Integer> unregistered, int replicationFactor) {
-return assertThrows(FailureException.class, () -> PlacementCandidates.select(image, liveness, unregistered, replicationFactor)).failure().reason();
-}
+    private ErrorReason rejection(LiveBrokers liveness, List<Integer> unregistered, int replicationFactor) {
+        return assertThrows(
+                        FailureException.class,
+                        () -> PlacementCandidates.select(image, liveness, unregistered, replicationFactor))
+                .failure()
+                .reason();
+    }
 
-@Test void onlyInternalTopicsGrowAndOnlyToThreeReplicas() throws FailureException {
-carryOut(new ControllerCommand.CreateInternalTopic("__groups", 1, 1));
-carryOut(topic("t", 1, 1));
-register(new BrokerRegistration(9, new UUID(9, 9), "h:9", "p:9", "", true));
-for (int id : List.of(1, 2, 4, 5)) { register(broker(id, id)); }
-assertEquals(List.of(List.of(1, 2, 4)), assignment("__groups"));
-assertEquals(List.of(List.of(2)), assignment("t"));
-}
+    @Test
+    void onlyInternalTopicsGrowAndOnlyToThreeReplicas() throws FailureException {
+        carryOut(new ControllerCommand.CreateInternalTopic("__groups", 1, 1));
+        carryOut(topic("t", 1, 1));
+        register(new BrokerRegistration(9, new UUID(9, 9), "h:9", "p:9", "", true));
+        for (int id : List.of(1, 2, 4, 5)) {
+            register(broker(id, id));
+        }
+        assertEquals(List.of(List.of(1, 2, 4)), assignment("__groups"));
+        assertEquals(List.of(List.of(2)), assignment("t"));
+    }
 
-private List<List<Integer>> assignment(String topic) { return requireNonNull(image.topic(topic)).partitions().stream().map(PartitionImage::brokers).toList(); }
+    private List<List<Integer>> assignment(String topic) {
+        return requireNonNull(image.topic(topic)).partitions().stream()
+                .map(PartitionImage::brokers)
+                .toList();
+    }
 }

@@ -50,18 +50,20 @@ final class BrokerProcess {
     boolean stop(ProcessHandle process, Duration patience) throws IOException {
         process.destroy();
         boolean forced = !Processes.awaitExit(process, patience);
-if (forced) {
-process.destroyForcibly();
-if (!Processes.awaitExit(process, patience)) {
-throw new CommandFailure(ExitCode.FAILED, "process " + process.pid() + " is still running after SIGKILL", "check that it belongs to this user and that the disk of " + directory + " responds");
-}
-}
-pidFile.delete();
+        if (forced) {
+            process.destroyForcibly();
+            if (!Processes.awaitExit(process, patience)) {
+                throw new CommandFailure(
+                        ExitCode.FAILED,
+                        "process " + process.pid() + " is still running after SIGKILL",
+                        "check that it belongs to this user and that the disk of " + directory + " responds");
+            }
+        }
+        pidFile.delete();
         return forced;
     }
 
     Path log() {
         return directory.resolve(LOG_FILE);
     }
-
-    }
+}

@@ -17,7 +17,7 @@ enum JvmCommandLine {
 
     private static final int TESTED_JDK = 25;
 
-private final String name;
+    private final String name;
     private final Class<?> main;
 
     JvmCommandLine(String name, Class<?> main) {
@@ -63,10 +63,10 @@ private final String name;
             command.add("--sun-misc-unsafe-memory-access=allow");
         }
         if (Runtime.version().feature() > TESTED_JDK) {
-// A later JDK may have dropped some of the tuning options.
-command.add("-XX:+IgnoreUnrecognizedVMOptions");
-}
-if (this == SERVER) {
+            // A later JDK may have dropped some of the tuning options.
+            command.add("-XX:+IgnoreUnrecognizedVMOptions");
+        }
+        if (this == SERVER) {
             // Brokers of one machine start together: compiling ahead what an earlier run used takes the processor from
             // all.
             command.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-AOTReplayTraining"));

@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
  */
 public final class PidFile {
     private static final long FIRST_PROCESS = 1;
-private static final Pattern CONTENT = Pattern.compile("(\\d{1,9}) (-?\\d{1,18})");
+    private static final Pattern CONTENT = Pattern.compile("(\\d{1,9}) (-?\\d{1,18})");
 
     private final Path file;
 
@@ -43,17 +43,19 @@ private static final Pattern CONTENT = Pattern.compile("(\\d{1,9}) (-?\\d{1,18})
         if (!Files.exists(file)) {
             return Optional.empty();
         }
-        Matcher content = CONTENT.matcher(Files.readString(file, StandardCharsets.ISO_8859_1).strip());
-if (!content.matches()) {
-// The file is not synced, so a power failure can leave anything in it.
-return Optional.empty();
-}
-Duration started = Duration.ofMillis(Long.parseLong(content.group(2)));
-Optional<ProcessHandle> broker = ProcessHandle.of(Long.parseLong(content.group(1))).filter(process -> started(process).equals(started));
-return broker.isPresent() && Processes.isRunning(broker.get()) ? broker : Optional.empty();
-}
+        Matcher content = CONTENT.matcher(
+                Files.readString(file, StandardCharsets.ISO_8859_1).strip());
+        if (!content.matches()) {
+            // The file is not synced, so a power failure can leave anything in it.
+            return Optional.empty();
+        }
+        Duration started = Duration.ofMillis(Long.parseLong(content.group(2)));
+        Optional<ProcessHandle> broker = ProcessHandle.of(Long.parseLong(content.group(1)))
+                .filter(process -> started(process).equals(started));
+        return broker.isPresent() && Processes.isRunning(broker.get()) ? broker : Optional.empty();
+    }
 
-void delete() throws IOException {
+    void delete() throws IOException {
         Files.deleteIfExists(file);
     }
 

@@ -65,16 +65,21 @@ final class ReadyWait {
     }
 
     /** Watches all brokers while waiting for one, since that one cannot become ready without a quorum. */
-private void keepStarting(int brokerId, long deadlineNanos) throws IOException {
-for (int id : cluster.layout().brokerIds()) {
-if (cluster.running(id).isPresent()) { continue; }
-if (starts.has(id)) {
-throw new CommandFailure(ExitCode.FAILED, "broker " + id + " ended while it was starting" + lastLines(id), "read " + cluster.process(id).log());
-}
-// Its previous process was still exiting when this command began.
-starts.start(id);
-}
-if (System.nanoTime() - deadlineNanos > 0) {
+    private void keepStarting(int brokerId, long deadlineNanos) throws IOException {
+        for (int id : cluster.layout().brokerIds()) {
+            if (cluster.running(id).isPresent()) {
+                continue;
+            }
+            if (starts.has(id)) {
+                throw new CommandFailure(
+                        ExitCode.FAILED,
+                        "broker " + id + " ended while it was starting" + lastLines(id),
+                        "read " + cluster.process(id).log());
+            }
+            // Its previous process was still exiting when this command began.
+            starts.start(id);
+        }
+        if (System.nanoTime() - deadlineNanos > 0) {
             throw new CommandFailure(
                     ExitCode.UNAVAILABLE,
                     "broker " + brokerId + " does not serve yet",

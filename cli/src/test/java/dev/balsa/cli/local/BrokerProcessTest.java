@@ -79,27 +79,38 @@ class BrokerProcessTest {
                 .orElseThrow();
     }
 
-@Test void zombieIsNotRunningAndIsNotWaitedFor() throws IOException {
-// The shell becomes a parent that never reaps its child.
-Process parent = new ProcessBuilder("sh", "-c", "sleep 600 & echo $!; exec sleep 600").start();
-ProcessHandle child = ProcessHandle.of(Long.parseLong(parent.inputReader().readLine())).orElseThrow();
-try {
-await("the shell to be replaced").until(() -> parent.info().arguments().map(List::of).equals(Optional.of(List.of("600"))));
-BrokerProcess broker = new BrokerProcess(directory);
-PidFile.in(directory).write(child);
-assertEquals(Optional.of(child), broker.running());
+    @Test
+    void zombieIsNotRunningAndIsNotWaitedFor() throws IOException {
+        // The shell becomes a parent that never reaps its child.
+        Process parent = new ProcessBuilder("sh", "-c", "sleep 600 & echo $!; exec sleep 600").start();
+        ProcessHandle child = ProcessHandle.of(
+                        Long.parseLong(parent.inputReader().readLine()))
+                .orElseThrow();
+        try {
+            await("the shell to be replaced")
+                    .until(() -> parent.info().arguments().map(List::of).equals(Optional.of(List.of("600"))));
+            BrokerProcess broker = new BrokerProcess(directory);
+            PidFile.in(directory).write(child);
+            assertEquals(Optional.of(child), broker.running());
 
-child.destroyForcibly();
-await("the zombie to count as stopped").until(() -> broker.running().isEmpty());
-assertFalse(broker.stop(child, Duration.ofSeconds(10)), "had to be killed");
-Assumptions.assumingThat(Files.exists(Path.of("/bin/ps")), () -> { assertTrue(Processes.isZombieByPs(child)); assertFalse(Processes.isZombieByPs(parent.toHandle())); });
-} finally { child.destroyForcibly(); parent.destroyForcibly(); }
-}
+            child.destroyForcibly();
+            await("the zombie to count as stopped").until(() -> broker.running().isEmpty());
+            assertFalse(broker.stop(child, Duration.ofSeconds(10)), "had to be killed");
+            Assumptions.assumingThat(Files.exists(Path.of("/bin/ps")), () -> {
+                assertTrue(Processes.isZombieByPs(child));
+                assertFalse(Processes.isZombieByPs(parent.toHandle()));
+            });
+        } finally {
+            child.destroyForcibly();
+            parent.destroyForcibly();
+        }
+    }
 
-@Test void reusedPidOrCorruptFileNamesNoBroker() throws IOException {
-for (String content : List.of(ProcessHandle.current().pid() + " -1", "", "\0\0 \0", "12 x")) {
-Files.writeString(directory.resolve("pid"), content);
-assertEquals(Optional.empty(), PidFile.in(directory).running(), content);
-}
-}
+    @Test
+    void reusedPidOrCorruptFileNamesNoBroker() throws IOException {
+        for (String content : List.of(ProcessHandle.current().pid() + " -1", "", "\0\0 \0", "12 x")) {
+            Files.writeString(directory.resolve("pid"), content);
+            assertEquals(Optional.empty(), PidFile.in(directory).running(), content);
+        }
+    }
 }

@@ -1,6 +1,5 @@
 package dev.balsa.broker.cluster.health;
 
-import dev.balsa.broker.disk.DiskCare;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;
@@ -48,7 +47,7 @@ public final class BrokerInspector {
             MultiRaftHost host,
             Replicas replicas,
             LogDirectories logs,
-            DiskCare disk,
+            Supplier<BrokerVitals> vitals,
             BooleanSupplier ready,
             Supplier<List<String>> divergences,
             long tickMs) {}
@@ -140,7 +139,7 @@ public final class BrokerInspector {
         }
 
         private BrokerReport report(Map<GroupId, BrokerReport.Replica> replicas) {
-            BrokerVitals vitals = sources.disk().vitals(0);
+            BrokerVitals vitals = sources.vitals().get();
             boolean stalled = !syncs.stream().allMatch(Future::isDone);
             return new BrokerReport(
                     sources.self(),
