@@ -4,6 +4,8 @@ import dev.balsa.broker.client.ClientMemory;
 import dev.balsa.broker.cluster.health.BrokerInspector;
 import dev.balsa.broker.cluster.health.HealthChecker;
 import dev.balsa.broker.cluster.health.HealthPeers;
+import dev.balsa.broker.cluster.recovery.ClusterRecovery;
+import dev.balsa.broker.cluster.recovery.LocalRecovery;
 import dev.balsa.broker.config.ControllerVoter;
 import dev.balsa.broker.config.Endpoint;
 import dev.balsa.broker.controller.BrokerLiveness;
@@ -40,8 +42,11 @@ import dev.balsa.broker.rpc.EndpointChannels;
 import dev.balsa.broker.rpc.EntrySource;
 import dev.balsa.broker.rpc.FetchService;
 import dev.balsa.broker.rpc.GroupServices;
+import dev.balsa.broker.rpc.MaintenanceClient;
+import dev.balsa.broker.rpc.MaintenanceService;
 import dev.balsa.broker.rpc.ProduceService;
 import dev.balsa.broker.rpc.ProducerIdBlocks;
+import dev.balsa.broker.rpc.RecoveryService;
 import dev.balsa.broker.rpc.ReportClient;
 import dev.balsa.broker.rpc.ReportService;
 import dev.balsa.broker.session.BrokerSession;
@@ -113,6 +118,8 @@ public final class Broker implements AutoCloseable {
     private final ReplicaLifecycle lifecycle;
     private final BrokerLiveness liveness;
     private final MetadataGroup controller;
+    private final LocalRecovery localRecovery;
+    private final MaintenanceService maintenance;
     private final Readiness readiness = new Readiness();
     private final Server peerServer;
     private final Server clientServer;
@@ -167,6 +174,8 @@ public final class Broker implements AutoCloseable {
             enableFormats(storage.loaded());
             lifecycle.startExisting(storage.loaded());
             controller = startController();
+            localRecovery = new LocalRecovery(storage.self(), host, node::fence, publisher, ports.wallClock());
+            maintenance = maintenanceService();
 
             ControllerCalls calls = new ControllerCalls(identity, controller, liveness, publisher, ports.clock());
             EndpointChannels peerChannels =
@@ -419,6 +428,13 @@ public final class Broker implements AutoCloseable {
         leaderships.observe(GroupId.METADATA, status.term(), leader == null ? Leadership.UNKNOWN : leader.brokerId());
     }
 
+    private MaintenanceService maintenanceService() {
+        MaintenanceClient peers = new MaintenanceClient(identity, localRecovery, addresses::endpoint, network.calls());
+        ClusterRecovery recovery = new ClusterRecovery(
+                storage.self(), () -> addresses.current().keySet(), peers, publisher, controller, ports.clock());
+        return new MaintenanceService(recovery, controller, leaders, ports.clock(), peers);
+    }
+
     private void enableFormats(MetadataImage image) {
         if (image.featureLevel() >= FeatureLevel.OPERATIONS) {
             storage.logs().stores().forEach(store -> store.useJournalFormat(JournalFormat.V4));
@@ -456,6 +472,8 @@ public final class Broker implements AutoCloseable {
                 faults.peers(builder)
                         .addService(transport.start(faults.inFrontOf(host)))
                         .addService(node.handOverPeerListener())
+                        .addService(new RecoveryService(identity.clusterId(), localRecovery))
+                        .addService(maintenance.forPeers())
                         .addService(controllerService)
                         .addService(positions)
                         .addService(new ReportService(identity, inspector))
@@ -498,6 +516,7 @@ public final class Broker implements AutoCloseable {
                         ports.clock()))
                 .forEach(builder::addService);
         groups.forClients().forEach(builder::addService);
+        builder.addService(maintenance);
         builder.addService(readiness.service()).addService(ProtoReflectionServiceV1.newInstance());
         Server server = BoundServer.bind(faults.clients(builder, identity), "listener", endpoint);
         opened.onClose("client listener", () -> endServing(server));

@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -103,8 +104,15 @@ final class Membership implements RollbackDetector.Host, AutoCloseable {
         return storage;
     }
 
-    HistoryStore histories() {
-        return histories;
+    /** Durably fences the directories, disconnects them and returns all that are fenced. Runs on the node's thread. */
+    List<ReplicaId> fence(Collection<ReplicaId> replicas) throws IOException {
+        replicas.forEach(replica -> histories.fence(Map.of(replica.incarnation().toString(), replica.brokerId())));
+        histories.flush();
+        detector.maintain();
+        return histories.fenced().entrySet().stream()
+                .map(fenced -> new ReplicaId(fenced.getValue(), UUID.fromString(fenced.getKey())))
+                .sorted()
+                .toList();
     }
 
     RollbackDetector detector() {

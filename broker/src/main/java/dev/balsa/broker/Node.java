@@ -5,6 +5,7 @@ import dev.balsa.broker.bootstrap.Discovery;
 import dev.balsa.broker.bootstrap.Eviction;
 import dev.balsa.broker.bootstrap.Prober;
 import dev.balsa.broker.bootstrap.RollbackDetector;
+import dev.balsa.broker.cluster.recovery.DirectoryFence;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.Endpoint;
@@ -23,9 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeSet;
-import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -128,25 +127,16 @@ public final class Node implements AutoCloseable {
         return failure;
     }
 
-    /** Durably bars directories from the cluster. Peers learn of it, and a fenced node rejoins as a new replica. Blocks. */
-    void fence(Collection<ReplicaId> replicas) throws IOException {
-        Membership current = membership;
-        if (current == null) {
-            throw new IOException("the node is restarting; try again");
-        }
-        replicas.forEach(replica ->
-                current.histories().fence(Map.of(replica.incarnation().toString(), replica.brokerId())));
-        current.histories().flush();
-    }
-
-    Set<ReplicaId> fenced() {
-        Set<ReplicaId> fenced = new TreeSet<>();
-        Membership current = membership;
-        if (current != null) {
-            current.histories()
-                    .fenced()
-                    .forEach((incarnation, id) -> fenced.add(new ReplicaId(id, UUID.fromString(incarnation))));
-        }
+    /** Implements {@link DirectoryFence}. Peers learn of the fence, and a fenced node rejoins as a new replica. */
+    CompletableFuture<List<ReplicaId>> fence(Collection<ReplicaId> replicas) {
+        CompletableFuture<List<ReplicaId>> fenced = new CompletableFuture<>();
+        submit(() -> {
+            try {
+                fenced.complete(Objects.requireNonNull(membership).fence(replicas));
+            } catch (IOException e) {
+                fenced.completeExceptionally(e);
+            }
+        });
         return fenced;
     }
 

@@ -190,7 +190,7 @@ public final class ProcessCluster implements AutoCloseable {
     }
 
     /** The installed command if {@value #DISTRIBUTION} names one, otherwise the same code from the class path of this JVM. */
-    private static List<String> launcher() {
+    public static List<String> launcher() {
         String distribution = System.getProperty(DISTRIBUTION);
         if (distribution != null) {
             return new ArrayList<>(List.of(Path.of(distribution, "bin", "balsa").toString()));

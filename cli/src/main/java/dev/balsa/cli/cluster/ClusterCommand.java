@@ -4,6 +4,12 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "cluster",
-        description = "Shows how the cluster is.",
-        subcommands = {StatusCommand.class, HealthCommand.class, DisksCommand.class})
+        description = "Inspects, upgrades and recovers the cluster.",
+        subcommands = {
+            StatusCommand.class,
+            HealthCommand.class,
+            DisksCommand.class,
+            FeaturesCommand.class,
+            RecoverCommand.class
+        })
 public final class ClusterCommand {}

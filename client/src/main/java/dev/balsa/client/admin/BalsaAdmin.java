@@ -335,6 +335,11 @@ public final class BalsaAdmin implements AutoCloseable {
         return new GroupAdmin(calls);
     }
 
+    /** Upgrades and disaster recovery; usable until this client is closed. */
+    public MaintenanceAdmin maintenance() {
+        return new MaintenanceAdmin(calls);
+    }
+
     private <Q, R> R ask(MethodDescriptor<Q, R> method, Q request) {
         try {
             return calls.call(method, request).answer();

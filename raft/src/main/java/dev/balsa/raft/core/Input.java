@@ -94,4 +94,17 @@ public sealed interface Input {
      * {@link Effects.Answer.ReadFailed}.
      */
     record ReadIndex(long token) implements Request {}
+
+    /**
+     * Makes this replica the only voter without the agreement of a majority, and elects it. This leaves Raft's guarantees: committed entries
+     * that this replica lacks are lost, and the caller must keep the lost voters from ever reaching the group again. Ignored if the replica
+     * knows a leader or has changed since the caller inspected it.
+     *
+     * @param expectedLast the last entry at the time of the inspection
+     * @param term of the appended entries; higher than any term that a former member may have reached
+     * @param learners the other surviving replicas
+     * @param proposals appended before the new configuration, so every later leader has them; may be empty
+     */
+    record ForceQuorum(EntryId expectedLast, int term, List<ReplicaId> learners, List<? extends Proposal> proposals)
+            implements Input {}
 }

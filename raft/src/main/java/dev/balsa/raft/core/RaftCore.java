@@ -5,7 +5,9 @@ import dev.balsa.raft.InvariantViolation;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.Entry;
+import dev.balsa.raft.log.Predecessor;
 import dev.balsa.raft.log.RecoveredLog;
+import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.message.RaftMessage;
 import java.util.List;
 import java.util.Objects;
@@ -151,8 +153,22 @@ public final class RaftCore {
                 peerRefused(refused.peer(), out);
                 yield role;
             }
+            case Input.ForceQuorum force -> forceQuorum(force, out);
             case Input.Resign _ -> role instanceof LeaderRole leading ? leading.resign(out) : role;
         };
+    }
+
+    private RoleState forceQuorum(Input.ForceQuorum force, Effects out) {
+        if (state.leader() != null
+                || force.term() <= state.term()
+                || !force.expectedLast().equals(state.log.lastId())) {
+            return role;
+        }
+        state.adoptTerm(force.term(), out);
+        LeaderLog log = new LeaderLog(state);
+        log.append(force.proposals(), out);
+        log.append(new Configuration(List.of(state.self), force.learners()), out);
+        return CandidateRole.begin(state, out);
     }
 
     private RoleState halted(@Nullable String reason, Effects out) {
@@ -300,6 +316,16 @@ public final class RaftCore {
                 role instanceof LeaderRole leading ? leading.quorumTick() : 0,
                 isLeader && state.log.termAt(state.commitIndex()) == state.term(),
                 state.configuration());
+    }
+
+    /** Takes time linear in the number of uncommitted entries. */
+    public LogTail tail() {
+        return LogTail.of(state.log, state.commitIndex());
+    }
+
+    /** Returns the last entry, or its stand-in if the log is empty or the entry is unreadable. */
+    public Predecessor lastEntry() {
+        return state.log.last();
     }
 
     public Role role() {

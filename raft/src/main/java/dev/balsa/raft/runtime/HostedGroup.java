@@ -226,6 +226,10 @@ final class HostedGroup implements RaftGroup {
         return listener.snapshots();
     }
 
+    ReplicaInspection inspect() {
+        return new ReplicaInspection(id, status(), core.tail(), core.lastEntry());
+    }
+
     Anchor base() {
         return core.base();
     }

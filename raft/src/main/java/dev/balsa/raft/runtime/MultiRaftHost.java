@@ -2,6 +2,7 @@ package dev.balsa.raft.runtime;
 
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.core.EntryFactory;
+import dev.balsa.raft.core.Input;
 import dev.balsa.raft.core.RaftCore;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.log.RecoveredLog;
@@ -10,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -136,6 +138,25 @@ public final class MultiRaftHost implements RaftHost {
     /** Returns the hosted groups, ordered by id. Thread-safe. */
     public List<RaftGroup> groups() {
         return List.copyOf(new TreeMap<>(groups).values());
+    }
+
+    /** Inspects every replica on its event loop, after the messages that are already queued. The result is ordered by group. */
+    public CompletableFuture<List<ReplicaInspection>> inspect() {
+        List<CompletableFuture<ReplicaInspection>> pending = new ArrayList<>();
+        for (HostedGroup group : new TreeMap<>(groups).values()) {
+            pending.add(CompletableFuture.supplyAsync(group::inspect, group::execute));
+        }
+        return CompletableFuture.allOf(pending.toArray(CompletableFuture<?>[]::new))
+                .thenApply(
+                        _ -> pending.stream().map(CompletableFuture::resultNow).toList());
+    }
+
+    /** Queues the input for the group, if it runs here. A later {@link #inspect} shows the outcome. */
+    public void forceQuorum(GroupId id, Input.ForceQuorum force) {
+        HostedGroup group = groups.get(id);
+        if (group != null) {
+            group.execute(() -> group.step(force));
+        }
     }
 
     /** Messages that were for no replica here, since the start. */

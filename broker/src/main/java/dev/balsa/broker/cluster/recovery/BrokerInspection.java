@@ -1,0 +1,23 @@
+package dev.balsa.broker.cluster.recovery;
+
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.ReplicaId;
+import java.util.List;
+
+/**
+ * The state of one reachable broker.
+ *
+ * @param metadataVersion the index up to which it has applied the metadata log
+ * @param fenced the data directories that it no longer exchanges Raft messages with
+ */
+public record BrokerInspection(
+        ReplicaId directory, long metadataVersion, List<ReplicaId> fenced, List<Survivor> replicas) {
+    public BrokerInspection {
+        fenced = List.copyOf(fenced);
+        replicas = List.copyOf(replicas);
+    }
+
+    boolean isActiveController() {
+        return replicas.stream().anyMatch(replica -> replica.group().equals(GroupId.METADATA) && replica.serving());
+    }
+}

@@ -1,0 +1,21 @@
+package dev.balsa.broker.cluster.recovery;
+
+import dev.balsa.broker.topic.PartitionId;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A Raft group that cannot elect a leader from its surviving voters.
+ *
+ * @param lostVoters broker ids, ascending
+ * @param source the most complete surviving replica; null if the partition has to restart empty
+ */
+public record LostGroup(
+        PartitionId partition,
+        List<Integer> lostVoters,
+        @Nullable Survivor source,
+        RecoveryStep step) {
+    public LostGroup {
+        lostVoters = List.copyOf(lostVoters);
+    }
+}

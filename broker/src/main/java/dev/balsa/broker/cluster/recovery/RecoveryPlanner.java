@@ -1,0 +1,213 @@
+package dev.balsa.broker.cluster.recovery;
+
+import dev.balsa.broker.controller.MetadataGroup;
+import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.PartitionImage;
+import dev.balsa.broker.topic.PartitionId;
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.membership.Configuration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/**
+ * Decides from one round of inspections which groups have lost their majority and how to restore them. Deterministic, so that a repeated
+ * or concurrent recovery picks the same replicas.
+ */
+final class RecoveryPlanner {
+    static final PartitionId METADATA = new PartitionId(MetadataGroup.TOPIC, 0);
+
+    /** Exceeds the number of elections that the lost voters may have held unseen: clients ignore leaders with a lower epoch. */
+    private static final int TERM_GAP = 1 << 16;
+
+    private final MetadataImage image;
+    private final SortedSet<ReplicaId> fenced = new TreeSet<>();
+    private final NavigableMap<Integer, BrokerInspection> live = new TreeMap<>();
+    private final NavigableMap<GroupId, List<Survivor>> survivors = new TreeMap<>();
+
+    RecoveryPlanner(MetadataImage image, List<BrokerInspection> inspections) {
+        this.image = image;
+        inspections.forEach(broker -> fenced.addAll(broker.fenced()));
+        for (BrokerInspection broker : inspections) {
+            if (!fenced.contains(broker.directory())) {
+                live.put(broker.directory().brokerId(), broker);
+            }
+        }
+        for (BrokerInspection broker : live.values()) {
+            for (Survivor replica : broker.replicas()) {
+                survivors
+                        .computeIfAbsent(replica.group(), _ -> new ArrayList<>())
+                        .add(replica);
+            }
+        }
+    }
+
+    /** The reachable brokers that are not fenced, by id. */
+    NavigableMap<Integer, BrokerInspection> live() {
+        return live;
+    }
+
+    /** The directories that at least one broker has fenced. */
+    SortedSet<ReplicaId> fenced() {
+        return fenced;
+    }
+
+    /** Every known directory that is fenced, unreachable or replaced. */
+    SortedSet<ReplicaId> lostDirectories() {
+        SortedSet<ReplicaId> known = new TreeSet<>(fenced);
+        image.brokers().values().forEach(broker -> known.add(broker.replicaId()));
+        image.partitions().values().forEach(assignment -> known.addAll(image.placedReplicas(assignment.partition())));
+        survivors.values().forEach(replicas -> replicas.forEach(replica -> known.addAll(replica.voters())));
+        known.removeIf(this::isLive);
+        return known;
+    }
+
+    /** The brokers that the operator has to declare lost, because they may only be down. */
+    List<Integer> unreachableBrokers() {
+        return lostDirectories().stream()
+                .filter(directory -> !fenced.contains(directory))
+                .map(ReplicaId::brokerId)
+                .filter(id -> !live.containsKey(id))
+                .distinct()
+                .toList();
+    }
+
+    /** Whether a sole voter has yet to commit in its term, in which case its forced configuration may not be durable. */
+    boolean isElectionPending() {
+        return survivors.values().stream()
+                .flatMap(List::stream)
+                .anyMatch(replica ->
+                        replica.voters().equals(List.of(replica.id())) && !replica.serving() && !replica.halted());
+    }
+
+    /** The groups without a live majority, the metadata group first. */
+    List<LostGroup> lostGroups() {
+        List<LostGroup> lost = new ArrayList<>();
+        planFromSurvivor(METADATA, survivors.getOrDefault(GroupId.METADATA, List.of()))
+                .ifPresent(lost::add);
+        image.partitions().forEach((group, assignment) -> {
+            PartitionId name =
+                    new PartitionId(assignment.topic(), assignment.partition().partition());
+            List<Survivor> replicas = survivors.getOrDefault(group, List.of());
+            Optional<LostGroup> plan = replicas.stream().allMatch(Survivor::isBlank)
+                    ? planEmpty(name, assignment.partition(), replicas)
+                    : planFromSurvivor(name, replicas);
+            plan.ifPresent(lost::add);
+        });
+        return lost;
+    }
+
+    private Optional<LostGroup> planFromSurvivor(PartitionId name, List<Survivor> replicas) {
+        List<Integer> lostVoters = lostBrokers(
+                replicas.stream().flatMap(replica -> replica.voters().stream()).toList());
+        if (lostVoters.isEmpty() || replicas.stream().anyMatch(replica -> canLead(replica, replicas))) {
+            return Optional.empty();
+        }
+        // Without a majority, the log with the latest term can lack a committed entry (Raft paper, figure 8).
+        Survivor source = replicas.stream()
+                .filter(replica ->
+                        replicas.stream().allMatch(other -> replica.tail().holdsCommitted(other.tail())))
+                .max(Survivor.BY_LOG.thenComparing(Survivor::isVoter))
+                .orElseThrow();
+        return Optional.of(new LostGroup(name, lostVoters, source, force(source, replicas)));
+    }
+
+    /** Brokers are inspected at different times, so the log of an active leader may appear shorter than those of its followers. */
+    private boolean canLead(Survivor candidate, List<Survivor> replicas) {
+        List<ReplicaId> supporters = new ArrayList<>(candidate.voters());
+        supporters.removeIf(voter -> !isLive(voter));
+        for (Survivor other : replicas) {
+            if (!candidate.leads() && Survivor.BY_LOG.compare(other, candidate) > 0) {
+                supporters.remove(other.id());
+            }
+        }
+        return (candidate.leads() || candidate.isVoter())
+                && supporters.size() > candidate.voters().size() / 2;
+    }
+
+    private Optional<LostGroup> planEmpty(PartitionId name, PartitionImage partition, List<Survivor> replicas) {
+        List<Integer> lostVoters = lostBrokers(partition.replicas());
+        if (2 * lostVoters.size() < partition.replicas().size()) {
+            // A new partition whose replicas are still being created.
+            return Optional.empty();
+        }
+        List<Integer> hosts =
+                partition.brokers().stream().filter(live::containsKey).toList();
+        List<Survivor> created = replicas.stream()
+                .filter(replica -> hosts.contains(replica.id().brokerId()))
+                .toList();
+        RecoveryStep step;
+        if (hosts.isEmpty()) {
+            step = reassign(partition);
+        } else if (created.size() < hosts.size()) {
+            // Choosing earlier would let two concurrent recoveries pick different replicas.
+            step = new RecoveryStep.AwaitReplicas();
+        } else {
+            step = force(created.getFirst(), replicas);
+        }
+        return Optional.of(new LostGroup(name, lostVoters, null, step));
+    }
+
+    /** Keeps lost brokers in the assignment if too few are left, so the replication factor returns with their replacements. */
+    private RecoveryStep reassign(PartitionImage partition) {
+        List<Integer> brokers = image.brokers().values().stream()
+                .filter(broker -> !broker.controllerOnly() && live.containsKey(broker.id()))
+                .map(BrokerRegistration::id)
+                .collect(Collectors.toCollection(ArrayList::new));
+        if (brokers.isEmpty()) {
+            return new RecoveryStep.Blocked("no running broker can host it; start one of brokers " + partition.brokers()
+                    + " with an empty data directory");
+        }
+        Collections.rotate(brokers, Math.floorMod(partition.group().value(), brokers.size()));
+        brokers.addAll(partition.brokers());
+        return new RecoveryStep.Reassign(brokers.subList(0, partition.brokers().size()));
+    }
+
+    private RecoveryStep force(Survivor source, List<Survivor> replicas) {
+        // A partition without survivors has forgotten its term, but every recovery fences more directories than the one
+        // before.
+        int term = Math.multiplyExact(fenced.size(), TERM_GAP);
+        for (Survivor replica : replicas) {
+            ReplicaId leader = replica.leader();
+            if (leader != null) {
+                return new RecoveryStep.Blocked("broker " + replica.id().brokerId() + " still sees broker "
+                        + leader.brokerId() + " as the leader; stop the brokers that are declared lost");
+            }
+            if (replica.halted()) {
+                return new RecoveryStep.Blocked("the replica on broker "
+                        + replica.id().brokerId() + " has halted; restart that broker, or stop it and declare it lost");
+            }
+            term = Math.max(term, replica.term());
+        }
+        // Observers become learners too, because they only know the lost voters to ask for the leader.
+        List<ReplicaId> learners = replicas.stream()
+                .map(Survivor::id)
+                .filter(id -> !id.equals(source.id()))
+                .limit(Configuration.MAX_MEMBERS / 2)
+                .toList();
+        return new RecoveryStep.Force(
+                source.group(), source.id(), source.tail().last(), Math.addExact(term, TERM_GAP), learners);
+    }
+
+    private List<Integer> lostBrokers(List<ReplicaId> voters) {
+        return voters.stream()
+                .filter(voter -> !isLive(voter))
+                .map(ReplicaId::brokerId)
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
+    private boolean isLive(ReplicaId directory) {
+        BrokerInspection broker = live.get(directory.brokerId());
+        return broker != null && broker.directory().equals(directory);
+    }
+}

@@ -1,0 +1,30 @@
+package dev.balsa.broker.cluster.recovery;
+
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.log.EntryId;
+import java.util.List;
+
+/** The next action for a group without a live majority. */
+public sealed interface RecoveryStep {
+    /** Makes {@code replica} the only voter; the fields are those of {@link dev.balsa.raft.core.Input.ForceQuorum}. */
+    record Force(GroupId group, ReplicaId replica, EntryId expectedLast, int term, List<ReplicaId> learners)
+            implements RecoveryStep {
+        public Force {
+            learners = List.copyOf(learners);
+        }
+    }
+
+    /** Assigns a partition whose brokers are all gone to these brokers, which then create empty replicas. */
+    record Reassign(List<Integer> brokers) implements RecoveryStep {
+        public Reassign {
+            brokers = List.copyOf(brokers);
+        }
+    }
+
+    /** Waits for the assigned brokers to create their empty replicas. */
+    record AwaitReplicas() implements RecoveryStep {}
+
+    /** Recovery is unsafe or impossible at the moment; the reason is shown to the operator. */
+    record Blocked(String reason) implements RecoveryStep {}
+}

@@ -1,0 +1,150 @@
+package dev.balsa.cli.cluster;
+
+import dev.balsa.cli.CommandFailure;
+import dev.balsa.cli.Connection;
+import dev.balsa.cli.ExitCode;
+import dev.balsa.cli.Table;
+import dev.balsa.cli.Terminal;
+import dev.balsa.client.TopicPartition;
+import dev.balsa.client.admin.BalsaAdmin;
+import dev.balsa.client.admin.MaintenanceAdmin;
+import dev.balsa.client.admin.RecoveryPlan;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+@Command(
+        name = "recover",
+        description = {
+            "Restores partitions and the controller quorum after the permanent loss of a majority of their replicas.",
+            "Acknowledged records may be lost. Without --execute, it only prints the plan."
+        },
+        footer = {"", "Examples:", "  balsa cluster recover", "  balsa cluster recover --execute --lost-brokers 2,3"})
+final class RecoverCommand implements Callable<Integer> {
+    private static final long POLL_MS = 200;
+    private static final long STALL_TIMEOUT_SECONDS = 60;
+
+    @Mixin
+    private Terminal terminal = new Terminal();
+
+    @Mixin
+    private Connection connection = new Connection();
+
+    @Option(names = "--execute", description = "Carry out the plan. Safe to repeat if it is interrupted.")
+    private boolean execute;
+
+    @Option(
+            names = "--lost-brokers",
+            split = ",",
+            paramLabel = "ID",
+            description =
+                    "The unreachable brokers, whose data is abandoned. Not needed for brokers that run with an empty disk.")
+    private List<Integer> lostBrokers = new ArrayList<>();
+
+    @Override
+    public Integer call() throws IOException {
+        try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
+            RecoveryPlan plan = admin.maintenance().planRecovery();
+            print(plan);
+            if (execute) {
+                // Also with an empty plan: the last step of an interrupted recovery may not be durable yet.
+                execute(admin.maintenance(), plan);
+            } else if (!plan.complete()) {
+                printNextCommand(plan.unreachableBrokers());
+            }
+            return ExitCode.OK;
+        }
+    }
+
+    private void print(RecoveryPlan plan) {
+        if (plan.partitions().isEmpty()) {
+            terminal.line("Nothing to recover: the controller quorum and every partition have a live majority.");
+            return;
+        }
+        Table table = new Table("PARTITION", "LOST VOTERS", "RECOVER FROM", "MAY BE LOST");
+        for (RecoveryPlan.Partition partition : plan.partitions()) {
+            table.row(
+                    partition.partition(),
+                    ids(partition.lostVoters()),
+                    partition.sourceBroker() < 0 ? "no survivor" : "broker " + partition.sourceBroker(),
+                    loss(partition));
+        }
+        table.lines().forEach(terminal::line);
+        blocker(plan).ifPresent(terminal::line);
+    }
+
+    private static String loss(RecoveryPlan.Partition partition) {
+        boolean everything = partition.sourceBroker() < 0;
+        return switch (partition.partition().topic()) {
+            case "__metadata" -> "topics and changes that no running broker has seen";
+            case "__groups" -> everything ? "ALL committed offsets of its groups" : "the latest offset commits";
+            default ->
+                everything
+                        ? "ALL records; restarts at offset 0"
+                        : "records from offset " + partition.endOffset() + " on";
+        };
+    }
+
+    private void printNextCommand(List<Integer> unreachable) {
+        terminal.line("");
+        terminal.line("Dry run: nothing was changed.");
+        if (!unreachable.isEmpty()) {
+            terminal.line(
+                    "Unreachable brokers: " + ids(unreachable) + ". If their disks are intact, start them instead.");
+        }
+        terminal.line("To accept the loss, repeat this command with: --execute"
+                + (unreachable.isEmpty() ? "" : " --lost-brokers " + ids(unreachable)));
+    }
+
+    private void execute(MaintenanceAdmin admin, RecoveryPlan initial) {
+        Set<TopicPartition> seen = new HashSet<>();
+        initial.partitions().forEach(partition -> seen.add(partition.partition()));
+        int fewest = Integer.MAX_VALUE;
+        long progressNanos = System.nanoTime();
+        for (RecoveryPlan plan = admin.advanceRecovery(lostBrokers);
+                !plan.complete();
+                plan = admin.advanceRecovery(lostBrokers)) {
+            for (RecoveryPlan.Partition partition : plan.partitions()) {
+                if (seen.add(partition.partition())) {
+                    terminal.line("Also recovering " + partition.partition() + "; may be lost: " + loss(partition));
+                }
+            }
+            if (plan.partitions().size() < fewest) {
+                fewest = plan.partitions().size();
+                progressNanos = System.nanoTime();
+                terminal.progress("partitions left to recover: " + fewest);
+            } else if (System.nanoTime() - progressNanos > TimeUnit.SECONDS.toNanos(STALL_TIMEOUT_SECONDS)) {
+                throw new CommandFailure(
+                        ExitCode.UNAVAILABLE,
+                        blocker(plan).orElse("the recovery made no progress for " + STALL_TIMEOUT_SECONDS + " s"),
+                        "check the brokers' logs, then repeat this command");
+            }
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MS));
+        }
+        if (!seen.isEmpty()) {
+            terminal.line(
+                    "Recovery is complete. Partitions may have a single copy until `balsa cluster health` succeeds.");
+        }
+    }
+
+    private static Optional<String> blocker(RecoveryPlan plan) {
+        return plan.partitions().stream()
+                .filter(partition -> !partition.blockedBy().isEmpty())
+                .map(partition -> partition.partition() + " cannot be recovered yet: " + partition.blockedBy())
+                .findFirst();
+    }
+
+    private static String ids(List<Integer> brokers) {
+        return brokers.stream().map(String::valueOf).collect(Collectors.joining(","));
+    }
+}
