@@ -155,6 +155,8 @@ public final class Node implements AutoCloseable {
     }
 
     private synchronized void open() throws IOException, ConfigException {
+        // First, so that starting peers wait for this node during its recovery.
+        listen();
         if (directories.recover()) {
             join(false);
         } else {
@@ -166,7 +168,6 @@ public final class Node implements AutoCloseable {
                     prober,
                     ports.ids());
         }
-        listen();
         LOG.info("Starting with listener={} and peer.listener={}", settings.listener(), settings.peerListener());
         var _ = thread.scheduleWithFixedDelay(() -> run(this::tick), 0, Prober.TICK_MS, TimeUnit.MILLISECONDS);
     }
@@ -180,7 +181,7 @@ public final class Node implements AutoCloseable {
     }
 
     private synchronized void run(Runnable event) {
-        if (closed || failure != null) {
+        if (closed || failure != null || (formation == null && membership == null)) {
             return;
         }
         try {

@@ -64,6 +64,20 @@ class RollbackTest {
     }
 
     @Test
+    void restoredNodeWaitsForAWitnessThatIsConnectedButSlow() throws Exception {
+        restoreWhileThirdLags();
+        Node witness = brokers.start(1);
+        // Holding the monitor blocks the node's thread, as a long recovery does.
+        synchronized (witness) {
+            Node restored = brokers.launch(2, brokers.options(2), new NioFileIo());
+            await().during(Duration.ofSeconds(8)).until(() -> restored.broker() == null);
+        }
+        brokers.start(3);
+
+        assertNothingIsLost();
+    }
+
+    @Test
     void restoredNodeThatRanAloneIsEvictedWhenTheWitnessReturns() throws Exception {
         restoreWhileThirdLags();
         brokers.start(2);

@@ -74,7 +74,7 @@ public final class ClusterFormation implements Discovery {
     }
 
     @Override
-    public void onFailure(int nodeId, boolean unsupported) {
+    public void onFailure(int nodeId, ProbeFailure failure) {
         if (nodeId == self.getNodeId() && self.getEndpoint().equals(voters.get(nodeId))) {
             // Behind NAT a node may be unable to reach its own advertised address.
             responses.put(nodeId, self);

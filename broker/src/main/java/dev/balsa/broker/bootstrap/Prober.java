@@ -2,6 +2,7 @@ package dev.balsa.broker.bootstrap;
 
 import dev.balsa.broker.transport.DiscoveryService;
 import dev.balsa.proto.internal.v1.NodeState;
+import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import java.io.IOException;
@@ -30,6 +31,7 @@ public final class Prober implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Prober.class);
     private static final int INTERVAL_MS = 250;
     private static final int TIMEOUT_MS = 5_000;
+    private static final int CONNECTED_TIMEOUT_MS = 30_000;
     private static final int FIRST_LOG_MS = 2_000;
     private static final int LOG_INTERVAL_MS = 30_000;
 
@@ -62,7 +64,7 @@ public final class Prober implements AutoCloseable {
     private final Map<Integer, String> reached = new ConcurrentHashMap<>();
     private final Set<Integer> misdirected = ConcurrentHashMap.newKeySet();
     private long nowMs;
-    private boolean quiet;
+    private boolean brokerRunning;
 
     /** @param thread the node's thread; it must handle {@link UncheckedIOException} */
     public Prober(Function<String, ManagedChannel> channels, Executor thread) {
@@ -84,8 +86,9 @@ public final class Prober implements AutoCloseable {
     public void tick(Discovery discovery) {
         nowMs += TICK_MS;
         peers.forEach((id, peer) -> {
-            if (peer.call != null && nowMs - peer.sentMs >= TIMEOUT_MS) {
-                failed(discovery, id, peer, "no response within " + TIMEOUT_MS + " ms");
+            if (peer.call != null && nowMs - peer.sentMs >= TIMEOUT_MS && !isBusy(peer)) {
+                failed(id, peer, "no response within " + (nowMs - peer.sentMs) + " ms");
+                discovery.onFailure(id, Discovery.ProbeFailure.TIMEOUT);
             }
         });
     }
@@ -119,9 +122,9 @@ public final class Prober implements AutoCloseable {
         }
     }
 
-    /** Turns warnings off while a broker runs, since its transport reports the same peers. */
-    void setQuiet(boolean quiet) {
-        this.quiet = quiet;
+    /** While a broker runs, its transport logs unreachable peers, and a slow peer gets no extra time. */
+    void setBrokerRunning(boolean brokerRunning) {
+        this.brokerRunning = brokerRunning;
     }
 
     long nowMs() {
@@ -134,6 +137,14 @@ public final class Prober implements AutoCloseable {
 
     private Peer peer(int nodeId) {
         return peers.computeIfAbsent(nodeId, _ -> new Peer());
+    }
+
+    /** A peer that completed the HTTP/2 handshake is alive, and may be a witness that is recovering its journal. */
+    private boolean isBusy(Peer peer) {
+        return !brokerRunning
+                && nowMs - peer.sentMs < CONNECTED_TIMEOUT_MS
+                && peer.channel != null
+                && peer.channel.getState(false) == ConnectivityState.READY;
     }
 
     private boolean isDue(Peer peer) {
@@ -161,14 +172,14 @@ public final class Prober implements AutoCloseable {
                         } else if (status.getCode() == Status.Code.UNIMPLEMENTED) {
                             misdirected.remove(id);
                             report(id, peer, "it runs an older version of Balsa, or this is not its peer.listener");
-                            discovery.onFailure(id, true);
+                            discovery.onFailure(id, Discovery.ProbeFailure.UNSUPPORTED);
                         } else {
                             Throwable cause = status.getCause();
                             failed(
-                                    discovery,
                                     id,
                                     peer,
                                     String.valueOf(cause == null ? status.getDescription() : cause.getMessage()));
+                            discovery.onFailure(id, Discovery.ProbeFailure.ERROR);
                         }
                     }
                 }));
@@ -182,12 +193,12 @@ public final class Prober implements AutoCloseable {
         if (foreign || response.getNodeId() != id) {
             misdirected.add(id);
             failed(
-                    discovery,
                     id,
                     peer,
                     "node " + response.getNodeId()
                             + (foreign ? " of another cluster (" + response.getClusterId() + ")" : "")
                             + " listens there; correct controller.quorum.voters");
+            discovery.onFailure(id, Discovery.ProbeFailure.ERROR);
             return;
         }
         misdirected.remove(id);
@@ -200,13 +211,12 @@ public final class Prober implements AutoCloseable {
         }
     }
 
-    private void failed(Discovery discovery, int id, Peer peer, String problem) {
+    private void failed(int id, Peer peer, String problem) {
         // A new channel tries the next address, resolves the name again and skips gRPC's growing backoff.
         peer.disconnect();
         peer.failures++;
         reached.remove(id);
         report(id, peer, problem);
-        discovery.onFailure(id, false);
     }
 
     private void report(int id, Peer peer, String problem) {
@@ -214,7 +224,7 @@ public final class Prober implements AutoCloseable {
             peer.logDueMs = peer.sentMs + FIRST_LOG_MS;
         }
         peer.problem = problem;
-        if (!quiet && nowMs >= peer.logDueMs) {
+        if (!brokerRunning && nowMs >= peer.logDueMs) {
             peer.logDueMs = nowMs + LOG_INTERVAL_MS;
             LOG.warn("Cannot reach node {} at {}: {}", id, peer.endpoint, problem);
         }

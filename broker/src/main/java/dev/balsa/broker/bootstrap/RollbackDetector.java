@@ -34,6 +34,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
     private static final int FLUSH_INTERVAL_MS = 250;
     private static final int GOSSIP_INTERVAL_MS = 2_000;
     private static final int CONTACT_MS = 1_500;
+    private static final int LAST_RETRIES_MS = 750;
 
     /** The detector's view of the rest of the node. */
     public interface Host {
@@ -54,6 +55,8 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
     private final Prober prober;
     private final Host host;
     private final long checkUntilMs;
+    private final long retryMs;
+    private final Map<Integer, Long> failingSinceMs = new TreeMap<>();
     private final Map<Integer, DirectoryHistory> admitted = new ConcurrentSkipListMap<>();
     private final Map<Integer, Contact> contacts = new TreeMap<>();
     private final Map<Integer, String> announced = new TreeMap<>();
@@ -71,8 +74,9 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
         this.store = store;
         this.prober = prober;
         this.host = host;
-        prober.setQuiet(false);
-        this.checkUntilMs = prober.nowMs() + checkTimeoutMs;
+        prober.setBrokerRunning(false);
+        this.retryMs = Math.min(LAST_RETRIES_MS, checkTimeoutMs);
+        this.checkUntilMs = prober.nowMs() + checkTimeoutMs - retryMs;
         store.peers().forEach(peer -> announced.put(peer.getNodeId(), peer.getEndpoint()));
     }
 
@@ -102,7 +106,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
     /** Begins to admit peers, once the replicas run. */
     public void started() {
         running = true;
-        prober.setQuiet(true);
+        prober.setBrokerRunning(true);
         targets().keySet().forEach(prober::probeNow);
     }
 
@@ -153,10 +157,16 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
     }
 
     @Override
-    public void onFailure(int nodeId, boolean unsupported) {
+    public void onFailure(int nodeId, ProbeFailure failure) {
         reportingDuplicate.remove(nodeId);
-        if (unsupported || prober.nowMs() >= checkUntilMs) {
+        if (failure == ProbeFailure.UNSUPPORTED) {
             checked.add(nodeId);
+        } else if (prober.nowMs() >= checkUntilMs) {
+            // One error proves little: a starting peer drops its connections when its broker takes over the port.
+            long failingMs = prober.nowMs() - failingSinceMs.computeIfAbsent(nodeId, _ -> prober.nowMs());
+            if (failure == ProbeFailure.TIMEOUT || failingMs >= retryMs) {
+                checked.add(nodeId);
+            }
         }
     }
 

@@ -60,7 +60,7 @@ public final class StagedPieces {
             if (ByteBuffer.wrap(key).getLong(pieces.length) != state.size()) {
                 throw new IOException(
                         "a piece of the state that another replica sent is missing; move this broker's data"
-                                + " directory away and format a new one");
+                                + " directory away and start with an empty one");
             }
             state.writeBytes(piece);
         });

@@ -97,7 +97,7 @@ class ClusterFormationTest {
                     .putAllVoters(VOTERS)
                     .build();
             formation = new ClusterFormation(state, Optional.empty(), prober, ClusterFormationTest.this::newId);
-            prober.setQuiet(true);
+            prober.setBrokerRunning(true);
         }
 
         boolean isMember() {

@@ -22,9 +22,12 @@ import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.runtime.GroupDescriptor;
 import dev.balsa.raft.runtime.GroupLog;
 import dev.balsa.raft.runtime.WriterListener;
+import dev.balsa.wire.record.ProducerStamp;
+import dev.balsa.wire.record.RecordBatchBuilder;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
@@ -186,5 +189,27 @@ class LogCommandTest {
             assertThrows(UnsupportedOperationException.class, handle::force);
             assertThrows(UnsupportedOperationException.class, () -> handle.truncate(0));
         }
+    }
+
+    @Test
+    void recordsAreDumpedFromTheJournalWithoutReplacedOnes() throws Exception {
+        LogStoreSettings settings =
+                new LogStoreSettings(64 << 10, 4, new SegmentSettings(64 << 10, 4 << 10), 16L << 20, 1 << 20, 0);
+        try (JournaledLogStore store = JournaledLogStore.open(new NioFileIo(), directory, settings)) {
+            GroupLog log = store.groups().getFirst();
+            var writer = store.openWriter(new Durable());
+            writer.append(log, new Persist(1, 0, null, List.of(data(1, "replaced")), List.of()));
+            writer.append(
+                    log, new Persist(2, ENTRIES + 1, new HardState(2, null), List.of(data(2, "a\tb")), List.of()));
+        }
+        assertEquals(
+                new Run(0, "logs-0\t0\t\\N\ta\\x09b" + System.lineSeparator()),
+                run("dump", directory.toString(), "--records"));
+    }
+
+    private static Entry data(int term, String value) {
+        RecordBatchBuilder batch = new RecordBatchBuilder(256);
+        batch.append(1_000, null, StandardCharsets.UTF_8.encode(value), List.of());
+        return EntryFrame.data(ENTRIES + 1, term, 0, 1, 2_000, 1_000, batch.build(ProducerStamp.NONE));
     }
 }
