@@ -11,6 +11,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Inside the broker: state machines do not know each other, and gRPC stays at the edge. */
 class BrokerLayersTest {
+    private static final String COMPOSITION_ROOT = "dev.balsa.broker";
+    private static final String API = "dev.balsa.broker.api..";
+    private static final String GRPC = "dev.balsa.broker.grpc..";
+    private static final String PEER = "dev.balsa.broker.peer..";
+    private static final String PROTOCOL = "dev.balsa.broker.protocol..";
     private static final List<String> STATE_MACHINES =
             List.of("dev.balsa.broker.partition..", "dev.balsa.broker.group..", "dev.balsa.broker.controller..");
 
@@ -35,7 +40,7 @@ class BrokerLayersTest {
                 .that()
                 .resideInAPackage(Product.BROKER)
                 .and()
-                .resideOutsideOfPackages("dev.balsa.broker", "dev.balsa.broker.rpc..", "dev.balsa.broker.transport..")
+                .resideOutsideOfPackages(COMPOSITION_ROOT, GRPC, PEER, "dev.balsa.broker.transport..")
                 .should()
                 .dependOnClassesThat(areGeneratedStubs())
                 .check(Product.CLASSES);
@@ -49,11 +54,68 @@ class BrokerLayersTest {
                 .resideOutsideOfPackage("dev.balsa.broker.fault..")
                 .and()
                 .haveNameNotMatching(
-                        "dev\\.balsa\\.broker\\.(FaultSeams|rpc\\.FaultService|rpc\\.FaultMessages)(\\$.*)?")
+                        "dev\\.balsa\\.broker\\.(FaultSeams|grpc\\.FaultService|grpc\\.FaultMessages)(\\$.*)?")
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage("dev.balsa.broker.fault..")
                 .check(Product.CLASSES);
+    }
+
+    @Test
+    void applicationLayerIsIndependentOfWireProtocols() {
+        noClasses()
+                .that()
+                .resideInAPackage(API)
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage(
+                        "io.grpc..",
+                        "io.netty..",
+                        "com.google..",
+                        "dev.balsa.proto..",
+                        COMPOSITION_ROOT,
+                        GRPC,
+                        PEER,
+                        PROTOCOL)
+                .check(Product.CLASSES);
+    }
+
+    @Test
+    void lowerLayersDoNotCallTheApplicationLayerOrFrontEnds() {
+        noClasses()
+                .that()
+                .resideInAPackage(Product.BROKER)
+                .and()
+                .resideOutsideOfPackages(COMPOSITION_ROOT, API, GRPC, PEER, PROTOCOL)
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage(API, GRPC)
+                .check(Product.CLASSES);
+    }
+    /**
+     * Records and enums of lower layers appear in API signatures. Everything with behavior is reached through the
+     * API.
+     */
+    @Test
+    void frontEndUsesOnlyValuesFromLowerLayers() {
+        DescribedPredicate<JavaClass> components = JavaClass.Predicates.resideInAnyPackage(
+                        Product.BROKER, "dev.balsa.raft..", "dev.balsa.log..")
+                .and(JavaClass.Predicates.resideOutsideOfPackages(
+                        API, GRPC, PEER, PROTOCOL, "dev.balsa.broker.error..", "dev.balsa.broker.fault.."))
+                .and(DescribedPredicate.describe("are components", BrokerLayersTest::isComponent));
+        noClasses()
+                .that()
+                .resideInAPackage(GRPC)
+                .should()
+                .dependOnClassesThat(components)
+                .check(Product.CLASSES);
+    }
+
+    private static boolean isComponent(JavaClass type) {
+        JavaClass element = type.getBaseComponentType();
+        return !element.isRecord()
+                && !element.isEnum()
+                && !List.of("MonotonicClock", "EventLoops", "TopicName").contains(element.getSimpleName());
     }
 
     private static DescribedPredicate<JavaClass> areGeneratedStubs() {

@@ -1,8 +1,8 @@
 package dev.balsa.broker;
 
-import dev.balsa.broker.client.ClientMemory;
 import dev.balsa.broker.config.Endpoint;
-import dev.balsa.broker.rpc.CallChannels;
+import dev.balsa.broker.grpc.limits.ClientConnections;
+import dev.balsa.broker.peer.CallChannels;
 import dev.balsa.broker.transport.LaneChannels;
 import dev.balsa.broker.transport.TransportSettings;
 import io.grpc.ServerBuilder;
@@ -28,10 +28,11 @@ public interface BrokerNetwork extends AutoCloseable {
 
     /**
      * @param executor runs the handlers of all services but the hot ones, which only decode and enqueue
-     * @param memory counts what clients make the broker hold
+     * @param connections accounts for the memory that clients use
      * @throws IOException if the endpoint's host is not known
      */
-    ServerBuilder<?> clientListener(Endpoint endpoint, Executor executor, ClientMemory memory, ClientLimits limits)
+    ServerBuilder<?> clientListener(
+            Endpoint endpoint, Executor executor, ClientConnections connections, ClientLimits limits)
             throws IOException;
 
     @Override

@@ -1,6 +1,5 @@
 package dev.balsa.broker;
 
-import dev.balsa.broker.client.ClientMemory;
 import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.ConfigException;
@@ -25,8 +24,6 @@ import dev.balsa.proto.internal.v1.NodeState;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.runtime.HostSettings;
-import io.grpc.ServerBuilder;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -363,14 +360,9 @@ public final class BrokerSettings {
         return Duration.ofMillis(config.get(BrokerKeys.SESSION_TIMEOUT_MS));
     }
 
-    ServerBuilder<?> clientListener(
-            Endpoint endpoint, BrokerNetwork network, BrokerThreads threads, ClientMemory clients) throws IOException {
-        return network.clientListener(
-                endpoint,
-                threads.calls(),
-                clients,
-                new BrokerNetwork.ClientLimits(
-                        config.get(BrokerKeys.MAX_CONNECTIONS), config.get(BrokerKeys.MAX_CALLS_PER_CONNECTION)));
+    BrokerNetwork.ClientLimits clientLimits() {
+        return new BrokerNetwork.ClientLimits(
+                config.get(BrokerKeys.MAX_CONNECTIONS), config.get(BrokerKeys.MAX_CALLS_PER_CONNECTION));
     }
 
     Duration shutdownTimeout() {

@@ -1,11 +1,11 @@
 package dev.balsa.broker;
 
+import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.fault.ActiveFaults;
 import dev.balsa.broker.fault.FaultyFiles;
 import dev.balsa.broker.fault.FaultyTransport;
 import dev.balsa.broker.fault.HeldCalls;
-import dev.balsa.broker.rpc.BrokerIdentity;
-import dev.balsa.broker.rpc.FaultService;
+import dev.balsa.broker.grpc.FaultService;
 import dev.balsa.proto.fault.v1alpha1.FaultServiceGrpc;
 import dev.balsa.raft.runtime.PeerListener;
 import dev.balsa.raft.runtime.PeerTransport;

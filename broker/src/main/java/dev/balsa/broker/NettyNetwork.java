@@ -1,9 +1,10 @@
 package dev.balsa.broker;
 
-import dev.balsa.broker.client.ClientMemory;
 import dev.balsa.broker.config.Endpoint;
-import dev.balsa.broker.rpc.CallChannels;
-import dev.balsa.broker.rpc.NettyCallChannels;
+import dev.balsa.broker.grpc.ClientListeners;
+import dev.balsa.broker.grpc.limits.ClientConnections;
+import dev.balsa.broker.peer.CallChannels;
+import dev.balsa.broker.peer.NettyCallChannels;
 import dev.balsa.broker.transport.EventLoops;
 import dev.balsa.broker.transport.LaneChannels;
 import dev.balsa.broker.transport.NettyLaneChannels;
@@ -33,9 +34,10 @@ record NettyNetwork(EventLoops loops) implements BrokerNetwork {
 
     @Override
     public ServerBuilder<?> clientListener(
-            Endpoint endpoint, Executor executor, ClientMemory memory, ClientLimits limits) throws IOException {
+            Endpoint endpoint, Executor executor, ClientConnections connections, ClientLimits limits)
+            throws IOException {
         return ClientListeners.builder(
-                BoundServer.address(endpoint), loops, executor, memory, limits.connections(), limits.callsEach());
+                BoundServer.address(endpoint), loops, executor, connections, limits.connections(), limits.callsEach());
     }
 
     @Override

@@ -4,7 +4,6 @@ import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionAssignment;
-import dev.balsa.broker.routing.BrokerChannels;
 import dev.balsa.broker.session.BrokerVitals;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.log.StoreHealth;
@@ -28,17 +27,16 @@ public final class DiskCare {
     private boolean isStateFailureTold;
 
     /**
-     * @param channels to other brokers' peer listeners
+     * @param entries reads from other brokers
      * @param worker may block
      * @param stateFailure why the state database has failed for good, null while it is well
      * @param fatal ends the broker; log stores that fail call it themselves
      */
     public DiskCare(
-            String clusterId,
             int brokerId,
             LogDirectories logs,
             MetadataSource metadata,
-            BrokerChannels channels,
+            EntrySource entries,
             Executor worker,
             MonotonicClock clock,
             Supplier<@Nullable String> stateFailure,
@@ -48,8 +46,7 @@ public final class DiskCare {
         this.fatal = fatal;
         this.watches =
                 logs.stores().stream().map(store -> new DiskWatch(store, clock)).toList();
-        this.repair = new RangeRepair(
-                clusterId, logs, group -> others(metadata.image(), brokerId, group), channels, worker, clock);
+        this.repair = new RangeRepair(logs, group -> others(metadata.image(), brokerId, group), entries, worker, clock);
     }
 
     /** Those that hold a replica; everybody, for a group that the metadata does not tell of. */

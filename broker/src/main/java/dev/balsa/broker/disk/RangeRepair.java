@@ -1,7 +1,5 @@
 package dev.balsa.broker.disk;
 
-import dev.balsa.broker.routing.BrokerChannels;
-import dev.balsa.broker.rpc.PeerEntries;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.log.segment.DamagedRange;
@@ -32,7 +30,7 @@ public final class RangeRepair {
 
     private final LogDirectories store;
     private final Function<GroupId, List<Integer>> peers;
-    private final PeerEntries entries;
+    private final EntrySource entries;
     private final Executor worker;
     private final MonotonicClock clock;
 
@@ -44,15 +42,14 @@ public final class RangeRepair {
 
     /** @param peers ids of the other brokers that may have a group's log */
     public RangeRepair(
-            String clusterId,
             LogDirectories store,
             Function<GroupId, List<Integer>> peers,
-            BrokerChannels channels,
+            EntrySource entries,
             Executor worker,
             MonotonicClock clock) {
         this.store = store;
         this.peers = peers;
-        this.entries = new PeerEntries(clusterId, channels);
+        this.entries = entries;
         this.worker = worker;
         this.clock = clock;
         this.nextNanos = clock.nanos();

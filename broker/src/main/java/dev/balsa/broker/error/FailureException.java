@@ -1,7 +1,7 @@
 package dev.balsa.broker.error;
 
 /** Carries a {@link Failure} out of a method. Expected, so without a stack trace. */
-public final class FailureException extends Exception {
+public class FailureException extends Exception {
     private static final long serialVersionUID = 1L;
 
     @SuppressWarnings("serial") // Never serialised: it is turned into a status before it leaves the process.

@@ -30,7 +30,7 @@ public interface ControllerLink {
     /** @param metadataVersion metadata log index applied here */
     CompletableFuture<Pulse> heartbeat(BrokerRegistration registration, long metadataVersion, BrokerVitals vitals);
 
-    CompletableFuture<IdBlock> allocateProducerIds(BrokerRegistration registration);
+    CompletableFuture<IdBlock> allocateProducerIds(ReplicaId broker);
 
     /**
      * A group led here has exactly these voters.

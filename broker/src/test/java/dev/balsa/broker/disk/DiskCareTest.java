@@ -31,11 +31,12 @@ class DiskCareTest {
         try (LogDirectories logs = LogDirectories.open(
                 files, List.of(directory), new LogStoreSettings(1 << 20, 3, new SegmentSettings(1 << 20, 4096)))) {
             DiskCare care = new DiskCare(
-                    "c",
                     1,
                     logs,
                     () -> MetadataImage.EMPTY,
-                    broker -> null,
+                    (_, _, _, _) -> {
+                        throw new IOException("no peers");
+                    },
                     Runnable::run,
                     System::nanoTime,
                     state::get,

@@ -38,7 +38,7 @@ class BrokerSessionTest {
         }
 
         @Override
-        public CompletableFuture<IdBlock> allocateProducerIds(BrokerRegistration registration) {
+        public CompletableFuture<IdBlock> allocateProducerIds(ReplicaId broker) {
             throw new UnsupportedOperationException();
         }
 

@@ -1,9 +1,9 @@
 package dev.balsa.chaos.virtual;
 
 import dev.balsa.broker.BrokerNetwork;
-import dev.balsa.broker.client.ClientMemory;
 import dev.balsa.broker.config.Endpoint;
-import dev.balsa.broker.rpc.CallChannels;
+import dev.balsa.broker.grpc.limits.ClientConnections;
+import dev.balsa.broker.peer.CallChannels;
 import dev.balsa.broker.transport.LaneChannels;
 import dev.balsa.broker.transport.TransportSettings;
 import io.grpc.ServerBuilder;
@@ -40,7 +40,7 @@ record VirtualBrokerNetwork(VirtualNetwork network, VirtualProcess process) impl
 
     @Override
     public ServerBuilder<?> clientListener(
-            Endpoint endpoint, Executor executor, ClientMemory memory, ClientLimits limits) {
+            Endpoint endpoint, Executor executor, ClientConnections connections, ClientLimits limits) {
         return new VirtualServer.Builder(network, process, endpoint.toString(), endpoint.port());
     }
 

@@ -1,0 +1,134 @@
+package dev.balsa.broker.api;
+
+import dev.balsa.broker.controller.CommandResult;
+import dev.balsa.broker.controller.ControllerCommand;
+import dev.balsa.broker.metadata.PartitionImage;
+import dev.balsa.broker.metadata.TopicImage;
+import dev.balsa.broker.topic.PartitionId;
+import dev.balsa.broker.topic.TopicDefaults;
+import dev.balsa.broker.topic.TopicName;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Topic and partition administration. Requests are served by the active controller unless noted, and reads are
+ * linearizable.
+ */
+public final class AdminApi {
+    private static final int MAX_PAGE_SIZE = 1_000;
+    /**
+     * @param topics sorted by name
+     * @param nextPageToken empty on the last page
+     */
+    public record TopicPage(List<TopicImage> topics, String nextPageToken) {}
+
+    private final ControllerRouter controller;
+    private final PartitionRouter partitions;
+    private final TopicVisibility visibility;
+    private final TopicDefaults defaults;
+
+    public AdminApi(
+            ControllerRouter controller,
+            PartitionRouter partitions,
+            TopicVisibility visibility,
+            TopicDefaults defaults) {
+        this.controller = controller;
+        this.partitions = partitions;
+        this.visibility = visibility;
+        this.defaults = defaults;
+    }
+    /** @param awaitLeaders wait up to 10 s for all partitions to elect leaders; succeeds even if they do not */
+    public CompletableFuture<CommandResult.TopicChanged> createTopic(
+            RequestContext context, ControllerCommand.CreateTopic command, boolean awaitLeaders) {
+        return changeTopic(context, command, awaitLeaders && !command.validateOnly());
+    }
+    /**
+     * Waits up to 2 s for this broker to learn of a topic and its leaders, and returns whether it did. A front end
+     * calls this after forwarding a topic creation, since its client is about to use the topic here.
+     */
+    public CompletableFuture<Boolean> awaitTopic(String name) {
+        return visibility.awaitTopic(name);
+    }
+    /** @param awaitLeaders as for {@link #createTopic} */
+    public CompletableFuture<TopicImage> addPartitions(
+            RequestContext context, ControllerCommand.AddPartitions command, boolean awaitLeaders) {
+        return changeTopic(context, command, awaitLeaders).thenApply(CommandResult.TopicChanged::topic);
+    }
+    /** Sets or resets configuration overrides, and returns the resulting topic. */
+    public CompletableFuture<TopicImage> alterTopic(RequestContext context, ControllerCommand.AlterTopic command) {
+        return changeTopic(context, command, false).thenApply(CommandResult.TopicChanged::topic);
+    }
+    /** Completes when the deletion is committed. Brokers remove their replicas afterwards. */
+    public CompletableFuture<?> deleteTopic(RequestContext context, String name) {
+        return controller.submit(new ControllerCommand.DeleteTopic(name), context.timeoutNanos());
+    }
+    /** Fails with {@code UNKNOWN_TOPIC} if the topic does not exist. */
+    public CompletableFuture<TopicImage> describeTopic(RequestContext context, String name) {
+        return controller.read(context.timeoutNanos()).thenCompose(image -> {
+            TopicImage topic = image.topic(name);
+            return topic == null
+                    ? Futures.failed(Failures.unknownTopic(name))
+                    : CompletableFuture.completedFuture(topic);
+        });
+    }
+    /** Returns the default values of the options that the topic does not override. */
+    public Map<String, String> defaultConfigs(TopicImage topic) {
+        return defaults.besides(topic.configs());
+    }
+    /**
+     * @param pageSize capped at 1,000, which is also the default for 0
+     * @param pageToken {@link TopicPage#nextPageToken} of the previous page; empty for the first page
+     */
+    public CompletableFuture<TopicPage> listTopics(
+            RequestContext context, int pageSize, String pageToken, boolean includeInternal) {
+        int size = pageSize <= 0 ? MAX_PAGE_SIZE : Math.min(pageSize, MAX_PAGE_SIZE);
+        return controller.read(context.timeoutNanos()).thenApply(image -> {
+            // The token is the last name of the previous page, so paging is stable while topics change.
+            List<TopicImage> topics = image.topics().tailMap(pageToken, false).values().stream()
+                    .filter(topic -> includeInternal || !TopicName.isInternal(topic.name()))
+                    .limit(size + 1L)
+                    .toList();
+            return topics.size() <= size
+                    ? new TopicPage(topics, "")
+                    : new TopicPage(
+                            topics.subList(0, size), topics.get(size - 1).name());
+        });
+    }
+    /** Records a partition's target assignment. The partition's leader moves the replicas afterwards. */
+    public CompletableFuture<PartitionImage> reassignPartition(
+            RequestContext context, ControllerCommand.MovePartition command) {
+        return controller
+                .submit(command, context.timeoutNanos())
+                .thenApply(result -> ((CommandResult.PartitionMoving) result).partition());
+    }
+    /**
+     * Transfers leadership and returns the new leader epoch. Served by the partition's leader.
+     *
+     * @param toBroker empty to let the leader choose
+     */
+    public CompletableFuture<Integer> transferLeadership(
+            RequestContext context, PartitionId partition, OptionalInt toBroker) {
+        return partitions.serve(
+                partition,
+                (_, replica, onValue, onFailure) -> replica.transferLeadership(toBroker, onValue::accept, onFailure));
+    }
+    /** Deletes the records before an offset and returns the new log start offset. Served by the partition's leader. */
+    public CompletableFuture<Long> deleteRecords(RequestContext context, PartitionId partition, long beforeOffset) {
+        return partitions.serve(
+                partition,
+                (_, replica, onValue, onFailure) -> replica.deleteRecords(beforeOffset, onValue::accept, onFailure));
+    }
+
+    private CompletableFuture<CommandResult.TopicChanged> changeTopic(
+            RequestContext context, ControllerCommand command, boolean awaitLeaders) {
+        CompletableFuture<CommandResult.TopicChanged> changed =
+                controller.submit(command, context.timeoutNanos()).thenApply(CommandResult.TopicChanged.class::cast);
+        return awaitLeaders
+                ? changed.thenCompose(result -> visibility
+                        .awaitLeaders(result.topic(), context.timeoutNanos())
+                        .thenApply(_ -> result))
+                : changed;
+    }
+}

@@ -1,0 +1,13 @@
+package dev.balsa.broker.api;
+
+/** The entry point for front ends: all APIs of one broker. */
+public record BrokerApi(
+        BrokerIdentity identity,
+        ProduceApi produce,
+        FetchApi fetch,
+        GroupApi groups,
+        OffsetApi offsets,
+        MetadataApi metadata,
+        AdminApi admin,
+        ClusterApi cluster,
+        MaintenanceApi maintenance) {}

@@ -1,0 +1,189 @@
+package dev.balsa.broker.api;
+
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.partition.CommitWaiter;
+import dev.balsa.broker.partition.PartitionReplica;
+import dev.balsa.broker.partition.ReadOutcome;
+import dev.balsa.broker.partition.ReadRequest;
+import dev.balsa.raft.runtime.MonotonicClock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One long-polling fetch. It reads the partitions in order, each within the remaining response size. If that
+ * yields too few bytes, it waits for commits on all of them and reads again. Each step starts the next, so only
+ * one thread is active at a time.
+ */
+final class DelayedFetch {
+    private static final int DEFAULT_PARTITION_BYTES = 1 << 20;
+    /** Memory is reserved after a read, so this bounds the work wasted when the reservation fails. */
+    private static final int MAX_READ_BYTES = 4 << 20;
+
+    private static final class PartitionState {
+        private final FetchApi.Partition request;
+        private @Nullable PartitionReplica replica;
+        private @Nullable Failure failure;
+        private ReadOutcome.@Nullable Found found;
+
+        PartitionState(FetchApi.Partition request) {
+            this.request = request;
+        }
+        /** Waiting is pointless after an error, or when a size limit has already truncated the read. */
+        boolean endsLongPoll() {
+            return failure != null || (found != null && found.nextOffset() < found.highWatermark());
+        }
+
+        void discardBatches() {
+            if (found != null) {
+                found.memory().close();
+                found = found.without(request.offset());
+            }
+        }
+    }
+
+    private final PartitionRouter router;
+    private final MonotonicClock clock;
+    private final RequestContext context;
+    private final FetchApi.Request request;
+    private final List<PartitionState> partitions = new ArrayList<>();
+    private final CompletableFuture<List<Result<FetchedRecords>>> results = new CompletableFuture<>();
+    private final long waitUntilNanos;
+    private final long deadlineNanos;
+    private long fetchedBytes;
+
+    DelayedFetch(PartitionRouter router, MonotonicClock clock, RequestContext context, FetchApi.Request request) {
+        this.router = router;
+        this.clock = clock;
+        this.context = context;
+        this.request = request;
+        long timeoutNanos = context.timeoutNanos(request.timeoutMs());
+        long now = clock.nanos();
+        this.deadlineNanos = now + timeoutNanos;
+        this.waitUntilNanos = now + Math.min(TimeUnit.MILLISECONDS.toNanos(request.maxWaitMs()), timeoutNanos);
+    }
+
+    CompletableFuture<List<Result<FetchedRecords>>> start() {
+        for (FetchApi.Partition requested : request.partitions()) {
+            PartitionState partition = new PartitionState(requested);
+            partitions.add(partition);
+            try {
+                partition.replica = router.localLeader(requested.id());
+            } catch (FailureException e) {
+                partition.failure = e.failure();
+            }
+        }
+        if (request.linearizable()) {
+            awaitBarriers();
+        } else {
+            readFrom(0);
+        }
+        return results;
+    }
+    /** The read barriers run concurrently, since each takes a round trip to a quorum. */
+    private void awaitBarriers() {
+        AtomicInteger pending = new AtomicInteger(1);
+        Runnable countDown = () -> {
+            if (pending.decrementAndGet() == 0) {
+                readFrom(0);
+            }
+        };
+        for (PartitionState partition : partitions) {
+            if (partition.replica != null) {
+                pending.incrementAndGet();
+                partition.replica.awaitBarrier(deadlineNanos, countDown, failure -> {
+                    partition.failure = failure;
+                    countDown.run();
+                });
+            }
+        }
+        countDown.run();
+    }
+
+    private void readFrom(int index) {
+        if (context.isCancelled()) {
+            partitions.forEach(PartitionState::discardBatches);
+            results.cancel(false);
+            return;
+        }
+        for (int i = index; i < partitions.size(); i++) {
+            PartitionState partition = partitions.get(i);
+            if (partition.replica != null && partition.failure == null) {
+                read(partition, partition.replica, i + 1);
+                return;
+            }
+        }
+        long missingBytes = Math.clamp(request.minBytes(), 1, request.maxBytes()) - fetchedBytes;
+        if (missingBytes <= 0
+                || clock.nanos() - waitUntilNanos >= 0
+                || partitions.stream().anyMatch(PartitionState::endsLongPoll)) {
+            results.complete(partitions.stream().map(this::result).toList());
+        } else {
+            awaitCommits(missingBytes);
+        }
+    }
+
+    private void read(PartitionState partition, PartitionReplica replica, int nextIndex) {
+        FetchApi.Partition requested = partition.request;
+        int partitionBytes = requested.maxBytes() == 0 ? DEFAULT_PARTITION_BYTES : requested.maxBytes();
+        int maxBytes = (int) Math.min(Math.min(partitionBytes, MAX_READ_BYTES), request.maxBytes() - fetchedBytes);
+        replica.read(new ReadRequest(
+                requested.offset(), maxBytes, fetchedBytes == 0, requested.leaderEpoch(), outcome -> {
+                    switch (outcome) {
+                        case ReadOutcome.Found found -> onRead(partition, found);
+                        case ReadOutcome.Failed(Failure failure) -> partition.failure = failure;
+                    }
+                    readFrom(nextIndex);
+                }));
+    }
+
+    private void onRead(PartitionState partition, ReadOutcome.Found found) {
+        partition.found = found;
+        if (found.sizeBytes() == 0 || context.memory().reserveResponse(found.sizeBytes())) {
+            fetchedBytes += found.sizeBytes();
+            return;
+        }
+        partition.discardBatches();
+        // With records from other partitions the client makes progress, and fetches the rest next time.
+        if (fetchedBytes == 0) {
+            partition.failure = FetchApi.responseMemoryExhausted();
+        }
+    }
+    /** A waiting fetch holds no memory: it discards its batches and reads them again later. */
+    private void awaitCommits(long missingBytes) {
+        partitions.forEach(PartitionState::discardBatches);
+        fetchedBytes = 0;
+        context.memory().releaseResponses();
+        CommitWaiter waiter = new CommitWaiter(missingBytes, waitUntilNanos, new CommitWaiter.Listener() {
+            @Override
+            public void ready() {
+                readFrom(0);
+            }
+
+            @Override
+            public void refused(Failure failure) {
+                results.completeExceptionally(failure.toException());
+            }
+        });
+        context.onCancel(() -> {
+            waiter.cancel();
+            results.cancel(false);
+        });
+        for (PartitionState partition : partitions) {
+            if (partition.replica != null && partition.found != null) {
+                partition.replica.awaitCommit(waiter, partition.found.highWatermark());
+            }
+        }
+    }
+
+    private Result<FetchedRecords> result(PartitionState partition) {
+        return partition.failure != null
+                ? router.failed(partition.failure)
+                : new Result.Ok<>(new FetchedRecords(Objects.requireNonNull(partition.found)));
+    }
+}

@@ -1,0 +1,182 @@
+package dev.balsa.broker.api;
+
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.partition.PartitionReplica;
+import dev.balsa.broker.topic.PartitionId;
+import dev.balsa.raft.runtime.MonotonicClock;
+import java.util.List;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/** Reads committed records and looks up offsets. */
+public final class FetchApi {
+    private static final int MAX_PARTITIONS = 1_000;
+    private static final int MAX_WAIT_MS = 30_000;
+    private static final int MAX_BYTES = 32 << 20;
+    private static final int DEFAULT_BYTES = 3 << 20;
+    private static final int MAX_SUBSCRIPTIONS = 10_000;
+    private static final long SUBSCRIBE_RETRY_MS = 1_000;
+    /** Time to read and respond, in addition to the long poll. */
+    private static final long GRACE_MS = 10_000;
+    /**
+     * @param maxBytes up to 32 MiB; 0 for 1 MiB
+     * @param leaderEpoch the only leader epoch in which to read, or 0 for any
+     */
+    public record Partition(PartitionId id, long offset, int maxBytes, int leaderEpoch) {}
+    /**
+     * @param partitions 1 to 1,000, read in order
+     * @param maxWaitMs how long to wait for {@code minBytes}; up to 30,000
+     * @param maxBytes up to 32 MiB; 0 for 3 MiB. The first batch is returned even if it is larger.
+     * @param linearizable confirm leadership with a quorum first, instead of relying on the read lease
+     */
+    public record Request(List<Partition> partitions, int maxWaitMs, int minBytes, int maxBytes, boolean linearizable) {
+        public Request {
+            maxBytes = maxBytes == 0 ? DEFAULT_BYTES : maxBytes;
+        }
+        /** The timeout of the whole request, including the long poll. */
+        public long timeoutMs() {
+            return maxWaitMs + GRACE_MS;
+        }
+
+        void validate() throws FailureException {
+            Failures.checkRange("the number of partitions", partitions.size(), 1, MAX_PARTITIONS);
+            Failures.checkRange("max_wait_ms", maxWaitMs, 0, MAX_WAIT_MS);
+            Failures.checkRange("min_bytes", minBytes, 0, MAX_BYTES);
+            Failures.checkRange("max_bytes", maxBytes, 0, MAX_BYTES);
+            for (Partition partition : partitions) {
+                Failures.checkRange("max_bytes of a partition", partition.maxBytes(), 0, MAX_BYTES);
+            }
+        }
+    }
+    /** The offset to look up. */
+    public enum OffsetKind {
+        /** The log start offset. */
+        EARLIEST,
+        /** The high watermark, confirmed by a quorum. */
+        LATEST,
+        /** The first offset at or after a timestamp; -1 if there is none. */
+        TIMESTAMP,
+        /** The client chose none; fails with {@code INVALID_REQUEST}. */
+        UNSPECIFIED
+    }
+    /** @param timestampMs epoch milliseconds, for {@link OffsetKind#TIMESTAMP} */
+    public record OffsetQuery(PartitionId partition, OffsetKind kind, long timestampMs) {}
+    /**
+     * @param offset the first offset; if empty, the log start offset or, with {@code fromLatest}, the high watermark
+     * @param untilEnd complete the stream at the high watermark as of the request
+     */
+    public record Subscribe(PartitionId partition, OptionalLong offset, boolean fromLatest, boolean untilEnd) {}
+    /** The front end's side of a subscription. Calls are never concurrent, and not on an event loop. */
+    public interface Subscriber {
+        /**
+         * Sends records, or a keep-alive if there are no batches. The subscriber must release {@code records}.
+         *
+         * @param fromOffset the first offset to send; the first batch may start before it
+         * @return the offset after the last record sent, from which the subscription continues
+         * @throws FailureException to fail the stream
+         */
+        long send(FetchedRecords records, long fromOffset) throws FailureException;
+    }
+
+    private final PartitionRouter router;
+    private final MonotonicClock clock;
+    private final Executor executor;
+    private final AtomicInteger subscriptions = new AtomicInteger();
+    /** @param executor runs subscribers; must not reject tasks */
+    public FetchApi(PartitionRouter router, MonotonicClock clock, Executor executor) {
+        this.router = router;
+        this.clock = clock;
+        this.executor = executor;
+    }
+    /**
+     * Fetches from the partitions that this broker leads, long polling if they hold too little. Cancelling the
+     * request cancels the future.
+     *
+     * @return one result per partition, in order; the caller must release all {@link FetchedRecords}
+     * @throws FailureException {@code INVALID_REQUEST}
+     */
+    public CompletableFuture<List<Result<FetchedRecords>>> fetch(RequestContext context, Request request)
+            throws FailureException {
+        request.validate();
+        return new DelayedFetch(router, clock, context, request).start();
+    }
+    /**
+     * Returns the broker to which a fetch can be forwarded: one other broker that leads all of its partitions.
+     *
+     * @throws FailureException {@code INVALID_REQUEST}
+     */
+    public OptionalInt remoteLeader(Request request) throws FailureException {
+        request.validate();
+        OptionalInt common = OptionalInt.empty();
+        for (Partition partition : request.partitions()) {
+            if (!(router.route(partition.id()) instanceof PartitionRouter.Target.Remote(LeaderAddress leader))
+                    || common.orElse(leader.leaderId()) != leader.leaderId()) {
+                return OptionalInt.empty();
+            }
+            common = OptionalInt.of(leader.leaderId());
+        }
+        return common;
+    }
+    /**
+     * Streams one partition to the subscriber as records commit, until leadership is lost.
+     *
+     * @throws FailureException if this broker does not lead the partition or has too many subscriptions
+     */
+    public void subscribe(RequestContext context, Subscribe request, ResponseStream stream, Subscriber subscriber)
+            throws FailureException {
+        PartitionReplica replica;
+        try {
+            replica = router.localLeader(request.partition());
+        } catch (FailureException e) {
+            throw PartitionSubscription.withPartition(e.failure(), request.partition());
+        }
+        if (subscriptions.incrementAndGet() > MAX_SUBSCRIPTIONS) {
+            subscriptions.decrementAndGet();
+            throw Failures.throttled(
+                            "this broker already has " + MAX_SUBSCRIPTIONS + " subscriptions; use fetch instead")
+                    .withRetryAfterMs(SUBSCRIBE_RETRY_MS)
+                    .toException();
+        }
+        new PartitionSubscription(
+                        router, clock, executor, replica, context, stream, subscriber, subscriptions::decrementAndGet)
+                .start(request);
+    }
+    /**
+     * @param queries 1 to 1,000
+     * @param forwarding handles partitions led by other brokers; if null, they fail with {@code NOT_LEADER}
+     * @return one offset per query, in order
+     */
+    public CompletableFuture<List<Result<Long>>> listOffsets(
+            RequestContext context, List<OffsetQuery> queries, @Nullable Forwarding<Long> forwarding)
+            throws FailureException {
+        Failures.checkRange("the number of partitions", queries.size(), 1, MAX_PARTITIONS);
+        long timeoutNanos = context.timeoutNanos();
+        return router.fanOut(
+                queries, OffsetQuery::partition, forwarding, timeoutNanos, (query, replica, onValue, onFailure) -> {
+                    switch (query.kind()) {
+                        case EARLIEST -> replica.bounds(bounds -> onValue.accept(bounds.logStartOffset()), onFailure);
+                        // A stale high watermark would let a consumer stop before an acknowledged record.
+                        case LATEST ->
+                            replica.awaitBarrier(
+                                    clock.nanos() + timeoutNanos,
+                                    () -> replica.bounds(bounds -> onValue.accept(bounds.highWatermark()), onFailure),
+                                    onFailure);
+                        case TIMESTAMP -> replica.offsetForTimestamp(query.timestampMs(), onValue::accept, onFailure);
+                        case UNSPECIFIED ->
+                            onFailure.accept(
+                                    Failures.invalid("the query is empty; set earliest, latest or timestamp_ms"));
+                    }
+                });
+    }
+    /** The error for a failed {@link MemoryAccount#reserveResponse}. */
+    public static Failure responseMemoryExhausted() {
+        return Failures.throttled(
+                "this broker or connection has too many unread responses; read them, or try again shortly");
+    }
+}

@@ -1,0 +1,46 @@
+package dev.balsa.broker.api;
+
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Operations on futures that fail with {@link FailureException}. */
+public final class Futures {
+    private static final Logger LOG = LoggerFactory.getLogger(Futures.class);
+
+    private Futures() {}
+
+    public static <T> CompletableFuture<T> failed(Failure failure) {
+        return CompletableFuture.failedFuture(failure.toException());
+    }
+
+    /** Completes with all values in order, or fails if any future fails. */
+    public static <T> CompletableFuture<List<T>> all(List<CompletableFuture<T>> futures) {
+        return CompletableFuture.allOf(futures.toArray(CompletableFuture[]::new))
+                .thenApply(_ -> futures.stream().map(CompletableFuture::join).toList());
+    }
+    /** Unwraps the {@link CompletionException}s that dependent stages add. */
+    public static Throwable cause(@Nullable Throwable thrown) {
+        Throwable cause = thrown == null ? new IllegalStateException("a request completed without a result") : thrown;
+        while (cause instanceof CompletionException && cause.getCause() != null) {
+            cause = cause.getCause();
+        }
+        return cause;
+    }
+    /** Returns the error to report to a client. An unexpected exception is logged and reported without details. */
+    public static Failure failure(@Nullable Throwable thrown) {
+        Throwable cause = cause(thrown);
+        if (cause instanceof FailureException expected) {
+            return expected.failure();
+        }
+        LOG.error("Unexpected error while handling a request", cause);
+        return Failure.of(
+                ErrorReason.INTERNAL, "internal broker error; see the broker log for the cause and report it");
+    }
+}

@@ -1,0 +1,209 @@
+package dev.balsa.broker.api;
+
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.group.decide.GroupRequest;
+import dev.balsa.broker.group.decide.TopicCatalog;
+import dev.balsa.broker.group.host.KnownTopics;
+import dev.balsa.broker.group.state.Group;
+import dev.balsa.broker.group.state.GroupsState;
+import dev.balsa.broker.group.state.Member;
+import dev.balsa.raft.runtime.MonotonicClock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Consumer group membership and inspection. Methods that name a group throw {@code INVALID_GROUP_ID} for an
+ * invalid name. A {@code sizeBytes} parameter is the encoded size of the request, which counts against the
+ * coordinator's queue limit.
+ */
+public final class GroupApi {
+    private static final int MAX_WAIT_MS = 30_000;
+    private static final int MAX_PAGE_SIZE = 1_000;
+    private static final int MAX_CAUSE_CHARS = 249;
+    /** Whether a group has members, and whether they all own their target assignment. */
+    public enum State {
+        EMPTY,
+        STABLE,
+        RECONCILING;
+
+        public static State of(Group group) {
+            if (group.members().isEmpty()) {
+                return EMPTY;
+            }
+            return group.isSettled() ? STABLE : RECONCILING;
+        }
+    }
+    /** @param partition the partition of the group topic that stores the group */
+    public record Coordinator(int partition, LeaderAddress leader) {}
+    /** @param sinceHeartbeatMs the time since each member's last heartbeat, by member id */
+    public record Description(Group group, LeaderAddress coordinator, Map<String, Long> sinceHeartbeatMs) {
+        /** The members, sorted by id. */
+        public List<Member> members() {
+            List<Member> members = new ArrayList<>();
+            for (Map.Entry<String, Member> entry : group.members()) {
+                members.add(entry.getValue());
+            }
+            return members;
+        }
+    }
+    /**
+     * @param states the states to include
+     * @param pageSize capped at 1,000, which is also the default for 0
+     * @param pageToken {@link Page#nextPageToken} of the previous page; empty for the first page
+     */
+    public record ListQuery(Set<State> states, int pageSize, String pageToken) {
+        public ListQuery {
+            pageSize = pageSize <= 0 ? MAX_PAGE_SIZE : Math.min(pageSize, MAX_PAGE_SIZE);
+        }
+    }
+
+    public record Listing(String group, State state, int members, int coordinatorId) {}
+    /**
+     * @param groups sorted by name
+     * @param unreachablePartitions partitions of the group topic whose groups are missing from this page
+     * @param nextPageToken empty on the last page
+     */
+    public record Page(List<Listing> groups, List<Integer> unreachablePartitions, String nextPageToken) {}
+
+    private final GroupRouter router;
+    private final KnownTopics topics;
+    private final Peers peers;
+    private final MonotonicClock clock;
+
+    public GroupApi(GroupRouter router, KnownTopics topics, Peers peers, MonotonicClock clock) {
+        this.router = router;
+        this.topics = topics;
+        this.peers = peers;
+        this.clock = clock;
+    }
+    /** Resolves a topic id from an assignment. Returns an empty string if the topic has been deleted. */
+    public String topicName(UUID topicId) {
+        TopicCatalog.Topic topic = topics.catalog().byId(topicId);
+        return topic == null ? "" : topic.name();
+    }
+    /** Finds the group's coordinator. Any broker serves this request. */
+    public CompletableFuture<Coordinator> findCoordinator(RequestContext context, String group)
+            throws FailureException {
+        return router.find(group);
+    }
+    /**
+     * Joins the group or renews a session, and returns the member with its current assignment.
+     *
+     * @param maxWaitMs how long to long poll for a new assignment; clamped to 0..30,000
+     */
+    public CompletableFuture<Member> heartbeat(
+            RequestContext context, GroupRequest.Heartbeat heartbeat, int maxWaitMs, int sizeBytes)
+            throws FailureException {
+        long timeoutNanos = context.timeoutNanos(heartbeatTimeoutMs(maxWaitMs));
+        long deadlineNanos = clock.nanos() + timeoutNanos;
+        int waitMs = Math.clamp(maxWaitMs, 0, Math.clamp(TimeUnit.NANOSECONDS.toMillis(timeoutNanos), 1, MAX_WAIT_MS));
+        return router.route(
+                        heartbeat.group(),
+                        coordinator -> coordinator.submit(heartbeat, sizeBytes, waitMs, deadlineNanos))
+                .thenApply(reply -> Objects.requireNonNull(reply.member(), "heartbeat response without a member"));
+    }
+    /** The timeout of a heartbeat, including its long poll. */
+    public static long heartbeatTimeoutMs(int maxWaitMs) {
+        return Timeouts.DEFAULT_MS + Math.clamp(maxWaitMs, 0, MAX_WAIT_MS);
+    }
+    /** Removes a member. The cause is kept in the rebalance history, truncated to 249 characters. */
+    public CompletableFuture<?> leave(RequestContext context, GroupRequest.Leave leave, int sizeBytes)
+            throws FailureException {
+        GroupRequest truncated = new GroupRequest.Leave(
+                leave.group(), leave.memberId(), leave.memberEpoch(), leave.keepPartitions(), truncate(leave.cause()));
+        return router.submit(truncated, sizeBytes, clock.nanos() + context.timeoutNanos());
+    }
+    /** Deletes an empty group and its offsets. */
+    public CompletableFuture<?> delete(RequestContext context, String group) throws FailureException {
+        return router.submit(
+                new GroupRequest.RemoveGroup(group), group.length(), clock.nanos() + context.timeoutNanos());
+    }
+    /** Reads a group linearizably. Fails with {@code UNKNOWN_GROUP} if it does not exist. */
+    public CompletableFuture<Description> describe(RequestContext context, String group) throws FailureException {
+        return router.read(
+                group,
+                clock.nanos() + context.timeoutNanos(),
+                (coordinator, snapshot) -> CompletableFuture.completedFuture(new Description(
+                        GroupRouter.existing(snapshot.state(), group),
+                        router.leader(coordinator.partition()),
+                        snapshot.silentMs())));
+    }
+    /**
+     * Lists groups. Every coordinator returns its first groups after the page token, and these are merged by name.
+     *
+     * @param localOnly list only the groups that this broker coordinates
+     */
+    public CompletableFuture<Page> list(RequestContext context, ListQuery query, boolean localOnly) {
+        long timeoutNanos = context.timeoutNanos();
+        List<CompletableFuture<Page>> pages = new ArrayList<>();
+        SortedMap<Integer, List<Integer>> remote = new TreeMap<>();
+        for (int partition = 0; partition < router.partitions(); partition++) {
+            int leaderId = router.leader(partition).leaderId();
+            if (leaderId == router.brokerId()) {
+                pages.add(orUnreachable(
+                        router.readAll(partition, clock.nanos() + timeoutNanos, state -> page(state, query)),
+                        List.of(partition)));
+            } else if (!localOnly) {
+                remote.computeIfAbsent(leaderId, _ -> new ArrayList<>()).add(partition);
+            }
+        }
+        remote.forEach((leaderId, partitions) ->
+                pages.add(orUnreachable(peers.listGroups(leaderId, query, timeoutNanos), partitions)));
+        return Futures.all(pages).thenApply(all -> merge(all, query));
+    }
+
+    private static CompletableFuture<Page> orUnreachable(CompletableFuture<Page> page, List<Integer> partitions) {
+        return page.exceptionally(_ -> new Page(List.of(), partitions, ""));
+    }
+
+    private Page page(GroupsState state, ListQuery query) {
+        List<Listing> groups = new ArrayList<>();
+        for (Map.Entry<String, Group> entry : state.groups()) {
+            Group group = entry.getValue();
+            if (group.name().compareTo(query.pageToken()) > 0 && query.states().contains(State.of(group))) {
+                if (groups.size() == query.pageSize()) {
+                    return new Page(groups, List.of(), groups.getLast().group());
+                }
+                groups.add(new Listing(
+                        group.name(), State.of(group), group.members().size(), router.brokerId()));
+            }
+        }
+        return new Page(groups, List.of(), "");
+    }
+
+    private static Page merge(List<Page> pages, ListQuery query) {
+        SortedMap<String, Listing> byName = new TreeMap<>();
+        SortedSet<Integer> unreachable = new TreeSet<>();
+        boolean hasMore = false;
+        for (Page page : pages) {
+            page.groups().forEach(listing -> byName.put(listing.group(), listing));
+            unreachable.addAll(page.unreachablePartitions());
+            hasMore |= !page.nextPageToken().isEmpty();
+        }
+        List<Listing> groups = byName.values().stream().limit(query.pageSize()).toList();
+        hasMore |= groups.size() < byName.size();
+        return new Page(
+                groups,
+                List.copyOf(unreachable),
+                hasMore && !groups.isEmpty() ? groups.getLast().group() : "");
+    }
+
+    private static String truncate(String cause) {
+        if (cause.length() <= MAX_CAUSE_CHARS) {
+            return cause;
+        }
+        boolean splitsPair = Character.isHighSurrogate(cause.charAt(MAX_CAUSE_CHARS - 1));
+        return cause.substring(0, splitsPair ? MAX_CAUSE_CHARS - 1 : MAX_CAUSE_CHARS);
+    }
+}

@@ -1,0 +1,61 @@
+package dev.balsa.broker.api;
+
+import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.leadership.Leadership;
+import dev.balsa.broker.leadership.LeadershipTable;
+import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.metadata.PartitionImage;
+import dev.balsa.broker.metadata.TopicImage;
+import dev.balsa.broker.topic.PartitionId;
+import dev.balsa.raft.GroupId;
+import java.util.List;
+import java.util.function.IntPredicate;
+
+/** Resolves partitions to leaders by joining the metadata image with the leadership table. */
+public final class KnownLeaders implements LeaderLookup {
+    private final MetadataSource metadata;
+    private final LeadershipTable leaderships;
+    private final IntPredicate isDead;
+
+    /** @param isDead tests a broker id; a dead broker is not returned as a leader even if no successor was elected */
+    public KnownLeaders(MetadataSource metadata, LeadershipTable leaderships, IntPredicate isDead) {
+        this.isDead = isDead;
+        this.metadata = metadata;
+        this.leaderships = leaderships;
+    }
+
+    @Override
+    public Route find(PartitionId partition) {
+        TopicImage topic = metadata.image().topic(partition.topic());
+        if (topic == null) {
+            return new Route.UnknownTopic();
+        }
+        List<PartitionImage> partitions = topic.partitions();
+        if (partition.partition() < 0 || partition.partition() >= partitions.size()) {
+            return new Route.UnknownPartition(partitions.size());
+        }
+        GroupId group = partitions.get(partition.partition()).group();
+        return new Route.Known(group, leader(group));
+    }
+
+    /** Returns the leader of any Raft group, including the metadata group. */
+    public LeaderAddress leader(GroupId group) {
+        Leadership leadership = leaderships.leadership(group);
+        if (leadership == null) {
+            return LeaderAddress.UNKNOWN;
+        }
+        if (isDead.test(leadership.brokerId())) {
+            return new LeaderAddress(LeaderAddress.UNKNOWN_ID, "", leadership.term());
+        }
+        return new LeaderAddress(leadership.brokerId(), endpoint(leadership.brokerId()), leadership.term());
+    }
+
+    @Override
+    public String endpoint(int brokerId) {
+        MetadataImage image = metadata.image();
+        BrokerRegistration broker = image.broker(brokerId);
+        return broker == null ? "" : broker.endpoint();
+    }
+}

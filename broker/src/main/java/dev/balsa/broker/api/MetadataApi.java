@@ -1,0 +1,48 @@
+package dev.balsa.broker.api;
+
+import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.metadata.PartitionImage;
+import dev.balsa.broker.metadata.TopicImage;
+import dev.balsa.broker.topic.TopicName;
+import dev.balsa.raft.GroupId;
+import java.util.List;
+import java.util.function.IntPredicate;
+import java.util.stream.Stream;
+
+/** This broker's view of brokers, topics and leaders. It is served from memory and may be stale. */
+public final class MetadataApi {
+    public record Broker(BrokerRegistration registration, boolean alive) {}
+    /**
+     * @param controllerId the active controller, or -1 if unknown
+     * @param version the applied index of the metadata log
+     */
+    public record View(int controllerId, long version, List<Broker> brokers, List<TopicImage> topics) {}
+
+    private final MetadataSource metadata;
+    private final KnownLeaders leaders;
+    private final IntPredicate isAlive;
+
+    public MetadataApi(MetadataSource metadata, KnownLeaders leaders, IntPredicate isAlive) {
+        this.metadata = metadata;
+        this.leaders = leaders;
+        this.isAlive = isAlive;
+    }
+    /** @param topicNames the topics to include, skipping unknown ones; empty for all except internal topics */
+    public View describe(RequestContext context, List<String> topicNames) {
+        MetadataImage image = metadata.image();
+        Stream<TopicImage> topics = topicNames.isEmpty()
+                ? image.topics().values().stream().filter(topic -> !TopicName.isInternal(topic.name()))
+                : topicNames.stream().flatMap(name -> Stream.ofNullable(image.topic(name)));
+        List<Broker> brokers = image.brokers().values().stream()
+                .map(broker -> new Broker(broker, isAlive.test(broker.id())))
+                .toList();
+        return new View(leaders.leader(GroupId.METADATA).leaderId(), image.version(), brokers, topics.toList());
+    }
+    /** Returns the last known leader of a partition; see {@link LeaderAddress#isKnown}. */
+    public LeaderAddress leader(PartitionImage partition) {
+        return leaders.leader(partition.group());
+    }
+}

@@ -1,0 +1,109 @@
+package dev.balsa.broker.api;
+
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.partition.OffsetBounds;
+import dev.balsa.broker.partition.PartitionReplica;
+import dev.balsa.broker.partition.ReadOutcome;
+import dev.balsa.broker.partition.ReadRequest;
+import dev.balsa.broker.topic.PartitionId;
+import dev.balsa.raft.runtime.MonotonicClock;
+import dev.balsa.wire.record.InvalidBatchException;
+import dev.balsa.wire.record.RecordBatch;
+import java.nio.ByteBuffer;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Linearizable offset lookups at partition leaders, for consumer lag and offset resets. Thread-safe. */
+public final class PartitionPositions {
+    /**
+     * @param ageFromOffset also find the age of the batch at this offset; ignored if {@code timestampMs} is present
+     * @param timestampMs also find the first offset at or after this time, in epoch milliseconds
+     */
+    public record Query(PartitionId partition, OptionalLong ageFromOffset, OptionalLong timestampMs) {}
+    /**
+     * @param ageMs by the leader's wall clock; 0 if not requested or there is no such batch
+     * @param timestampOffset the high watermark if all records are older; 0 if not requested
+     */
+    public record Position(long logStartOffset, long highWatermark, long ageMs, long timestampOffset) {}
+
+    private final PartitionRouter router;
+    private final Peers peers;
+    private final InstantSource wallClock;
+    private final MonotonicClock clock;
+
+    public PartitionPositions(PartitionRouter router, Peers peers, InstantSource wallClock, MonotonicClock clock) {
+        this.router = router;
+        this.peers = peers;
+        this.wallClock = wallClock;
+        this.clock = clock;
+    }
+    /** Returns one result per query, in order. Partitions led by other brokers fail with {@code NOT_LEADER}. */
+    public CompletableFuture<List<Result<Position>>> findLocal(List<Query> queries, long timeoutNanos) {
+        return fanOut(queries, null, timeoutNanos);
+    }
+    /** Returns one result per query, in order, asking other brokers where necessary. */
+    CompletableFuture<List<Result<Position>>> find(List<Query> queries, long deadlineNanos) {
+        // Peers get a shorter timeout, so that a slow one fails only its own partitions.
+        Forwarding<Position> forwarding = (leaderId, indexes, nanos) ->
+                peers.positions(leaderId, indexes.stream().map(queries::get).toList(), nanos - nanos / 10);
+        return fanOut(queries, forwarding, Math.max(TimeUnit.MILLISECONDS.toNanos(1), deadlineNanos - clock.nanos()));
+    }
+
+    private CompletableFuture<List<Result<Position>>> fanOut(
+            List<Query> queries, @Nullable Forwarding<Position> forwarding, long timeoutNanos) {
+        return router.fanOut(
+                queries,
+                Query::partition,
+                forwarding,
+                timeoutNanos,
+                (query, replica, onValue, onFailure) -> replica.awaitBarrier(
+                        clock.nanos() + timeoutNanos,
+                        () -> replica.bounds(bounds -> lookUp(query, replica, bounds, onValue, onFailure), onFailure),
+                        onFailure));
+    }
+
+    private void lookUp(
+            Query query,
+            PartitionReplica replica,
+            OffsetBounds bounds,
+            Consumer<Position> onValue,
+            Consumer<Failure> onFailure) {
+        long start = bounds.logStartOffset();
+        long end = bounds.highWatermark();
+        long ageOffset = Math.max(query.ageFromOffset().orElse(end), start);
+        if (query.timestampMs().isPresent()) {
+            replica.offsetForTimestamp(
+                    query.timestampMs().getAsLong(),
+                    offset -> onValue.accept(new Position(start, end, 0, offset < 0 ? end : offset)),
+                    onFailure);
+        } else if (ageOffset >= end) {
+            onValue.accept(new Position(start, end, 0, 0));
+        } else {
+            // A limit of one byte reads exactly one batch.
+            replica.read(new ReadRequest(ageOffset, 1, true, 0, outcome -> {
+                switch (outcome) {
+                    case ReadOutcome.Found found -> onValue.accept(new Position(start, end, ageMs(found.batches()), 0));
+                    case ReadOutcome.Failed(Failure failure) -> onFailure.accept(failure);
+                }
+            }));
+        }
+    }
+
+    private long ageMs(List<ByteBuffer> batches) {
+        try {
+            return batches.isEmpty()
+                    ? 0
+                    : Math.max(
+                            0,
+                            wallClock.millis()
+                                    - RecordBatch.of(batches.getFirst()).baseTimestampMs());
+        } catch (InvalidBatchException e) {
+            throw new IllegalStateException("cannot parse a committed batch", e);
+        }
+    }
+}

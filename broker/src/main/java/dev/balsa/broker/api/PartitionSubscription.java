@@ -1,0 +1,209 @@
+package dev.balsa.broker.api;
+
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.partition.CommitWaiter;
+import dev.balsa.broker.partition.OffsetBounds;
+import dev.balsa.broker.partition.PartitionReplica;
+import dev.balsa.broker.partition.ReadOutcome;
+import dev.balsa.broker.partition.ReadRequest;
+import dev.balsa.broker.topic.PartitionId;
+import dev.balsa.raft.runtime.MonotonicClock;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Streams one partition to one client. At any time it is either reading, sending, or waiting for a commit or for
+ * the client. A slow client therefore causes no buffering, and only one thread is active at a time.
+ */
+final class PartitionSubscription implements CommitWaiter.Listener {
+    private static final int READ_BYTES = 1 << 20;
+    private static final long MIN_RESERVED_BYTES = 64 << 10;
+    private static final long KEEP_ALIVE_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long BARRIER_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long MEMORY_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+    private enum State {
+        ACTIVE,
+        WAITING_FOR_CLIENT,
+        CLOSED
+    }
+
+    private final PartitionRouter router;
+    private final MonotonicClock clock;
+    private final Executor executor;
+    private final PartitionReplica replica;
+    private final RequestContext context;
+    private final ResponseStream stream;
+    private final FetchApi.Subscriber subscriber;
+    private final Runnable onClose;
+    private final AtomicReference<State> state = new AtomicReference<>(State.ACTIVE);
+    private volatile @Nullable CommitWaiter waiter;
+    private long offset;
+    private long endOffset;
+    private long lastSentNanos;
+
+    PartitionSubscription(
+            PartitionRouter router,
+            MonotonicClock clock,
+            Executor executor,
+            PartitionReplica replica,
+            RequestContext context,
+            ResponseStream stream,
+            FetchApi.Subscriber subscriber,
+            Runnable onClose) {
+        this.router = router;
+        this.clock = clock;
+        this.executor = executor;
+        this.replica = replica;
+        this.context = context;
+        this.stream = stream;
+        this.subscriber = subscriber;
+        this.onClose = onClose;
+    }
+
+    void start(FetchApi.Subscribe request) {
+        stream.onReady(this::onClientReady);
+        context.onCancel(this::cancel);
+        lastSentNanos = clock.nanos();
+        Runnable seek = () -> replica.bounds(bounds -> seek(request, bounds), this::fail);
+        if (request.untilEnd() || request.fromLatest()) {
+            // The end offset must cover every record that any leader acknowledged before this request.
+            replica.awaitBarrier(clock.nanos() + BARRIER_TIMEOUT_NANOS, seek, this::fail);
+        } else {
+            seek.run();
+        }
+    }
+
+    private void seek(FetchApi.Subscribe request, OffsetBounds bounds) {
+        offset = request.offset().orElse(request.fromLatest() ? bounds.highWatermark() : bounds.logStartOffset());
+        endOffset = request.untilEnd() ? bounds.highWatermark() : Long.MAX_VALUE;
+        read();
+    }
+
+    @Override
+    public void ready() {
+        read();
+    }
+
+    @Override
+    public void refused(Failure failure) {
+        fail(failure);
+    }
+
+    private void read() {
+        if (state.get() == State.CLOSED) {
+            return;
+        }
+        // The client has consumed the previous response by now.
+        context.memory().releaseResponses();
+        if (!context.memory().reserveResponse(MIN_RESERVED_BYTES)) {
+            awaitMemory();
+            return;
+        }
+        replica.read(new ReadRequest(
+                offset,
+                READ_BYTES,
+                true,
+                0,
+                outcome -> executor.execute(() -> {
+                    switch (outcome) {
+                        case ReadOutcome.Found found -> onRead(found);
+                        case ReadOutcome.Failed(Failure failure) -> fail(failure);
+                    }
+                })));
+    }
+
+    private void onRead(ReadOutcome.Found found) {
+        boolean empty = found.batches().isEmpty();
+        boolean due = !empty || clock.nanos() - lastSentNanos >= KEEP_ALIVE_NANOS;
+        if (due && offset < endOffset && state.get() != State.CLOSED) {
+            long extraBytes = found.sizeBytes() - MIN_RESERVED_BYTES;
+            if (extraBytes > 0 && !context.memory().reserveResponse(extraBytes)) {
+                found.memory().close();
+                awaitMemory();
+                return;
+            }
+            try {
+                lastSentNanos = clock.nanos();
+                long nextOffset = subscriber.send(new FetchedRecords(found), offset);
+                offset = empty ? offset : nextOffset;
+            } catch (FailureException e) {
+                fail(e.failure());
+                return;
+            }
+        }
+        if (offset >= endOffset) {
+            complete();
+        } else if (!stream.isReady()) {
+            awaitClient();
+        } else if (empty) {
+            await(1, found.highWatermark(), lastSentNanos + KEEP_ALIVE_NANOS);
+        } else {
+            read();
+        }
+    }
+
+    private void await(long minBytes, long beyondOffset, long deadlineNanos) {
+        context.memory().releaseResponses();
+        CommitWaiter next = new CommitWaiter(minBytes, deadlineNanos, this);
+        waiter = next;
+        replica.awaitCommit(next, beyondOffset);
+    }
+    /** The budget does not signal free memory, so this polls with a waiter that can only time out. */
+    private void awaitMemory() {
+        await(Long.MAX_VALUE, Long.MAX_VALUE, clock.nanos() + MEMORY_RETRY_NANOS);
+    }
+
+    private void awaitClient() {
+        stream.setStalled(true);
+        // Check again: the ready handler may have run before the state changed.
+        if (state.compareAndSet(State.ACTIVE, State.WAITING_FOR_CLIENT) && stream.isReady()) {
+            onClientReady();
+        }
+    }
+
+    private void onClientReady() {
+        if (state.compareAndSet(State.WAITING_FOR_CLIENT, State.ACTIVE)) {
+            stream.setStalled(false);
+            read();
+        }
+    }
+
+    private void complete() {
+        if (close()) {
+            stream.setStalled(true);
+            stream.complete();
+        }
+    }
+
+    private void fail(Failure failure) {
+        if (close()) {
+            stream.fail(withPartition(router.withEndpoint(failure), replica.partition()));
+        }
+    }
+
+    static FailureException withPartition(Failure failure, PartitionId partition) {
+        return failure.with("topic", partition.topic())
+                .with("partition", Integer.toString(partition.partition()))
+                .toException();
+    }
+
+    private void cancel() {
+        close();
+        CommitWaiter last = waiter;
+        if (last != null) {
+            last.cancel();
+        }
+    }
+
+    private boolean close() {
+        boolean first = state.getAndSet(State.CLOSED) != State.CLOSED;
+        if (first) {
+            onClose.run();
+        }
+        return first;
+    }
+}

@@ -1,0 +1,15 @@
+package dev.balsa.broker.api;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Queries to other brokers, for requests that gather data from the whole cluster. Thread-safe and non-blocking.
+ */
+public interface Peers {
+    /** Calls {@link PartitionPositions#findLocal} on another broker. */
+    CompletableFuture<List<Result<PartitionPositions.Position>>> positions(
+            int brokerId, List<PartitionPositions.Query> queries, long timeoutNanos);
+    /** Lists the groups that another broker coordinates. */
+    CompletableFuture<GroupApi.Page> listGroups(int brokerId, GroupApi.ListQuery query, long timeoutNanos);
+}

@@ -1,0 +1,316 @@
+package dev.balsa.broker.api;
+
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.partition.Acks;
+import dev.balsa.broker.partition.CheckedBatch;
+import dev.balsa.broker.partition.PartitionReplica;
+import dev.balsa.broker.partition.ProduceOutcome;
+import dev.balsa.broker.partition.ProduceWrite;
+import dev.balsa.broker.partition.WriteLane;
+import dev.balsa.broker.topic.PartitionId;
+import dev.balsa.raft.runtime.MonotonicClock;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A pipelined stream of produce requests. Results are sent in write order per partition. After a write fails,
+ * later writes to its partition are rejected until the client resumes it. Writes are never forwarded.
+ *
+ * <p>The session applies backpressure: it asks for the next request only while its in-flight bytes are below a
+ * limit and the client reads its responses. Unread responses retain no batches.
+ *
+ * <p>Requests are validated on the submitting thread. All mutable state is confined to a serial executor.
+ */
+public final class ProduceSession {
+    private static final Logger LOG = LoggerFactory.getLogger(ProduceSession.class);
+    private static final long MAX_IN_FLIGHT_BYTES = 4 << 20;
+    private static final int MAX_WRITES = 4_096;
+    private static final int MAX_PARTITIONS = 10_000;
+    /** Estimated size of the state per partition, excluding the topic name. */
+    private static final long PARTITION_BYTES = 512;
+    /** Estimated size of a queued result. */
+    private static final long RESULT_BYTES = 256;
+
+    private static final String REOPEN =
+            "; the outcome of in-flight batches is unknown, so open a new stream and retry them";
+    /** The front end's side of a session. Calls are never concurrent and must not block. */
+    public interface Client {
+        /** Permits one more call of {@link ProduceSession#submit}. */
+        void requestNext();
+        /** Sends some or all results of one request. */
+        void send(long correlationId, List<WriteResult> results);
+    }
+    /** @param index the position of the write in its request */
+    public record WriteResult(int index, PartitionId partition, Result<ProduceOutcome.Appended> result) {}
+    /** A request stays charged to the budget until all of its writes have completed. */
+    private static final class InFlight {
+        private final long correlationId;
+        private final long sizeBytes;
+        private final Acks acks;
+        private final long deadlineNanos;
+        private final boolean charged;
+        private int pendingWrites;
+
+        InFlight(long correlationId, ProduceApi.Request request, long deadlineNanos, boolean charged) {
+            this.correlationId = correlationId;
+            this.sizeBytes = request.sizeBytes();
+            this.acks = request.acks();
+            this.deadlineNanos = deadlineNanos;
+            this.charged = charged;
+            this.pendingWrites = request.writes().size();
+        }
+    }
+
+    private record Response(InFlight request, WriteResult result) {}
+    /** A routed and validated write, ready to be queued after the earlier writes to its partition. */
+    private interface PreparedWrite {
+        void start(WriteLane queue, Consumer<ProduceOutcome> done);
+    }
+
+    private final PartitionRouter router;
+    private final ByteBudget budget;
+    private final MonotonicClock clock;
+    private final RequestContext context;
+    private final ResponseStream stream;
+    private final Client client;
+    private final SerialExecutor serial = new SerialExecutor(this::fail);
+    private final Map<PartitionId, ResponseOrder<Response>> partitions = new HashMap<>();
+    private final ArrayDeque<Response> outgoing = new ArrayDeque<>();
+    private boolean flushScheduled;
+    private boolean requested = true;
+    private boolean halfClosed;
+    private boolean closed;
+    private long inFlightBytes;
+    private long unreadBytes;
+    private int unsentResults;
+
+    ProduceSession(
+            PartitionRouter router,
+            ByteBudget budget,
+            MonotonicClock clock,
+            RequestContext context,
+            ResponseStream stream,
+            Client client) {
+        this.router = router;
+        this.budget = budget;
+        this.clock = clock;
+        this.context = context;
+        this.stream = stream;
+        this.client = client;
+        stream.onReady(() -> serial.execute(this::flush));
+        context.onCancel(this::cancel);
+        client.requestNext();
+    }
+    /**
+     * Submits the next request. Calls must not be concurrent. If this throws, the caller must {@link #abort} the
+     * session.
+     *
+     * @throws FailureException {@code INVALID_REQUEST}
+     */
+    public void submit(long correlationId, ProduceApi.Request request) throws FailureException {
+        request.validate(MAX_WRITES);
+        long deadlineNanos = clock.nanos() + request.timeoutNanos(context);
+        boolean charged = budget.tryAcquire(context.memory().produceShare(), request.sizeBytes());
+        InFlight inFlight = new InFlight(correlationId, request, deadlineNanos, charged);
+        List<PreparedWrite> prepared = new ArrayList<>(request.writes().size());
+        try {
+            for (ProduceApi.Write write : request.writes()) {
+                prepared.add(prepare(inFlight, write));
+            }
+        } catch (RuntimeException e) {
+            release(inFlight);
+            throw e;
+        }
+        serial.execute(() -> admit(inFlight, request.writes(), prepared));
+    }
+    /** Signals the end of the requests. The stream completes after the last result. */
+    public void halfClose() {
+        serial.execute(() -> {
+            halfClosed = true;
+            flush();
+        });
+    }
+    /** Fails the stream. In-flight writes continue, but their results are discarded. */
+    public void abort(Throwable error) {
+        serial.execute(() -> fail(error));
+    }
+    /** Signals that the client is gone. In-flight writes continue, but their results are discarded. */
+    public void cancel() {
+        serial.execute(() -> {
+            closed = true;
+            flush();
+        });
+    }
+
+    private PreparedWrite prepare(InFlight request, ProduceApi.Write write) {
+        PartitionReplica replica;
+        try {
+            replica = router.localLeader(write.partition());
+        } catch (FailureException e) {
+            return (queue, done) -> {
+                queue.fail();
+                done.accept(new ProduceOutcome.Refused(e.failure()));
+            };
+        }
+        try {
+            if (!request.charged) {
+                throw ProduceApi.overBudget().toException();
+            }
+            CheckedBatch batch = write.validate(replica);
+            return (queue, done) -> replica.produce(new ProduceWrite(
+                    batch, request.acks, write.leaderEpoch(), request.deadlineNanos, queue, write.resume(), done));
+        } catch (FailureException e) {
+            // The rejection goes through the replica's queue, so that it does not fail earlier writes.
+            return (queue, done) -> replica.refuse(queue, e.failure(), request.deadlineNanos, done);
+        }
+    }
+
+    private void admit(InFlight request, List<ProduceApi.Write> writes, List<PreparedWrite> prepared) {
+        requested = false;
+        if (closed) {
+            release(request);
+            return;
+        }
+        inFlightBytes += request.sizeBytes;
+        unsentResults += writes.size();
+        for (int i = 0; i < writes.size(); i++) {
+            PartitionId partition = writes.get(i).partition();
+            ResponseOrder<Response> order = track(partition);
+            if (order == null) {
+                // This write and the following ones are never started.
+                unsentResults -= writes.size() - i;
+                completeWrites(request, writes.size() - i);
+                fail(tooManyPartitions().toException());
+                return;
+            }
+            int index = i;
+            ResponseOrder.Slot<Response> slot = order.open();
+            prepared.get(i)
+                    .start(
+                            order.queue(),
+                            outcome -> serial.execute(() -> {
+                                completeWrites(request, 1);
+                                WriteResult result =
+                                        new WriteResult(index, partition, ProduceApi.result(outcome, router));
+                                order.complete(slot, new Response(request, result), outgoing::add);
+                                scheduleFlush();
+                            }));
+        }
+        maybeRequestNext();
+    }
+    /** Returns the partition's state, or null if the session cannot track another partition. */
+    private @Nullable ResponseOrder<Response> track(PartitionId partition) {
+        ResponseOrder<Response> order = partitions.get(partition);
+        if (order == null
+                && partitions.size() < MAX_PARTITIONS
+                && context.memory().reserve(PARTITION_BYTES + partition.topic().length())) {
+            order = new ResponseOrder<>();
+            partitions.put(partition, order);
+        }
+        return order;
+    }
+
+    private Failure tooManyPartitions() {
+        return partitions.size() >= MAX_PARTITIONS
+                ? Failures.invalid("a stream can write to at most " + MAX_PARTITIONS + " partitions; open another one")
+                : Failures.throttled("this broker has no memory to track another partition of this stream" + REOPEN);
+    }
+    /** Flushes after the tasks already queued, so that writes that complete together share a response. */
+    private void scheduleFlush() {
+        if (!flushScheduled) {
+            flushScheduled = true;
+            serial.execute(() -> {
+                flushScheduled = false;
+                flush();
+            });
+        }
+    }
+
+    private void flush() {
+        while (!outgoing.isEmpty() && (closed || stream.isReady())) {
+            InFlight request = outgoing.element().request();
+            List<WriteResult> results = new ArrayList<>();
+            while (!outgoing.isEmpty() && outgoing.element().request() == request) {
+                results.add(outgoing.remove().result());
+            }
+            unsentResults -= results.size();
+            if (!closed) {
+                client.send(request.correlationId, results);
+            }
+        }
+        if (!closed && halfClosed && unsentResults == 0) {
+            closed = true;
+            stream.complete();
+        }
+        chargeUnreadResults();
+        maybeRequestNext();
+    }
+
+    private void chargeUnreadResults() {
+        if (outgoing.isEmpty()) {
+            if (unreadBytes > 0) {
+                context.memory().release(unreadBytes);
+                unreadBytes = 0;
+            }
+            if (!closed) {
+                stream.setStalled(false);
+            }
+            return;
+        }
+        stream.setStalled(true);
+        long extraBytes = outgoing.size() * RESULT_BYTES - unreadBytes;
+        if (extraBytes > 0 && !context.memory().reserve(extraBytes)) {
+            fail(Failures.throttled(
+                            "this broker has no memory for more responses that the client does not read" + REOPEN)
+                    .toException());
+            return;
+        }
+        unreadBytes += Math.max(0, extraBytes);
+    }
+
+    private void completeWrites(InFlight request, int writes) {
+        request.pendingWrites -= writes;
+        if (request.pendingWrites == 0) {
+            inFlightBytes -= request.sizeBytes;
+            release(request);
+        }
+    }
+
+    private void maybeRequestNext() {
+        boolean clientReads = outgoing.isEmpty() || stream.isReady();
+        boolean hasCapacity = inFlightBytes < MAX_IN_FLIGHT_BYTES && unsentResults < MAX_WRITES;
+        if (!closed && !requested && !halfClosed && clientReads && hasCapacity) {
+            requested = true;
+            client.requestNext();
+        }
+    }
+
+    private void release(InFlight request) {
+        if (request.charged) {
+            budget.release(context.memory().produceShare(), request.sizeBytes);
+        }
+    }
+
+    private void fail(Throwable error) {
+        if (closed) {
+            LOG.warn("Error in a produce stream that is already closed", error);
+        } else {
+            closed = true;
+            // The stream's error is the only response to in-flight writes, and those may still be committed.
+            stream.fail(
+                    unsentResults > 0 && error instanceof FailureException expected
+                            ? expected.failure().withOutcomeUnknown().toException()
+                            : error);
+            stream.setStalled(true);
+        }
+        flush();
+    }
+}

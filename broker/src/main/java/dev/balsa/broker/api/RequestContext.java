@@ -1,0 +1,33 @@
+package dev.balsa.broker.api;
+
+/** The caller and lifetime of one request or stream. Implemented by each front end; must be thread-safe. */
+public interface RequestContext {
+    /** The principal of an unauthenticated client. */
+    String ANONYMOUS = "User:ANONYMOUS";
+
+    /** The identity that the listener established for the client. */
+    String principal();
+    /** The name of the listener that received the request. */
+    String listener();
+    /** The host of the last hop, for display only; empty if unknown. */
+    String clientHost();
+    /** The time until the client's deadline, or {@link Long#MAX_VALUE} if it has none. */
+    long remainingNanos();
+    /** Whether the client has cancelled the request or disconnected. */
+    boolean isCancelled();
+    /**
+     * Replaces the cancellation handler. It runs immediately if the request is already cancelled, on any thread, and
+     * possibly more than once.
+     */
+    void onCancel(Runnable handler);
+    /** The account charged for this request. The front end closes it once the response has been written. */
+    MemoryAccount memory();
+    /** The time available for processing, given the request's own timeout; see {@link Timeouts}. */
+    default long timeoutNanos(long timeoutMs) {
+        return Timeouts.effectiveNanos(timeoutMs, remainingNanos());
+    }
+    /** The time available for processing a request that has no timeout of its own. */
+    default long timeoutNanos() {
+        return timeoutNanos(Timeouts.DEFAULT_MS);
+    }
+}

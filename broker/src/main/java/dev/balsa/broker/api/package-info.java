@@ -1,0 +1,16 @@
+/**
+ * The application layer: all client request logic, on plain Java types. A front end (such as gRPC) decodes a
+ * request, calls one of the {@code *Api} classes with a {@link dev.balsa.broker.api.RequestContext}, and encodes
+ * the result.
+ *
+ * <p>API methods are thread-safe and never block. They throw {@link dev.balsa.broker.error.FailureException} for
+ * an invalid request, and report all other errors through the returned future or per partition. Futures may
+ * complete on a Raft event loop, so dependent stages must not block.
+ *
+ * <p>A request that another broker has to serve fails with {@code NOT_LEADER} or {@code NOT_COORDINATOR} and
+ * names that broker. The front end chooses between forwarding the request and returning the error.
+ */
+@NullMarked
+package dev.balsa.broker.api;
+
+import org.jspecify.annotations.NullMarked;

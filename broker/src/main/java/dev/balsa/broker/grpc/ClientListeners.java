@@ -1,0 +1,101 @@
+package dev.balsa.broker.grpc;
+
+import dev.balsa.broker.grpc.limits.CallLimiter;
+import dev.balsa.broker.grpc.limits.ClientConnections;
+import dev.balsa.broker.grpc.limits.ConnectionLimiter;
+import dev.balsa.broker.transport.EventLoops;
+import dev.balsa.proto.v1.FetchServiceGrpc;
+import dev.balsa.proto.v1.ProduceServiceGrpc;
+import dev.balsa.wire.transport.WholeFrameReads;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallExecutorSupplier;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.netty.shaded.io.netty.channel.ChannelFactory;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
+import io.grpc.netty.shaded.io.netty.channel.ReflectiveChannelFactory;
+import io.grpc.netty.shaded.io.netty.channel.ServerChannel;
+import io.grpc.netty.shaded.io.netty.channel.WriteBufferWaterMark;
+import java.net.InetSocketAddress;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+
+/** Configures the Netty server for clients, with a limit on every resource that a client can use. */
+public final class ClientListeners {
+    /** The maximum batch size (8 MiB) plus the request envelope. */
+    private static final int MAX_INBOUND_BYTES = (8 << 20) + (64 << 10);
+
+    private static final int MAX_METADATA_BYTES = 8 << 10;
+    private static final int FLOW_CONTROL_WINDOW_BYTES = 2 << 20;
+
+    /**
+     * Netty's default of 64 KiB splits a response into many small writes. A higher mark costs no memory, since
+     * queued responses are already allocated and charged.
+     */
+    private static final WriteBufferWaterMark WRITE_BYTES = new WriteBufferWaterMark(512 << 10, 1 << 20);
+
+    /** Keeps read buffers small, since thousands of connections may each retain one for a partial message. */
+    private static final int MAX_FRAMES_PER_READ = 4;
+
+    /** gRPC's default of 5 minutes would disconnect clients that send a keep-alive every 20 s. */
+    private static final long MIN_CLIENT_KEEP_ALIVE_SECONDS = 10;
+
+    private static final long KEEP_ALIVE_SECONDS = 20;
+    private static final long KEEP_ALIVE_TIMEOUT_SECONDS = 10;
+
+    /** Cancelled calls are normal; thousands a second are an attack (CVE-2023-44487). */
+    private static final int MAX_RESETS = 1_000;
+
+    private static final int RESET_WINDOW_SECONDS = 10;
+
+    private ClientListeners() {}
+
+    /** @param executor runs all handlers except produce and fetch, which only decode and enqueue */
+    public static NettyServerBuilder builder(
+            InetSocketAddress address,
+            EventLoops loops,
+            Executor executor,
+            ClientConnections connections,
+            int maxConnections,
+            int maxCallsPerConnection) {
+        ConnectionLimiter limiter = new ConnectionLimiter(connections, loops.group(), maxConnections);
+        ChannelFactory<? extends ServerChannel> listeners = new ReflectiveChannelFactory<>(loops.serverType());
+        return NettyServerBuilder.forAddress(address)
+                .bossEventLoopGroup(loops.group())
+                .workerEventLoopGroup(loops.group())
+                .channelFactory(() -> {
+                    ServerChannel listener = listeners.newChannel();
+                    listener.pipeline().addLast(limiter);
+                    return listener;
+                })
+                .withChildOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WRITE_BYTES)
+                .withChildOption(ChannelOption.RECVBUF_ALLOCATOR, WholeFrameReads.fromClients(MAX_FRAMES_PER_READ))
+                .addTransportFilter(limiter.filter())
+                .addStreamTracerFactory(connections.tracers())
+                .intercept(new CallLimiter(HotCallsOnEventLoop.HOT, Set.of(ProduceServiceGrpc.SERVICE_NAME)))
+                // Method lookup runs on the event loop; the call executor then picks the thread for the handler.
+                .directExecutor()
+                .callExecutor(new HotCallsOnEventLoop(executor))
+                .flowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
+                .maxInboundMessageSize(MAX_INBOUND_BYTES)
+                .maxInboundMetadataSize(MAX_METADATA_BYTES)
+                .maxConcurrentCallsPerConnection(maxCallsPerConnection)
+                .maxRstFramesPerWindow(MAX_RESETS, RESET_WINDOW_SECONDS)
+                .permitKeepAliveTime(MIN_CLIENT_KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
+                .permitKeepAliveWithoutCalls(true)
+                .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
+                .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    }
+
+    /** @param others runs everything else */
+    private record HotCallsOnEventLoop(Executor others) implements ServerCallExecutorSupplier {
+        private static final Set<String> HOT = Set.of(ProduceServiceGrpc.SERVICE_NAME, FetchServiceGrpc.SERVICE_NAME);
+
+        @Override
+        public <ReqT, RespT> Executor getExecutor(ServerCall<ReqT, RespT> call, Metadata metadata) {
+            String service = call.getMethodDescriptor().getServiceName();
+            return service != null && HOT.contains(service) ? Runnable::run : others;
+        }
+    }
+}

@@ -1,0 +1,257 @@
+package dev.balsa.broker.grpc;
+
+import dev.balsa.broker.api.BrokerIdentity;
+import dev.balsa.broker.api.FetchApi;
+import dev.balsa.broker.api.FetchedRecords;
+import dev.balsa.broker.api.Forwarding;
+import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.api.Result;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.peer.BrokerChannels;
+import dev.balsa.broker.protocol.CommonMessages;
+import dev.balsa.broker.protocol.GrpcErrors;
+import dev.balsa.broker.protocol.UnaryCalls;
+import dev.balsa.proto.v1.FetchPartition;
+import dev.balsa.proto.v1.FetchRequest;
+import dev.balsa.proto.v1.FetchResponse;
+import dev.balsa.proto.v1.FetchServiceGrpc;
+import dev.balsa.proto.v1.FetchedData;
+import dev.balsa.proto.v1.FetchedPartition;
+import dev.balsa.proto.v1.ListOffsetsPartition;
+import dev.balsa.proto.v1.ListOffsetsRequest;
+import dev.balsa.proto.v1.ListOffsetsResponse;
+import dev.balsa.proto.v1.ListedOffset;
+import dev.balsa.proto.v1.RecordFormat;
+import dev.balsa.proto.v1.SubscribeRequest;
+import dev.balsa.proto.v1.SubscribeResponse;
+import io.grpc.stub.StreamObserver;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+
+/**
+ * Adapts {@link FetchApi} to gRPC. Handlers run on network threads. gRPC serializes a response before {@code
+ * onNext} returns, so fetched records are released right after that call.
+ */
+final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
+    private static final int MAX_FORWARDED_BYTES = 1 << 20;
+    private static final long FORWARDED_RESERVE_BYTES = 128 << 10;
+    private static final int MAX_SUBSCRIBE_BYTES = 1 << 20;
+
+    private final BrokerIdentity identity;
+    private final FetchApi api;
+    private final BrokerChannels channels;
+    private final Executor executor;
+    /** @param executor encodes and sends fetch responses, off the event loops; must not reject tasks */
+    FetchService(BrokerIdentity identity, FetchApi api, BrokerChannels channels, Executor executor) {
+        this.identity = identity;
+        this.api = api;
+        this.channels = channels;
+        this.executor = executor;
+    }
+
+    @Override
+    public void fetch(FetchRequest request, StreamObserver<FetchResponse> observer) {
+        GrpcCall call = new GrpcCall(observer);
+        try {
+            identity.checkCluster(request.getClusterId());
+            boolean encoded = isEncoded(request.getFormat());
+            FetchApi.Request fetch = request(request);
+            OptionalInt leader = request.getNoForward() ? OptionalInt.empty() : api.remoteLeader(fetch);
+            if (leader.isPresent()) {
+                UnaryCalls.respond(observer, forward(call, leader.getAsInt(), request, fetch));
+                return;
+            }
+            Consumer<List<Result<FetchedRecords>>> send = results -> {
+                if (!call.isCancelled()) {
+                    FetchResponse response = response(request, results, encoded, fetch.maxBytes());
+                    call.setStalled(true);
+                    observer.onNext(response);
+                    observer.onCompleted();
+                }
+                results.forEach(result -> result.match(FetchedRecords::release, _ -> {}));
+            };
+            var _ = api.fetch(call, fetch).thenAcceptAsync(send, executor).exceptionally(error -> {
+                call.fail(error);
+                return null;
+            });
+        } catch (FailureException | RuntimeException e) {
+            call.fail(e);
+        }
+    }
+    /** The leader's response arrives before it can be charged, so its size is capped and part is reserved first. */
+    private CompletableFuture<FetchResponse> forward(
+            GrpcCall call, int leaderId, FetchRequest request, FetchApi.Request fetch) {
+        if (!call.memory().reserveResponse(FORWARDED_RESERVE_BYTES)) {
+            return Futures.failed(FetchApi.responseMemoryExhausted());
+        }
+        FetchRequest forwarded = request.toBuilder()
+                .setMaxBytes(Math.min(fetch.maxBytes(), MAX_FORWARDED_BYTES))
+                .setNoForward(true)
+                .build();
+        return channels.call(
+                        leaderId, FetchServiceGrpc.getFetchMethod(), forwarded, call.timeoutNanos(fetch.timeoutMs()))
+                .thenCompose(response -> {
+                    long extraBytes = response.getSerializedSize() - FORWARDED_RESERVE_BYTES;
+                    if (extraBytes > 0 && !call.memory().reserveResponse(extraBytes)) {
+                        return Futures.failed(FetchApi.responseMemoryExhausted());
+                    }
+                    call.setStalled(true);
+                    return CompletableFuture.completedFuture(response);
+                });
+    }
+
+    @Override
+    public void subscribe(SubscribeRequest request, StreamObserver<SubscribeResponse> observer) {
+        GrpcCall call = new GrpcCall(observer);
+        try {
+            identity.checkCluster(request.getClusterId());
+            boolean encoded = isEncoded(request.getFormat());
+            FetchApi.Subscribe subscribe = new FetchApi.Subscribe(
+                    CommonMessages.partition(request.getTarget()),
+                    request.hasOffset() ? OptionalLong.of(request.getOffset()) : OptionalLong.empty(),
+                    request.hasLatest(),
+                    request.getUntilEnd());
+            api.subscribe(call, subscribe, call, (records, fromOffset) -> {
+                try {
+                    Chunk chunk = chunk(
+                            records, fromOffset, encoded || records.batches().isEmpty(), MAX_SUBSCRIBE_BYTES, true);
+                    observer.onNext(
+                            SubscribeResponse.newBuilder().setData(chunk.data()).build());
+                    return chunk.nextOffset();
+                } finally {
+                    records.release();
+                }
+            });
+        } catch (FailureException | RuntimeException e) {
+            call.fail(e);
+        }
+    }
+
+    @Override
+    public void listOffsets(ListOffsetsRequest request, StreamObserver<ListOffsetsResponse> observer) {
+        GrpcCall.serve(observer, call -> {
+            identity.checkCluster(request.getClusterId());
+            List<FetchApi.OffsetQuery> queries = request.getPartitionsList().stream()
+                    .map(FetchService::query)
+                    .toList();
+            return api.listOffsets(call, queries, request.getNoForward() ? null : forwarding(request))
+                    .thenApply(results -> {
+                        ListOffsetsResponse.Builder response = ListOffsetsResponse.newBuilder();
+                        for (int i = 0; i < results.size(); i++) {
+                            ListedOffset.Builder offset = ListedOffset.newBuilder()
+                                    .setTarget(request.getPartitions(i).getTarget());
+                            results.get(i).match(offset::setOffset, GrpcErrors.into(offset::setError));
+                            response.addOffsets(offset);
+                        }
+                        return response.build();
+                    });
+        });
+    }
+
+    private Forwarding<Long> forwarding(ListOffsetsRequest request) {
+        return (leaderId, indexes, timeoutNanos) -> {
+            ListOffsetsRequest.Builder forwarded =
+                    request.toBuilder().clearPartitions().setNoForward(true);
+            indexes.forEach(index -> forwarded.addPartitions(request.getPartitions(index)));
+            return channels.call(leaderId, FetchServiceGrpc.getListOffsetsMethod(), forwarded.build(), timeoutNanos)
+                    .thenApply(response -> response.getOffsetsList().stream()
+                            .map(FetchService::result)
+                            .toList());
+        };
+    }
+
+    private static Result<Long> result(ListedOffset offset) {
+        return offset.hasOffset() ? new Result.Ok<>(offset.getOffset()) : GrpcErrors.toResult(offset.getError());
+    }
+
+    private static FetchApi.OffsetQuery query(ListOffsetsPartition query) {
+        FetchApi.OffsetKind kind = switch (query.getQueryCase()) {
+            case EARLIEST -> FetchApi.OffsetKind.EARLIEST;
+            case LATEST -> FetchApi.OffsetKind.LATEST;
+            case TIMESTAMP_MS -> FetchApi.OffsetKind.TIMESTAMP;
+            case QUERY_NOT_SET -> FetchApi.OffsetKind.UNSPECIFIED;
+        };
+        return new FetchApi.OffsetQuery(CommonMessages.partition(query.getTarget()), kind, query.getTimestampMs());
+    }
+
+    private static FetchApi.Request request(FetchRequest request) throws FailureException {
+        boolean linearizable = switch (request.getConsistency()) {
+            case FETCH_CONSISTENCY_UNSPECIFIED, FETCH_CONSISTENCY_LEADER -> false;
+            case FETCH_CONSISTENCY_LINEARIZABLE -> true;
+            case UNRECOGNIZED ->
+                throw Failure.of(
+                                ErrorReason.UNSUPPORTED_VERSION,
+                                "unknown consistency level; use LEADER or LINEARIZABLE")
+                        .toException();
+        };
+        List<FetchApi.Partition> partitions = new ArrayList<>(request.getPartitionsCount());
+        for (FetchPartition partition : request.getPartitionsList()) {
+            partitions.add(new FetchApi.Partition(
+                    CommonMessages.partition(partition.getTarget()),
+                    partition.getOffset(),
+                    partition.getMaxBytes(),
+                    partition.getLeaderEpoch()));
+        }
+        return new FetchApi.Request(
+                partitions, request.getMaxWaitMs(), request.getMinBytes(), request.getMaxBytes(), linearizable);
+    }
+
+    private static boolean isEncoded(RecordFormat format) throws FailureException {
+        return switch (format) {
+            case RECORD_FORMAT_UNSPECIFIED, RECORD_FORMAT_RECORDS -> false;
+            case RECORD_FORMAT_ENCODED -> true;
+            case UNRECOGNIZED ->
+                throw Failure.of(ErrorReason.INVALID_REQUEST, "unknown record format; use RECORDS or ENCODED")
+                        .toException();
+        };
+    }
+
+    private static FetchResponse response(
+            FetchRequest request, List<Result<FetchedRecords>> results, boolean encoded, long maxBytes) {
+        FetchResponse.Builder response = FetchResponse.newBuilder();
+        long decodedBytes = 0;
+        for (int i = 0; i < results.size(); i++) {
+            FetchPartition requested = request.getPartitions(i);
+            FetchedPartition.Builder partition = FetchedPartition.newBuilder().setTarget(requested.getTarget());
+            try {
+                FetchedData data = chunk(
+                                results.get(i).orThrow(),
+                                requested.getOffset(),
+                                encoded,
+                                maxBytes - decodedBytes,
+                                decodedBytes == 0)
+                        .data();
+                decodedBytes += data.getRecords().getSerializedSize();
+                partition.setData(data);
+            } catch (FailureException e) {
+                partition.setError(GrpcErrors.toPartitionError(e.failure()));
+            }
+            response.addPartitions(partition);
+        }
+        return response.build();
+    }
+
+    private record Chunk(FetchedData data, long nextOffset) {}
+    /** @param maxBytes limits decoded records only; encoded batches were limited when they were read */
+    private static Chunk chunk(
+            FetchedRecords records, long fromOffset, boolean encoded, long maxBytes, boolean atLeastOne)
+            throws FailureException {
+        FetchedData.Builder data = FetchedData.newBuilder()
+                .setHighWatermark(records.highWatermark())
+                .setLogStartOffset(records.logStartOffset())
+                .setLeaderEpoch(records.leaderEpoch());
+        if (encoded) {
+            records.batches().forEach(batch -> data.addEncodedBatches(RecordDecoder.bytes(batch)));
+            return new Chunk(data.build(), records.nextOffset());
+        }
+        RecordDecoder.Decoded decoded = RecordDecoder.decode(records.batches(), fromOffset, maxBytes, atLeastOne);
+        return new Chunk(data.setRecords(decoded.records()).build(), decoded.nextOffset());
+    }
+}

@@ -1,0 +1,87 @@
+package dev.balsa.broker.grpc;
+
+import dev.balsa.broker.cluster.health.ClusterHealth;
+import dev.balsa.broker.cluster.health.PartitionHealth;
+import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.proto.v1.DescribeReplicationResponse;
+import dev.balsa.proto.v1.GetClusterResponse;
+import dev.balsa.proto.v1.PartitionReplication;
+import dev.balsa.proto.v1.TopicPartition;
+import java.util.List;
+
+/** Converts the results of health checks to {@code balsa.v1} responses. */
+final class HealthMessages {
+    private HealthMessages() {}
+
+    static GetClusterResponse cluster(String clusterId, ClusterHealth health) {
+        GetClusterResponse.Builder response = GetClusterResponse.newBuilder()
+                .setClusterId(clusterId)
+                .setControllerId(health.controller().leaderId())
+                .setControllerEpoch(health.controller().term())
+                .setMetadataVersion(health.image().version())
+                .setTopics(health.image().topics().size())
+                .setPartitions(health.partitions().size())
+                .setHealthy(health.isHealthy());
+        for (PartitionHealth partition : health.partitions()) {
+            if (!partition.hasLeader()) {
+                response.addLeaderless(target(partition));
+            }
+            if (partition.isUnderReplicated()) {
+                response.addUnderReplicated(target(partition));
+            }
+        }
+        if (health.controller().isUnderReplicated()) {
+            response.addUnderReplicated(target(health.controller()));
+        }
+        for (ClusterHealth.Broker broker : health.brokers()) {
+            BrokerRegistration registration = broker.registration();
+            response.addBrokersBuilder()
+                    .setId(registration.id())
+                    .setEndpoint(registration.endpoint())
+                    .setPeerEndpoint(registration.peerEndpoint())
+                    .setIncarnation(registration.incarnation().toString())
+                    .setAlive(broker.alive())
+                    .setControllerVoter(broker.controllerVoter())
+                    .setLastContactMs(broker.lastContactMs())
+                    .setLeaders(broker.leaders())
+                    .setReplicas(broker.replicas())
+                    .setDisk(broker.disk().state())
+                    .setDamagedRanges(broker.disk().corruptRanges())
+                    .setRepairedRanges(broker.disk().repairedRanges());
+        }
+        for (ClusterHealth.Problem problem : health.problems()) {
+            response.addProblemsBuilder()
+                    .setKind(problem.kind().name())
+                    .setBrokerId(problem.brokerId())
+                    .setMessage(problem.message());
+        }
+        return response.build();
+    }
+
+    static DescribeReplicationResponse replication(List<PartitionHealth> partitions) {
+        DescribeReplicationResponse.Builder response = DescribeReplicationResponse.newBuilder();
+        for (PartitionHealth partition : partitions) {
+            PartitionReplication.Builder wire = response.addPartitionsBuilder()
+                    .setPartition(partition.id().partition())
+                    .setLeaderId(partition.leaderId())
+                    .setLeaderEpoch(partition.term())
+                    .setLogStartOffset(partition.logStartOffset())
+                    .setHighWatermark(partition.highWatermark());
+            for (PartitionHealth.Replica replica : partition.replicas()) {
+                wire.addReplicasBuilder()
+                        .setBrokerId(replica.id().brokerId())
+                        .setState(replica.state().name())
+                        .setMatchIndex(replica.matchIndex())
+                        .setLagEntries(replica.lagEntries())
+                        .setLastContactMs(replica.lastContactMs());
+            }
+        }
+        return response.build();
+    }
+
+    private static TopicPartition.Builder target(PartitionHealth partition) {
+        return TopicPartition.newBuilder()
+                .setTopic(partition.id().topic())
+                .setPartition(partition.id().partition());
+    }
+}

@@ -1,0 +1,102 @@
+package dev.balsa.broker.grpc;
+
+import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.api.MaintenanceApi;
+import dev.balsa.broker.api.RedirectException;
+import dev.balsa.broker.cluster.recovery.LostGroup;
+import dev.balsa.broker.cluster.recovery.RecoveryOutcome;
+import dev.balsa.broker.cluster.recovery.RecoveryStep;
+import dev.balsa.broker.cluster.recovery.Survivor;
+import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.peer.MaintenanceClient;
+import dev.balsa.broker.protocol.CommonMessages;
+import dev.balsa.proto.v1.GetFeaturesRequest;
+import dev.balsa.proto.v1.GetFeaturesResponse;
+import dev.balsa.proto.v1.MaintenanceServiceGrpc;
+import dev.balsa.proto.v1.RecoverClusterRequest;
+import dev.balsa.proto.v1.RecoverClusterResponse;
+import dev.balsa.proto.v1.UpgradeFeaturesRequest;
+import dev.balsa.proto.v1.UpgradeFeaturesResponse;
+import io.grpc.MethodDescriptor;
+import io.grpc.stub.StreamObserver;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Serves feature level and recovery requests, forwarding them at most once over the peer network. */
+public final class MaintenanceService extends MaintenanceServiceGrpc.MaintenanceServiceImplBase {
+    private final MaintenanceApi api;
+    private final @Nullable MaintenanceClient peers;
+    /** @param peers null on the peer listener, whose requests have been forwarded already */
+    public MaintenanceService(MaintenanceApi api, @Nullable MaintenanceClient peers) {
+        this.api = api;
+        this.peers = peers;
+    }
+
+    @Override
+    public void getFeatures(GetFeaturesRequest request, StreamObserver<GetFeaturesResponse> observer) {
+        serve(
+                observer,
+                MaintenanceServiceGrpc.getGetFeaturesMethod(),
+                request,
+                call -> api.describeFeatures(call).thenApply(MaintenanceService::features));
+    }
+
+    @Override
+    public void upgradeFeatures(UpgradeFeaturesRequest request, StreamObserver<UpgradeFeaturesResponse> observer) {
+        serve(
+                observer,
+                MaintenanceServiceGrpc.getUpgradeFeaturesMethod(),
+                request,
+                call -> api.upgradeFeatures(call, request.getLevel())
+                        .thenApply(_ -> UpgradeFeaturesResponse.getDefaultInstance()));
+    }
+
+    @Override
+    public void recoverCluster(RecoverClusterRequest request, StreamObserver<RecoverClusterResponse> observer) {
+        serve(
+                observer,
+                MaintenanceServiceGrpc.getRecoverClusterMethod(),
+                request,
+                call -> api.recover(call, request.getExecute(), Set.copyOf(request.getLostBrokersList()))
+                        .thenApply(MaintenanceService::response));
+    }
+
+    private <Q, R> void serve(
+            StreamObserver<R> observer, MethodDescriptor<Q, R> method, Q request, GrpcCall.Handler<R> handler) {
+        GrpcCall.serve(
+                observer,
+                call -> handler.handle(call)
+                        .exceptionallyCompose(
+                                error -> peers != null && Futures.cause(error) instanceof RedirectException redirect
+                                        ? peers.forward(redirect.brokerId(), method, request)
+                                        : CompletableFuture.failedFuture(error)));
+    }
+
+    private static GetFeaturesResponse features(MaintenanceApi.Features features) {
+        GetFeaturesResponse.Builder response = GetFeaturesResponse.newBuilder().setLevel(features.level());
+        for (BrokerRegistration broker : features.brokers()) {
+            response.addBrokersBuilder()
+                    .setBrokerId(broker.id())
+                    .setMinLevel(broker.features().min())
+                    .setMaxLevel(broker.features().max());
+        }
+        return response.build();
+    }
+
+    private static RecoverClusterResponse response(RecoveryOutcome.Progress progress) {
+        RecoverClusterResponse.Builder response = RecoverClusterResponse.newBuilder()
+                .setComplete(progress.complete())
+                .addAllUnreachableBrokers(progress.unreachableBrokers());
+        for (LostGroup group : progress.groups()) {
+            Survivor source = group.source();
+            response.addPartitionsBuilder()
+                    .setTarget(CommonMessages.target(group.partition()))
+                    .addAllLostVoters(group.lostVoters())
+                    .setSourceBroker(source == null ? -1 : source.id().brokerId())
+                    .setEndOffset(source == null ? 0 : source.endOffset())
+                    .setBlockedBy(group.step() instanceof RecoveryStep.Blocked(String reason) ? reason : "");
+        }
+        return response.build();
+    }
+}

@@ -1,0 +1,156 @@
+package dev.balsa.broker.grpc;
+
+import dev.balsa.broker.api.BrokerIdentity;
+import dev.balsa.broker.api.GroupOffset;
+import dev.balsa.broker.api.OffsetApi;
+import dev.balsa.broker.api.OffsetReset;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.group.state.CommittedOffset;
+import dev.balsa.broker.peer.Forwarder;
+import dev.balsa.broker.protocol.CommonMessages;
+import dev.balsa.broker.protocol.GrpcErrors;
+import dev.balsa.broker.topic.PartitionId;
+import dev.balsa.proto.v1.CommitOffsetsRequest;
+import dev.balsa.proto.v1.CommitOffsetsResponse;
+import dev.balsa.proto.v1.DeleteOffsetsRequest;
+import dev.balsa.proto.v1.DeleteOffsetsResponse;
+import dev.balsa.proto.v1.FetchOffsetsRequest;
+import dev.balsa.proto.v1.FetchOffsetsResponse;
+import dev.balsa.proto.v1.FetchedOffset;
+import dev.balsa.proto.v1.OffsetServiceGrpc;
+import dev.balsa.proto.v1.ResetOffset;
+import dev.balsa.proto.v1.ResetOffsetsRequest;
+import dev.balsa.proto.v1.ResetOffsetsResponse;
+import io.grpc.stub.StreamObserver;
+import java.util.List;
+import java.util.Objects;
+
+/** Adapts {@link OffsetApi} to gRPC, and forwards requests to the group's coordinator. */
+final class OffsetService extends OffsetServiceGrpc.OffsetServiceImplBase {
+    private final BrokerIdentity identity;
+    private final OffsetApi api;
+    private final Forwarder forwarder;
+
+    OffsetService(BrokerIdentity identity, OffsetApi api, Forwarder forwarder) {
+        this.identity = identity;
+        this.api = api;
+        this.forwarder = forwarder;
+    }
+
+    @Override
+    public void commitOffsets(CommitOffsetsRequest request, StreamObserver<CommitOffsetsResponse> observer) {
+        GrpcCall.serve(observer, forwarder, OffsetServiceGrpc.getCommitOffsetsMethod(), request, call -> {
+            identity.checkCluster(request.getClusterId());
+            return api.commit(call, GroupMessages.commit(request), request.getSerializedSize())
+                    .thenApply(errors -> {
+                        CommitOffsetsResponse.Builder response = CommitOffsetsResponse.newBuilder();
+                        for (int i = 0; i < request.getOffsetsCount(); i++) {
+                            var offset = response.addOffsetsBuilder()
+                                    .setTarget(request.getOffsets(i).getTarget());
+                            errors.get(i).ifPresent(GrpcErrors.into(offset::setError));
+                        }
+                        return response.build();
+                    });
+        });
+    }
+
+    @Override
+    public void fetchOffsets(FetchOffsetsRequest request, StreamObserver<FetchOffsetsResponse> observer) {
+        List<PartitionId> partitions = CommonMessages.partitions(request.getPartitionsList());
+        GrpcCall.serve(
+                observer,
+                forwarder,
+                OffsetServiceGrpc.getFetchOffsetsMethod(),
+                request,
+                call -> api.fetch(call, request.getGroup(), partitions).thenApply(OffsetService::fetchResponse));
+    }
+
+    @Override
+    public void resetOffsets(ResetOffsetsRequest request, StreamObserver<ResetOffsetsResponse> observer) {
+        GrpcCall.serve(observer, forwarder, OffsetServiceGrpc.getResetOffsetsMethod(), request, call -> {
+            identity.checkCluster(request.getClusterId());
+            return api.reset(call, reset(request)).thenApply(OffsetService::resetResponse);
+        });
+    }
+
+    @Override
+    public void deleteOffsets(DeleteOffsetsRequest request, StreamObserver<DeleteOffsetsResponse> observer) {
+        GrpcCall.serve(observer, forwarder, OffsetServiceGrpc.getDeleteOffsetsMethod(), request, call -> {
+            identity.checkCluster(request.getClusterId());
+            List<PartitionId> partitions = CommonMessages.partitions(request.getPartitionsList());
+            return api.delete(call, request.getGroup(), partitions, request.getSerializedSize())
+                    .thenApply(errors -> {
+                        DeleteOffsetsResponse.Builder response = DeleteOffsetsResponse.newBuilder();
+                        for (int i = 0; i < errors.size(); i++) {
+                            var offset = response.addOffsetsBuilder().setTarget(request.getPartitions(i));
+                            errors.get(i).ifPresent(GrpcErrors.into(offset::setError));
+                        }
+                        return response.build();
+                    });
+        });
+    }
+
+    private static FetchOffsetsResponse fetchResponse(List<GroupOffset> offsets) {
+        FetchOffsetsResponse.Builder response = FetchOffsetsResponse.newBuilder();
+        for (GroupOffset offset : offsets) {
+            FetchedOffset.Builder message = response.addOffsetsBuilder()
+                    .setTarget(CommonMessages.target(offset.partition()))
+                    .setTopicId(Objects.toString(offset.topicId(), ""));
+            CommittedOffset committed = offset.committed();
+            if (committed != null) {
+                message.setOffset(committed.offset())
+                        .setMetadata(committed.metadata())
+                        .setCommittedAtMs(committed.committedAtMs());
+                if (committed.leaderEpoch() != CommittedOffset.NO_EPOCH) {
+                    message.setLeaderEpoch(committed.leaderEpoch());
+                }
+            }
+        }
+        return response.build();
+    }
+
+    private static OffsetReset reset(ResetOffsetsRequest request) throws FailureException {
+        return switch (request.getToCase()) {
+            case EARLIEST -> reset(request, OffsetReset.Strategy.EARLIEST, 0);
+            case LATEST -> reset(request, OffsetReset.Strategy.LATEST, 0);
+            case OFFSET -> reset(request, OffsetReset.Strategy.OFFSET, request.getOffset());
+            case TIMESTAMP_MS -> reset(request, OffsetReset.Strategy.TIMESTAMP, request.getTimestampMs());
+            case DURATION_MS -> reset(request, OffsetReset.Strategy.DURATION, request.getDurationMs());
+            case SHIFT_BY -> reset(request, OffsetReset.Strategy.SHIFT, request.getShiftBy());
+            case CURRENT -> reset(request, OffsetReset.Strategy.CURRENT, 0);
+            case TO_NOT_SET ->
+                throw Failure.of(
+                                ErrorReason.INVALID_REQUEST,
+                                "the reset has no target; set earliest, latest, offset, timestamp_ms, duration_ms,"
+                                        + " shift_by or current")
+                        .toException();
+        };
+    }
+
+    private static OffsetReset reset(ResetOffsetsRequest request, OffsetReset.Strategy strategy, long value) {
+        List<PartitionId> partitions = CommonMessages.partitions(request.getPartitionsList());
+        return new OffsetReset(
+                request.getGroup(), request.getTopicsList(), partitions, strategy, value, request.getValidateOnly());
+    }
+
+    private static ResetOffsetsResponse resetResponse(List<OffsetReset.Change> changes) {
+        ResetOffsetsResponse.Builder response = ResetOffsetsResponse.newBuilder();
+        for (OffsetReset.Change change : changes) {
+            ResetOffset.Builder message = response.addOffsetsBuilder()
+                    .setTarget(CommonMessages.target(change.before().partition()));
+            CommittedOffset committed = change.before().committed();
+            if (committed != null) {
+                message.setOldOffset(committed.offset());
+            }
+            change.after()
+                    .match(
+                            after -> message.setNewOffset(after.offset())
+                                    .setLogStartOffset(after.logStartOffset())
+                                    .setHighWatermark(after.highWatermark()),
+                            GrpcErrors.into(message::setError));
+        }
+        return response.build();
+    }
+}

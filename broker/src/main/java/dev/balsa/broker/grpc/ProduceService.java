@@ -1,0 +1,227 @@
+package dev.balsa.broker.grpc;
+
+import dev.balsa.broker.api.BrokerIdentity;
+import dev.balsa.broker.api.Forwarding;
+import dev.balsa.broker.api.ProduceApi;
+import dev.balsa.broker.api.ProduceSession;
+import dev.balsa.broker.api.Result;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.partition.Acks;
+import dev.balsa.broker.partition.ProduceOutcome;
+import dev.balsa.broker.peer.BrokerChannels;
+import dev.balsa.broker.protocol.CommonMessages;
+import dev.balsa.broker.protocol.GrpcErrors;
+import dev.balsa.proto.v1.AckLevel;
+import dev.balsa.proto.v1.Appended;
+import dev.balsa.proto.v1.IndexedWriteResult;
+import dev.balsa.proto.v1.InitProducerRequest;
+import dev.balsa.proto.v1.InitProducerResponse;
+import dev.balsa.proto.v1.PartitionWrite;
+import dev.balsa.proto.v1.PartitionWriteResult;
+import dev.balsa.proto.v1.ProduceRequest;
+import dev.balsa.proto.v1.ProduceResponse;
+import dev.balsa.proto.v1.ProduceServiceGrpc;
+import dev.balsa.proto.v1.ProduceStreamRequest;
+import dev.balsa.proto.v1.ProduceStreamResponse;
+import dev.balsa.proto.v1.TopicPartition;
+import dev.balsa.wire.transport.AliasedRequests;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/** Adapts {@link ProduceApi} to gRPC. Handlers run on network threads. */
+final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplBase {
+    private final BrokerIdentity identity;
+    private final ProduceApi api;
+    private final BrokerChannels channels;
+    private final BatchEncoder encoder;
+    /** @param wallClock supplies the timestamp of records that have none */
+    ProduceService(BrokerIdentity identity, ProduceApi api, BrokerChannels channels, InstantSource wallClock) {
+        this.identity = identity;
+        this.api = api;
+        this.channels = channels;
+        this.encoder = new BatchEncoder(wallClock);
+    }
+    /** Binds the service with a stream parser that copies each batch only once. */
+    ServerServiceDefinition definition() {
+        return AliasedRequests.of(
+                bindService(), ProduceServiceGrpc.getProduceStreamMethod(), ProduceStreamRequest.parser());
+    }
+
+    @Override
+    public void initProducer(InitProducerRequest request, StreamObserver<InitProducerResponse> observer) {
+        GrpcCall.serve(
+                observer,
+                call -> api.initProducer(call)
+                        .thenApply(id -> InitProducerResponse.newBuilder()
+                                .setProducerId(id)
+                                .build()));
+    }
+
+    @Override
+    public void produce(ProduceRequest request, StreamObserver<ProduceResponse> observer) {
+        GrpcCall.serve(observer, call -> {
+            identity.checkCluster(request.getClusterId());
+            ProduceApi.Request produce = request(
+                    request.getWritesList(), request.getAcks(), request.getTimeoutMs(), request.getSerializedSize());
+            return api.produce(call, produce, request.getNoForward() ? null : forwarding(request))
+                    .thenApply(results -> {
+                        ProduceResponse.Builder response = ProduceResponse.newBuilder();
+                        for (int i = 0; i < results.size(); i++) {
+                            response.addResults(message(request.getWrites(i).getTarget(), results.get(i)));
+                        }
+                        return response.build();
+                    });
+        });
+    }
+
+    private Forwarding<ProduceOutcome.Appended> forwarding(ProduceRequest request) {
+        return (leaderId, indexes, timeoutNanos) -> {
+            // The leader gets a shorter timeout, so that its response arrives before this call expires.
+            int timeoutMs = (int) Math.max(1, TimeUnit.NANOSECONDS.toMillis(timeoutNanos - timeoutNanos / 10));
+            ProduceRequest.Builder forwarded =
+                    request.toBuilder().clearWrites().setNoForward(true).setTimeoutMs(timeoutMs);
+            indexes.forEach(index -> forwarded.addWrites(request.getWrites(index)));
+            return channels.call(leaderId, ProduceServiceGrpc.getProduceMethod(), forwarded.build(), timeoutNanos)
+                    .thenApply(response -> response.getResultsList().stream()
+                            .map(ProduceService::result)
+                            .toList());
+        };
+    }
+
+    @Override
+    public StreamObserver<ProduceStreamRequest> produceStream(StreamObserver<ProduceStreamResponse> observer) {
+        var responses = (ServerCallStreamObserver<ProduceStreamResponse>) observer;
+        responses.disableAutoRequest();
+        GrpcCall call = new GrpcCall(observer);
+        return new StreamRequests(api.openSession(call, call, new StreamResponses(responses)));
+    }
+
+    private final class StreamRequests implements StreamObserver<ProduceStreamRequest> {
+        private final ProduceSession session;
+        private boolean clusterChecked;
+
+        StreamRequests(ProduceSession session) {
+            this.session = session;
+        }
+
+        @Override
+        public void onNext(ProduceStreamRequest request) {
+            try {
+                if (!clusterChecked) {
+                    identity.checkCluster(request.getClusterId());
+                    clusterChecked = true;
+                }
+                session.submit(
+                        request.getCorrelationId(),
+                        request(
+                                request.getWritesList(),
+                                request.getAcks(),
+                                request.getTimeoutMs(),
+                                request.getSerializedSize()));
+            } catch (FailureException | RuntimeException e) {
+                session.abort(e);
+            }
+        }
+
+        @Override
+        public void onError(Throwable thrown) {
+            session.cancel();
+        }
+
+        @Override
+        public void onCompleted() {
+            session.halfClose();
+        }
+    }
+
+    private record StreamResponses(ServerCallStreamObserver<ProduceStreamResponse> observer)
+            implements ProduceSession.Client {
+        @Override
+        public void requestNext() {
+            observer.request(1);
+        }
+
+        @Override
+        public void send(long correlationId, List<ProduceSession.WriteResult> results) {
+            ProduceStreamResponse.Builder response =
+                    ProduceStreamResponse.newBuilder().setCorrelationId(correlationId);
+            for (ProduceSession.WriteResult write : results) {
+                response.addResults(IndexedWriteResult.newBuilder()
+                        .setWriteIndex(write.index())
+                        .setResult(message(CommonMessages.target(write.partition()), write.result())));
+            }
+            observer.onNext(response.build());
+        }
+    }
+
+    private ProduceApi.Request request(List<PartitionWrite> messages, AckLevel level, int timeoutMs, int sizeBytes)
+            throws FailureException {
+        if (level == AckLevel.UNRECOGNIZED) {
+            throw Failure.of(ErrorReason.INVALID_REQUEST, "unknown acknowledgement level; use NONE, LEADER or QUORUM")
+                    .toException();
+        }
+        List<ProduceApi.Write> writes = new ArrayList<>(messages.size());
+        for (PartitionWrite write : messages) {
+            writes.add(new ProduceApi.Write(
+                    CommonMessages.partition(write.getTarget()),
+                    maxBatchBytes -> encoder.batch(write, maxBatchBytes),
+                    write.getLeaderEpoch(),
+                    write.getResume()));
+        }
+        return new ProduceApi.Request(writes, acks(level), timeoutMs, sizeBytes);
+    }
+
+    private static PartitionWriteResult message(TopicPartition target, Result<ProduceOutcome.Appended> result) {
+        PartitionWriteResult.Builder message = PartitionWriteResult.newBuilder().setTarget(target);
+        result.match(
+                appended -> message.setAppended(Appended.newBuilder()
+                        .setBaseOffset(appended.baseOffset())
+                        .setLastOffset(appended.lastOffset())
+                        .setAppendTimeMs(appended.appendTimeMs())
+                        .setLeaderEpoch(appended.leaderEpoch())
+                        .setLogStartOffset(appended.logStartOffset())
+                        .setReached(level(appended.reached()))
+                        .setDuplicate(appended.duplicate())),
+                GrpcErrors.into(message::setError));
+        return message.build();
+    }
+
+    private static Result<ProduceOutcome.Appended> result(PartitionWriteResult message) {
+        if (!message.hasAppended()) {
+            return GrpcErrors.toResult(message.getError());
+        }
+        Appended appended = message.getAppended();
+        return new Result.Ok<>(new ProduceOutcome.Appended(
+                appended.getBaseOffset(),
+                appended.getLastOffset(),
+                appended.getAppendTimeMs(),
+                appended.getLeaderEpoch(),
+                appended.getLogStartOffset(),
+                acks(appended.getReached()),
+                appended.getDuplicate()));
+    }
+
+    private static Acks acks(AckLevel level) {
+        return switch (level) {
+            case ACK_LEVEL_UNSPECIFIED, ACK_LEVEL_QUORUM -> Acks.QUORUM;
+            case ACK_LEVEL_LEADER -> Acks.LEADER;
+            case ACK_LEVEL_NONE -> Acks.NONE;
+            case UNRECOGNIZED -> throw new IllegalArgumentException("unknown acknowledgement level");
+        };
+    }
+
+    private static AckLevel level(Acks acks) {
+        return switch (acks) {
+            case NONE -> AckLevel.ACK_LEVEL_NONE;
+            case LEADER -> AckLevel.ACK_LEVEL_LEADER;
+            case QUORUM -> AckLevel.ACK_LEVEL_QUORUM;
+        };
+    }
+}

@@ -1,0 +1,183 @@
+package dev.balsa.broker.grpc.limits;
+
+import dev.balsa.broker.api.MemoryAccount;
+import io.grpc.Context;
+import io.grpc.MethodDescriptor.MethodType;
+import io.grpc.ServerStreamTracer;
+import io.grpc.Status;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks the memory and progress of one call. Its memory is released when the stream closes, that is, after the
+ * response has been written. Thread-safe; gRPC reports inbound bytes and the close on the event loop.
+ */
+public final class CallTracer extends ServerStreamTracer {
+    private static final Context.Key<CallTracer> KEY = Context.key("balsa-open-call");
+
+    /** A client has to send this much of a message to count as making progress. */
+    private static final long PROGRESS_BYTES = 16 << 10;
+
+    /** A whole message may take this multiple of the stall timeout. */
+    private static final int MESSAGE_TIMEOUT_FACTOR = 6;
+
+    private static final long NOT_WAITING = Long.MIN_VALUE;
+
+    private final ClientConnections connections;
+    private volatile @Nullable ClientConnection connection;
+    private @Nullable MemoryAccount account;
+    private volatile boolean isClosed;
+    private volatile boolean isParsedLater;
+    /** When the broker began to wait for the client to send or read, or {@link #NOT_WAITING}. */
+    private volatile long waitingSinceNanos = NOT_WAITING;
+
+    /** The bytes received of the current message. Event loop only. */
+    private long partialBytes;
+    /** When the current message began to arrive, or {@link #NOT_WAITING}. */
+    private volatile long messageSinceNanos = NOT_WAITING;
+
+    private volatile long lastProgressNanos = NOT_WAITING;
+    /** The bytes of complete messages that are queued for parsing. */
+    private final AtomicLong unparsedBytes = new AtomicLong();
+
+    CallTracer(ClientConnections connections) {
+        this.connections = connections;
+    }
+
+    /** Returns the tracer of the call on this thread, or an unlimited one if the server has no tracers. */
+    public static CallTracer current() {
+        CallTracer call = KEY.get();
+        return call == null ? new CallTracer(ClientConnections.unbounded()) : call;
+    }
+
+    /** The call's account, created once its connection is known. */
+    public synchronized MemoryAccount memory() {
+        if (account == null) {
+            account = new MemoryAccount(connections.budgets(), connection().shares);
+        }
+        return account;
+    }
+    /** Records whether the broker is waiting for the client. Repeated calls keep the original start time. */
+    public void setStalled(boolean stalled) {
+        if (stalled == (waitingSinceNanos == NOT_WAITING)) {
+            waitingSinceNanos = stalled ? connections.nowNanos() : NOT_WAITING;
+        }
+    }
+    /** Whether the client has failed to read, or to send the request of a unary call, for the timeout. */
+    boolean isStalled(long nowNanos, long timeoutNanos) {
+        long since = waitingSinceNanos;
+        return since != NOT_WAITING && nowNanos - since >= timeoutNanos;
+    }
+
+    /**
+     * Whether the current message has made no progress for the timeout, or is taking too long overall.
+     *
+     * @param readingSinceNanos when reads last resumed; earlier time does not count
+     */
+    boolean isMessageStalled(long nowNanos, long readingSinceNanos, long timeoutNanos) {
+        long since = messageSinceNanos;
+        if (since == NOT_WAITING) {
+            return false;
+        }
+        long begunNanos = since - readingSinceNanos > 0 ? since : readingSinceNanos;
+        return nowNanos - lastProgressNanos >= timeoutNanos
+                || nowNanos - begunNanos >= MESSAGE_TIMEOUT_FACTOR * timeoutNanos;
+    }
+
+    @Override
+    public Context filterContext(Context context) {
+        return context.withValue(KEY, this);
+    }
+
+    @Override
+    public void serverCallStarted(ServerCallInfo<?, ?> call) {
+        ClientConnection owner = call.getAttributes().get(ClientConnection.ATTRIBUTE);
+        if (owner == null) {
+            return;
+        }
+        attachTo(owner);
+        MethodType type = call.getMethodDescriptor().getType();
+        if (type.clientSendsOneMessage()) {
+            // A unary request is due now, whereas a stream may stay idle indefinitely.
+            setStalled(true);
+        }
+    }
+
+    @Override
+    public void inboundWireSize(long bytes) {
+        if (isClosed) {
+            return;
+        }
+        long before = partialBytes;
+        partialBytes = before + bytes;
+        connection().addPartialBytes(bytes);
+        if (before == 0 || partialBytes / PROGRESS_BYTES > before / PROGRESS_BYTES) {
+            long now = connections.nowNanos();
+            lastProgressNanos = now;
+            if (before == 0) {
+                messageSinceNanos = now;
+            }
+        }
+    }
+
+    @Override
+    public void inboundMessageRead(int sequence, long wireBytes, long plainBytes) {
+        setStalled(false);
+        long bytes = finishMessage();
+        if (isParsedLater) {
+            unparsedBytes.addAndGet(bytes);
+            connection().addUnparsedBytes(bytes);
+        }
+    }
+
+    /** Ends the current message, complete or aborted, and returns its size. */
+    private long finishMessage() {
+        long bytes = partialBytes;
+        partialBytes = 0;
+        messageSinceNanos = NOT_WAITING;
+        connection().addPartialBytes(-bytes);
+        return bytes;
+    }
+
+    /** Keeps complete messages charged until {@link #parsed}, since they queue for a worker thread. */
+    void parseLater() {
+        isParsedLater = true;
+    }
+
+    /** Records that all complete messages have left the network buffers. */
+    void parsed() {
+        connection().addUnparsedBytes(-unparsedBytes.getAndSet(0));
+    }
+
+    @Override
+    public void streamClosed(Status status) {
+        synchronized (this) {
+            memory().close();
+            isClosed = true;
+        }
+        finishMessage();
+        parsed();
+        connection().closed(this);
+    }
+
+    synchronized void attachTo(ClientConnection owner) {
+        if (!isClosed) {
+            connection = owner;
+            owner.opened(this);
+        }
+    }
+
+    private ClientConnection connection() {
+        ClientConnection known = connection;
+        return known == null ? standaloneConnection() : known;
+    }
+
+    private synchronized ClientConnection standaloneConnection() {
+        ClientConnection known = connection;
+        if (known == null) {
+            known = new ClientConnection("unknown", connections.nowNanos(), _ -> {});
+            connection = known;
+        }
+        return known;
+    }
+}

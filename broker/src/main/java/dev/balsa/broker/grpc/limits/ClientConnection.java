@@ -1,0 +1,110 @@
+package dev.balsa.broker.grpc.limits;
+
+import dev.balsa.broker.api.ClientMemory;
+import io.grpc.Attributes;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+
+/** The memory usage and open calls of one client connection. Thread-safe unless noted. */
+final class ClientConnection {
+    static final Attributes.Key<ClientConnection> ATTRIBUTE = Attributes.Key.create("balsa-client-connection");
+
+    /** A connection that uses less than this is never paused or evicted. */
+    static final long EXEMPT_BYTES = 16 << 10;
+
+    final ClientMemory.Shares shares = new ClientMemory.Shares();
+
+    private final String address;
+    private final Consumer<String> evict;
+    private final Set<CallTracer> openCalls = ConcurrentHashMap.newKeySet();
+    /** Confined to the event loop: it changes with every frame, so an atomic would be costly. */
+    private long partialBytes;
+
+    private final AtomicLong unparsedBytes = new AtomicLong();
+    private volatile long readingSinceNanos;
+    private volatile boolean isPaused;
+    private volatile boolean isLarge;
+
+    /**
+     * @param openedNanos on the monotonic clock
+     * @param evict closes the connection and sends the reason to the client
+     */
+    ClientConnection(String address, long openedNanos, Consumer<String> evict) {
+        this.address = address;
+        this.readingSinceNanos = openedNanos;
+        this.evict = evict;
+    }
+
+    void opened(CallTracer call) {
+        openCalls.add(call);
+    }
+
+    void closed(CallTracer call) {
+        openCalls.remove(call);
+    }
+
+    /** Adjusts the bytes of partially received messages. Event loop only. */
+    void addPartialBytes(long bytes) {
+        partialBytes += bytes;
+    }
+
+    /** Adjusts the bytes of complete messages that are queued for parsing. */
+    void addUnparsedBytes(long bytes) {
+        unparsedBytes.addAndGet(bytes);
+    }
+
+    /** The bytes of partial and unparsed messages. Event loop only. */
+    long inboundBytes() {
+        return partialBytes + unparsedBytes.get();
+    }
+
+    /** Records whether the connection's inbound bytes exceed {@link #EXEMPT_BYTES}. */
+    void setLarge(boolean large) {
+        isLarge = large;
+    }
+
+    boolean isLarge() {
+        return isLarge;
+    }
+
+    /** Reads are paused, so the client cannot make progress and does not count as stalled. */
+    void paused() {
+        isPaused = true;
+    }
+
+    /** Reads have resumed, which restarts the stall timeout. */
+    void resumed(long sinceNanos) {
+        readingSinceNanos = sinceNanos;
+        isPaused = false;
+    }
+
+    /** Whether any call has made no progress for the timeout. */
+    boolean isStalled(long nowNanos, long timeoutNanos) {
+        if (isPaused) {
+            return false;
+        }
+        long readingSince = readingSinceNanos;
+        if (nowNanos - readingSince < timeoutNanos) {
+            return false;
+        }
+        boolean withMessages = isLarge;
+        for (CallTracer call : openCalls) {
+            if (call.isStalled(nowNanos, timeoutNanos)
+                    || (withMessages && call.isMessageStalled(nowNanos, readingSince, timeoutNanos))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    void evict(String reason) {
+        evict.accept(reason);
+    }
+
+    @Override
+    public String toString() {
+        return address;
+    }
+}

@@ -1,0 +1,116 @@
+package dev.balsa.broker.grpc.limits;
+
+import dev.balsa.broker.api.ClientMemory;
+import dev.balsa.raft.runtime.MonotonicClock;
+import io.grpc.Metadata;
+import io.grpc.ServerStreamTracer;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tracks client connections and evicts stalled ones under memory pressure. Closing a connection is the only way
+ * to reclaim its unread responses and partial requests. Thread-safe.
+ */
+public final class ClientConnections {
+    private static final Logger LOG = LoggerFactory.getLogger(ClientConnections.class);
+
+    /** Long enough for a client that runs at a tenth of the broker's speed. */
+    private static final long STALL_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
+    /** Applies to connections whose partial messages keep other connections paused. */
+    private static final long SHORT_STALL_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+    private final MonotonicClock clock;
+    private final ClientMemory budgets;
+    private final InboundMemory inbound;
+    private final Set<ClientConnection> connections = ConcurrentHashMap.newKeySet();
+    private long nextCheckNanos;
+
+    /** @param inboundBytes limits the direct memory of partially received and unconsumed messages */
+    public ClientConnections(MonotonicClock clock, ClientMemory budgets, long inboundBytes) {
+        this.clock = clock;
+        this.budgets = budgets;
+        this.inbound = new InboundMemory(inboundBytes);
+        this.nextCheckNanos = clock.nanos();
+    }
+
+    static ClientConnections unbounded() {
+        return new ClientConnections(
+                () -> 0, ClientMemory.of(Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE), Long.MAX_VALUE);
+    }
+
+    ClientMemory budgets() {
+        return budgets;
+    }
+
+    InboundMemory inbound() {
+        return inbound;
+    }
+
+    long nowNanos() {
+        return clock.nanos();
+    }
+
+    /** Returns the tracer factory that accounts for a listener's calls. */
+    public ServerStreamTracer.Factory tracers() {
+        return new ServerStreamTracer.Factory() {
+            @Override
+            public ServerStreamTracer newServerStreamTracer(String fullMethodName, Metadata headers) {
+                return new CallTracer(ClientConnections.this);
+            }
+        };
+    }
+
+    void readsResumed(ClientConnection connection) {
+        connection.resumed(clock.nanos());
+    }
+
+    void opened(ClientConnection connection) {
+        connections.add(connection);
+    }
+
+    void closed(ClientConnection connection) {
+        connections.remove(connection);
+    }
+
+    /** Evicts stalled connections that use a budget that is running low. Call frequently, from one thread. */
+    public void evictSlowClients() {
+        long now = clock.nanos();
+        if (now - nextCheckNanos < 0) {
+            return;
+        }
+        nextCheckNanos = now + CHECK_INTERVAL_NANOS;
+        // Poll every budget, since polling clears its flag.
+        boolean responsesLow = budgets.responses().pollShortage();
+        boolean requestsLow = budgets.requests().pollShortage();
+        boolean inboundLow = inbound.isLow();
+        boolean othersPaused = inbound.isAnyPaused();
+        if (!responsesLow && !requestsLow && !inboundLow) {
+            return;
+        }
+        for (ClientConnection connection : connections) {
+            boolean blocksInbound = inboundLow && connection.isLarge();
+            boolean usesScarceMemory = blocksInbound
+                    || (responsesLow && connection.shares.responses().usedBytes() >= ClientConnection.EXEMPT_BYTES)
+                    || (requestsLow && connection.shares.requests().usedBytes() >= ClientConnection.EXEMPT_BYTES);
+            long timeoutNanos = blocksInbound && othersPaused ? SHORT_STALL_TIMEOUT_NANOS : STALL_TIMEOUT_NANOS;
+            if (usesScarceMemory && connection.isStalled(now, timeoutNanos)) {
+                evict(connection, TimeUnit.NANOSECONDS.toSeconds(timeoutNanos));
+            }
+        }
+    }
+
+    private static void evict(ClientConnection connection, long seconds) {
+        LOG.warn(
+                "Closing connection {}: it has stalled for {} s while other clients wait for memory",
+                connection,
+                seconds);
+        connection.evict("this broker is short of memory and has waited " + seconds
+                + " s for this client to read a response or finish a request; reconnect, and read responses"
+                + " promptly or request less at a time");
+    }
+}

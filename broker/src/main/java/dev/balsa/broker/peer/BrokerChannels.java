@@ -1,0 +1,37 @@
+package dev.balsa.broker.peer;
+
+import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.protocol.GrpcErrors;
+import dev.balsa.broker.protocol.UnaryCalls;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.MethodDescriptor;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** Channels to one of the listeners of the other brokers. Thread-safe and non-blocking. */
+public interface BrokerChannels {
+    int MAX_RESPONSE_BYTES = 64 << 20;
+    long UNKNOWN_ADDRESS_RETRY_MS = 200;
+    /** Returns a shared channel, or null if the broker's endpoint is unknown. */
+    @Nullable
+    Channel channel(int brokerId);
+    /** Makes a unary call. The future fails with a {@code FailureException}; see {@link GrpcErrors#ofForwarded}. */
+    default <Q, R> CompletableFuture<R> call(
+            int brokerId, MethodDescriptor<Q, R> method, Q request, long timeoutNanos) {
+        Channel channel = channel(brokerId);
+        if (channel == null) {
+            return Futures.failed(
+                    Failure.of(ErrorReason.NO_LEADER, "the address of broker " + brokerId + " is not known yet")
+                            .withRetryAfterMs(UNKNOWN_ADDRESS_RETRY_MS));
+        }
+        CallOptions options = CallOptions.DEFAULT
+                .withDeadlineAfter(timeoutNanos, TimeUnit.NANOSECONDS)
+                .withMaxInboundMessageSize(MAX_RESPONSE_BYTES);
+        return UnaryCalls.call(channel, method, options, request)
+                .exceptionallyCompose(thrown -> Futures.failed(GrpcErrors.ofForwarded(thrown, brokerId)));
+    }
+}

@@ -1,0 +1,135 @@
+package dev.balsa.broker.peer;
+
+import dev.balsa.broker.api.BrokerIdentity;
+import dev.balsa.broker.cluster.recovery.BrokerInspection;
+import dev.balsa.broker.cluster.recovery.LocalRecovery;
+import dev.balsa.broker.cluster.recovery.RecoveryPeers;
+import dev.balsa.broker.cluster.recovery.RecoveryStep;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.protocol.GrpcErrors;
+import dev.balsa.broker.protocol.UnaryCalls;
+import dev.balsa.proto.internal.v1.FenceRequest;
+import dev.balsa.proto.internal.v1.ForceQuorumsRequest;
+import dev.balsa.proto.internal.v1.InspectBrokerRequest;
+import dev.balsa.proto.internal.v1.RecoveryServiceGrpc;
+import dev.balsa.raft.ReplicaId;
+import io.grpc.CallOptions;
+import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
+
+/**
+ * Sends maintenance calls to other brokers' peer listeners. Each call opens its own connection: a shared channel in reconnect backoff would
+ * make a running broker look lost. Thread-safe.
+ */
+public final class MaintenanceClient implements RecoveryPeers {
+    private static final long STEP_TIMEOUT_MS = 3_000;
+    private static final long FORWARD_TIMEOUT_MS = 10_000;
+    private static final int MAX_RESPONSE_BYTES = 32 << 20;
+
+    private final BrokerIdentity identity;
+    private final LocalRecovery local;
+    private final IntFunction<String> endpoints;
+    private final CallChannels network;
+
+    /** @param endpoints maps a broker id to the host:port of its peer listener, or to an empty string if that is unknown */
+    public MaintenanceClient(
+            BrokerIdentity identity, LocalRecovery local, IntFunction<String> endpoints, CallChannels network) {
+        this.identity = identity;
+        this.local = local;
+        this.endpoints = endpoints;
+        this.network = network;
+    }
+
+    @Override
+    public CompletableFuture<Optional<BrokerInspection>> inspect(int brokerId) {
+        if (brokerId == identity.brokerId()) {
+            return local.inspect().thenApply(Optional::of);
+        }
+        return send(
+                        brokerId,
+                        RecoveryServiceGrpc.getInspectBrokerMethod(),
+                        InspectBrokerRequest.getDefaultInstance(),
+                        STEP_TIMEOUT_MS)
+                .handle((response, thrown) -> {
+                    if (thrown == null) {
+                        // The address of a lost machine may have been given to another broker.
+                        boolean isExpected = response.getClusterId().equals(identity.clusterId())
+                                && response.getDirectory().getBrokerId() == brokerId;
+                        return isExpected ? Optional.of(RecoveryMessages.decode(response)) : Optional.empty();
+                    }
+                    Status.Code code = Status.fromThrowable(thrown).getCode();
+                    if (code == Status.Code.UNAVAILABLE || code == Status.Code.DEADLINE_EXCEEDED) {
+                        return Optional.empty();
+                    }
+                    throw new CompletionException(failure(brokerId, thrown));
+                });
+    }
+
+    @Override
+    public CompletableFuture<?> fence(ReplicaId recipient, Collection<ReplicaId> directories) {
+        if (recipient.brokerId() == identity.brokerId()) {
+            return local.fence(recipient, directories);
+        }
+        FenceRequest request = FenceRequest.newBuilder()
+                .setRecipient(RecoveryMessages.encode(recipient))
+                .addAllDirectories(RecoveryMessages.encode(directories))
+                .build();
+        return call(recipient.brokerId(), RecoveryServiceGrpc.getFenceMethod(), request, STEP_TIMEOUT_MS);
+    }
+
+    @Override
+    public CompletableFuture<?> force(ReplicaId recipient, List<RecoveryStep.Force> groups) {
+        if (recipient.brokerId() == identity.brokerId()) {
+            return local.force(recipient, groups);
+        }
+        ForceQuorumsRequest request = ForceQuorumsRequest.newBuilder()
+                .setRecipient(RecoveryMessages.encode(recipient))
+                .addAllGroups(groups.stream().map(RecoveryMessages::encode).toList())
+                .build();
+        return call(recipient.brokerId(), RecoveryServiceGrpc.getForceQuorumsMethod(), request, STEP_TIMEOUT_MS);
+    }
+
+    /** Forwards a client's request; fails with {@link FailureException}. */
+    public <Q, R> CompletableFuture<R> forward(int brokerId, MethodDescriptor<Q, R> method, Q request) {
+        return call(brokerId, method, request, FORWARD_TIMEOUT_MS);
+    }
+
+    private <Q, R> CompletableFuture<R> call(int brokerId, MethodDescriptor<Q, R> method, Q request, long timeoutMs) {
+        return send(brokerId, method, request, timeoutMs)
+                .exceptionallyCompose(thrown -> CompletableFuture.failedFuture(failure(brokerId, thrown)));
+    }
+
+    private <Q, R> CompletableFuture<R> send(int brokerId, MethodDescriptor<Q, R> method, Q request, long timeoutMs) {
+        String endpoint = endpoints.apply(brokerId);
+        if (endpoint.isEmpty()) {
+            return CompletableFuture.failedFuture(Status.UNAVAILABLE.asRuntimeException());
+        }
+        ManagedChannel channel = network.open(endpoint);
+        CallOptions options = CallOptions.DEFAULT
+                .withDeadlineAfter(timeoutMs, TimeUnit.MILLISECONDS)
+                .withMaxInboundMessageSize(MAX_RESPONSE_BYTES);
+        CompletableFuture<R> response = UnaryCalls.call(channel, method, options, request);
+        var _ = response.whenComplete((_, _) -> channel.shutdownNow());
+        return response;
+    }
+
+    private static FailureException failure(int brokerId, Throwable thrown) {
+        Failure failure = Status.fromThrowable(thrown).getCode() == Status.Code.UNIMPLEMENTED
+                ? Failure.of(
+                        ErrorReason.NO_LEADER,
+                        "broker " + brokerId
+                                + " is still starting or runs an older version of Balsa; wait for it or upgrade it")
+                : GrpcErrors.ofForwarded(thrown, brokerId);
+        return failure.toException();
+    }
+}

@@ -1,0 +1,79 @@
+package dev.balsa.broker.peer;
+
+import dev.balsa.broker.api.GroupApi;
+import dev.balsa.broker.api.PartitionPositions;
+import dev.balsa.broker.api.Peers;
+import dev.balsa.broker.api.Result;
+import dev.balsa.broker.protocol.CommonMessages;
+import dev.balsa.broker.protocol.GrpcErrors;
+import dev.balsa.proto.internal.v1.GetPositionsRequest;
+import dev.balsa.proto.internal.v1.Position;
+import dev.balsa.proto.internal.v1.PositionQuery;
+import dev.balsa.proto.internal.v1.PositionServiceGrpc;
+import dev.balsa.proto.v1.GroupListing;
+import dev.balsa.proto.v1.GroupServiceGrpc;
+import dev.balsa.proto.v1.ListGroupsRequest;
+import dev.balsa.proto.v1.ListGroupsResponse;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Implements the application layer's queries to other brokers over gRPC.
+ *
+ * @param peers channels to peer listeners
+ * @param coordinators channels to client listeners
+ */
+public record PeerClient(BrokerChannels peers, BrokerChannels coordinators) implements Peers {
+    @Override
+    public CompletableFuture<List<Result<PartitionPositions.Position>>> positions(
+            int brokerId, List<PartitionPositions.Query> queries, long timeoutNanos) {
+        GetPositionsRequest.Builder request = GetPositionsRequest.newBuilder();
+        for (PartitionPositions.Query query : queries) {
+            PositionQuery.Builder message =
+                    PositionQuery.newBuilder().setTarget(CommonMessages.target(query.partition()));
+            query.ageFromOffset().ifPresent(message::setAgeFromOffset);
+            query.timestampMs().ifPresent(message::setTimestampMs);
+            request.addQueries(message);
+        }
+        return peers.call(brokerId, PositionServiceGrpc.getGetPositionsMethod(), request.build(), timeoutNanos)
+                .thenApply(response -> response.getPositionsList().stream()
+                        .map(PeerClient::position)
+                        .toList());
+    }
+
+    private static Result<PartitionPositions.Position> position(Position message) {
+        return message.hasError()
+                ? GrpcErrors.toResult(message.getError())
+                : new Result.Ok<>(new PartitionPositions.Position(
+                        message.getLogStartOffset(),
+                        message.getHighWatermark(),
+                        message.getAgeMs(),
+                        message.getTimestampOffset()));
+    }
+
+    @Override
+    public CompletableFuture<GroupApi.Page> listGroups(int brokerId, GroupApi.ListQuery query, long timeoutNanos) {
+        ListGroupsRequest.Builder request = ListGroupsRequest.newBuilder()
+                .setPageSize(query.pageSize())
+                .setPageToken(query.pageToken())
+                .setNoForward(true);
+        query.states().forEach(state -> request.addStates(CommonMessages.state(state)));
+        return coordinators
+                .call(brokerId, GroupServiceGrpc.getListGroupsMethod(), request.build(), timeoutNanos)
+                .thenApply(response -> page(response, query));
+    }
+
+    private static GroupApi.Page page(ListGroupsResponse response, GroupApi.ListQuery query) {
+        List<GroupApi.Listing> groups = new ArrayList<>();
+        for (GroupListing group : response.getGroupsList()) {
+            for (GroupApi.State state : query.states()) {
+                if (CommonMessages.state(state) == group.getState()) {
+                    groups.add(new GroupApi.Listing(
+                            group.getGroup(), state, group.getMembers(), group.getCoordinatorId()));
+                }
+            }
+        }
+        return new GroupApi.Page(groups, response.getUnreachablePartitionsList(), response.getNextPageToken());
+    }
+}

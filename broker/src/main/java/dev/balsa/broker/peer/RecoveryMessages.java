@@ -1,0 +1,124 @@
+package dev.balsa.broker.peer;
+
+import dev.balsa.broker.cluster.recovery.BrokerInspection;
+import dev.balsa.broker.cluster.recovery.RecoveryStep;
+import dev.balsa.broker.cluster.recovery.Survivor;
+import dev.balsa.proto.internal.v1.ForcedGroup;
+import dev.balsa.proto.internal.v1.InspectBrokerResponse;
+import dev.balsa.proto.internal.v1.InspectedReplica;
+import dev.balsa.proto.internal.v1.LogEntryId;
+import dev.balsa.proto.internal.v1.PlacedReplica;
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.core.LogTail;
+import dev.balsa.raft.log.EntryId;
+import java.util.Collection;
+import java.util.List;
+import java.util.UUID;
+
+/** Converts between the recovery types and {@code recovery.proto}. */
+final class RecoveryMessages {
+    private RecoveryMessages() {}
+
+    static InspectBrokerResponse encode(String clusterId, BrokerInspection broker) {
+        return InspectBrokerResponse.newBuilder()
+                .setClusterId(clusterId)
+                .setDirectory(encode(broker.directory()))
+                .setMetadataVersion(broker.metadataVersion())
+                .addAllFenced(encode(broker.fenced()))
+                .addAllReplicas(
+                        broker.replicas().stream().map(RecoveryMessages::encode).toList())
+                .build();
+    }
+
+    static ForcedGroup encode(RecoveryStep.Force force) {
+        return ForcedGroup.newBuilder()
+                .setGroupId(force.group().value())
+                .setExpectedLast(encode(force.expectedLast()))
+                .setTerm(force.term())
+                .addAllLearners(encode(force.learners()))
+                .build();
+    }
+
+    static List<PlacedReplica> encode(Collection<ReplicaId> ids) {
+        return ids.stream().map(RecoveryMessages::encode).toList();
+    }
+
+    static PlacedReplica encode(ReplicaId id) {
+        return PlacedReplica.newBuilder()
+                .setBrokerId(id.brokerId())
+                .setIncarnationHigh(id.incarnation().getMostSignificantBits())
+                .setIncarnationLow(id.incarnation().getLeastSignificantBits())
+                .build();
+    }
+
+    private static InspectedReplica encode(Survivor replica) {
+        InspectedReplica.Builder message = InspectedReplica.newBuilder()
+                .setGroupId(replica.group().value())
+                .setTerm(replica.term())
+                .setServing(replica.serving())
+                .setHalted(replica.halted())
+                .addAllVoters(encode(replica.voters()))
+                .setCommitIndex(replica.tail().commitIndex())
+                .setEndOffset(replica.endOffset());
+        replica.tail().termEnds().forEach(end -> message.addTermEnds(encode(end)));
+        if (replica.leader() != null) {
+            message.setLeader(encode(replica.leader()));
+        }
+        return message.build();
+    }
+
+    private static LogEntryId encode(EntryId id) {
+        return LogEntryId.newBuilder().setIndex(id.index()).setTerm(id.term()).build();
+    }
+
+    static BrokerInspection decode(InspectBrokerResponse message) {
+        ReplicaId directory = decode(message.getDirectory());
+        return new BrokerInspection(
+                directory,
+                message.getMetadataVersion(),
+                decode(message.getFencedList()),
+                message.getReplicasList().stream()
+                        .map(replica -> decode(directory, replica))
+                        .toList());
+    }
+
+    static RecoveryStep.Force decode(ReplicaId recipient, ForcedGroup message) {
+        return new RecoveryStep.Force(
+                new GroupId(message.getGroupId()),
+                recipient,
+                decode(message.getExpectedLast()),
+                message.getTerm(),
+                decode(message.getLearnersList()));
+    }
+
+    static List<ReplicaId> decode(List<PlacedReplica> messages) {
+        return messages.stream().map(RecoveryMessages::decode).toList();
+    }
+
+    static ReplicaId decode(PlacedReplica message) {
+        return new ReplicaId(
+                message.getBrokerId(), new UUID(message.getIncarnationHigh(), message.getIncarnationLow()));
+    }
+
+    private static Survivor decode(ReplicaId id, InspectedReplica message) {
+        return new Survivor(
+                new GroupId(message.getGroupId()),
+                id,
+                message.getTerm(),
+                message.hasLeader() ? decode(message.getLeader()) : null,
+                message.getServing(),
+                message.getHalted(),
+                decode(message.getVotersList()),
+                new LogTail(
+                        message.getCommitIndex(),
+                        message.getTermEndsList().stream()
+                                .map(RecoveryMessages::decode)
+                                .toList()),
+                message.getEndOffset());
+    }
+
+    private static EntryId decode(LogEntryId message) {
+        return new EntryId(message.getIndex(), message.getTerm());
+    }
+}

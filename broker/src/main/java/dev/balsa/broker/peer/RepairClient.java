@@ -1,0 +1,77 @@
+package dev.balsa.broker.peer;
+
+import com.google.protobuf.ByteString;
+import dev.balsa.broker.disk.EntrySource;
+import dev.balsa.log.entry.CorruptEntryException;
+import dev.balsa.log.entry.EntryFrame;
+import dev.balsa.proto.internal.v1.ReadEntriesRequest;
+import dev.balsa.proto.internal.v1.ReadEntriesResponse;
+import dev.balsa.proto.internal.v1.RepairServiceGrpc;
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.log.Entry;
+import io.grpc.Channel;
+import io.grpc.StatusRuntimeException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/** Fetches entries from another broker and verifies their checksums and indexes. Blocking. */
+public final class RepairClient implements EntrySource {
+    private static final long TIMEOUT_MS = 5_000;
+    private static final int MAX_RESPONSE_BYTES = EntryFrame.MAX_FRAME_BYTES + (1 << 20);
+
+    private final String clusterId;
+    private final BrokerChannels channels;
+
+    public RepairClient(String clusterId, BrokerChannels channels) {
+        this.clusterId = clusterId;
+        this.channels = channels;
+    }
+
+    @Override
+    public List<Entry> read(int brokerId, GroupId group, long fromIndex, long toIndex) throws IOException {
+        Channel channel = channels.channel(brokerId);
+        if (channel == null) {
+            throw new IOException("the peer's address is unknown");
+        }
+        ReadEntriesRequest request = ReadEntriesRequest.newBuilder()
+                .setClusterId(clusterId)
+                .setGroupId(group.value())
+                .setFromIndex(fromIndex)
+                .setToIndex(toIndex)
+                .build();
+        ReadEntriesResponse response;
+        try {
+            response = RepairServiceGrpc.newBlockingStub(channel)
+                    .withDeadlineAfter(TIMEOUT_MS, TimeUnit.MILLISECONDS)
+                    .withMaxInboundMessageSize(MAX_RESPONSE_BYTES)
+                    .readEntries(request);
+        } catch (StatusRuntimeException e) {
+            throw new IOException(e.getStatus().getCode() + ": " + e.getStatus().getDescription(), e);
+        }
+        List<Entry> entries = new ArrayList<>();
+        long index = fromIndex;
+        for (ByteString bytes : response.getEntriesList()) {
+            entries.add(verified(bytes, index, toIndex));
+            index++;
+        }
+        if (entries.isEmpty()) {
+            throw new IOException("the peer returned no entries");
+        }
+        return entries;
+    }
+
+    private static Entry verified(ByteString bytes, long index, long toIndex) throws IOException {
+        Entry entry;
+        try {
+            entry = EntryFrame.decode(bytes.asReadOnlyByteBuffer());
+        } catch (CorruptEntryException | IllegalArgumentException e) {
+            throw new IOException("the peer returned a corrupt entry: " + e.getMessage(), e);
+        }
+        if (entry.index() != index || index > toIndex || entry.sizeBytes() != bytes.size()) {
+            throw new IOException("the peer returned " + entry + " instead of entry " + index);
+        }
+        return entry;
+    }
+}

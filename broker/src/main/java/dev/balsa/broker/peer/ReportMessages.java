@@ -1,0 +1,134 @@
+package dev.balsa.broker.peer;
+
+import dev.balsa.broker.cluster.health.BrokerReport;
+import dev.balsa.log.StoreHealth;
+import dev.balsa.proto.internal.v1.GetReportResponse;
+import dev.balsa.proto.v1.DataDirectoryStatus;
+import dev.balsa.proto.v1.ListDataDirectoriesResponse;
+import dev.balsa.proto.v1.ListReplicasResponse;
+import dev.balsa.proto.v1.ReplicaStatus;
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.core.Role;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+
+/** Converts a {@link BrokerReport} to and from its wire form. */
+final class ReportMessages {
+    private ReportMessages() {}
+
+    static GetReportResponse encode(BrokerReport report) {
+        GetReportResponse.Builder wire = GetReportResponse.newBuilder()
+                .setSelf(encode(report.self()))
+                .setReady(report.ready())
+                .setMetadataVersion(report.metadataVersion())
+                .setDiskState(report.disk().state())
+                .setDiskStalled(report.disk().stalled())
+                .setCorruptRanges(report.disk().corruptRanges())
+                .setRepairedRanges(report.disk().repairedRanges())
+                .addAllUnreachablePeers(report.unreachablePeers())
+                .addAllDivergences(report.divergences());
+        report.replicas()
+                .forEach((group, replica) -> wire.addReplicas(encode(replica).setGroupId(group.value())));
+        return wire.build();
+    }
+
+    private static GetReportResponse.Replica.Builder encode(BrokerReport.Replica replica) {
+        GetReportResponse.Replica.Builder wire = GetReportResponse.Replica.newBuilder()
+                .setLeader(replica.leader())
+                .setTerm(replica.term())
+                .setCommitIndex(replica.commitIndex())
+                .setLogStartOffset(replica.logStartOffset())
+                .setHighWatermark(replica.highWatermark());
+        if (replica.haltReason() != null) {
+            wire.setHaltReason(replica.haltReason());
+        }
+        for (BrokerReport.Progress progress : replica.progress()) {
+            wire.addProgress(GetReportResponse.Progress.newBuilder()
+                    .setReplica(encode(progress.replica()))
+                    .setVoter(progress.voter())
+                    .setResponding(progress.responding())
+                    .setCaughtUp(progress.caughtUp())
+                    .setMatchIndex(progress.matchIndex())
+                    .setLastContactMs(progress.lastContactMs()));
+        }
+        return wire;
+    }
+
+    private static GetReportResponse.Identity.Builder encode(ReplicaId id) {
+        return GetReportResponse.Identity.newBuilder()
+                .setBrokerId(id.brokerId())
+                .setIncarnationHigh(id.incarnation().getMostSignificantBits())
+                .setIncarnationLow(id.incarnation().getLeastSignificantBits());
+    }
+
+    static BrokerReport decode(GetReportResponse wire) {
+        Map<GroupId, BrokerReport.Replica> replicas = new TreeMap<>();
+        wire.getReplicasList().forEach(replica -> replicas.put(new GroupId(replica.getGroupId()), decode(replica)));
+        return new BrokerReport(
+                decode(wire.getSelf()),
+                wire.getReady(),
+                wire.getMetadataVersion(),
+                new BrokerReport.Disk(
+                        wire.getDiskState(), wire.getDiskStalled(), wire.getCorruptRanges(), wire.getRepairedRanges()),
+                wire.getUnreachablePeersList(),
+                wire.getDivergencesList(),
+                replicas);
+    }
+
+    private static BrokerReport.Replica decode(GetReportResponse.Replica wire) {
+        return new BrokerReport.Replica(
+                wire.getLeader(),
+                wire.getTerm(),
+                wire.getCommitIndex(),
+                wire.getLogStartOffset(),
+                wire.getHighWatermark(),
+                wire.hasHaltReason() ? wire.getHaltReason() : null,
+                wire.getProgressList().stream().map(ReportMessages::decode).toList());
+    }
+
+    private static BrokerReport.Progress decode(GetReportResponse.Progress wire) {
+        return new BrokerReport.Progress(
+                decode(wire.getReplica()),
+                wire.getVoter(),
+                wire.getResponding(),
+                wire.getCaughtUp(),
+                wire.getMatchIndex(),
+                wire.getLastContactMs());
+    }
+
+    private static ReplicaId decode(GetReportResponse.Identity wire) {
+        return new ReplicaId(wire.getBrokerId(), new UUID(wire.getIncarnationHigh(), wire.getIncarnationLow()));
+    }
+
+    /** Builds the report of a broker whose release has no report service from its public listings. */
+    static BrokerReport fromListings(
+            ReplicaId self, ListReplicasResponse listed, ListDataDirectoriesResponse directories) {
+        Map<GroupId, BrokerReport.Replica> replicas = new TreeMap<>();
+        for (ReplicaStatus status : listed.getReplicasList()) {
+            Role role = Role.valueOf(status.getRole());
+            replicas.put(
+                    new GroupId(status.getGroupId()),
+                    new BrokerReport.Replica(
+                            role == Role.LEADER,
+                            status.getTerm(),
+                            status.getCommitIndex(),
+                            status.getLogStartOffset(),
+                            status.getHighWatermark(),
+                            role == Role.HALTED ? "see the broker's log" : null,
+                            List.of()));
+        }
+        StoreHealth worst = directories.getDirectoriesList().stream()
+                .map(directory -> StoreHealth.valueOf(directory.getState()))
+                .max(Comparator.naturalOrder())
+                .orElseThrow();
+        int corrupt = directories.getDirectoriesList().stream()
+                .mapToInt(DataDirectoryStatus::getDamagedRanges)
+                .sum();
+        return new BrokerReport(
+                self, true, 0, new BrokerReport.Disk(worst.name(), false, corrupt, 0), List.of(), List.of(), replicas);
+    }
+}

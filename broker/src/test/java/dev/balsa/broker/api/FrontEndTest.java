@@ -1,0 +1,141 @@
+package dev.balsa.broker.api;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.partition.Acks;
+import dev.balsa.broker.testing.Batches;
+import dev.balsa.broker.testing.ReplicaWorld;
+import dev.balsa.broker.topic.PartitionId;
+import dev.balsa.raft.GroupId;
+import dev.balsa.wire.record.ProducerStamp;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Uses the application layer as a front end without gRPC would. */
+class FrontEndTest implements RequestContext, LeaderLookup {
+    private static final PartitionId LOCAL = new PartitionId("orders", 0);
+    private static final PartitionId REMOTE = new PartitionId("logs", 0);
+    private static final LeaderAddress REMOTE_LEADER = new LeaderAddress(2, "broker2:9092", 5);
+
+    private final ReplicaWorld world = new ReplicaWorld();
+    private final ClientMemory budgets = ClientMemory.withDefaults();
+    private final MemoryAccount account = new MemoryAccount(budgets, new ClientMemory.Shares());
+    private final PartitionRouter router = new PartitionRouter(1, this, world.replicas);
+    private final ProduceApi produce =
+            new ProduceApi(router, (onId, _) -> onId.accept(1), budgets.produce(), world.clock);
+    private final FetchApi fetch = new FetchApi(router, world.clock, Runnable::run);
+    private Runnable cancelHandler = () -> {};
+
+    @BeforeEach
+    void lead() {
+        world.group.leadReady(1);
+    }
+
+    @Test
+    void longPollReturnsTheProducedBatchAndStaysChargedUntilTheAccountCloses() throws FailureException {
+        var fetched = longPoll();
+        var produced = produce.produce(this, request(LOCAL), null);
+        world.group.run();
+        assertFalse(fetched.isDone() || produced.isDone());
+
+        world.group.commitAll();
+        assertEquals(0, produced.resultNow().getFirst().orThrow().baseOffset());
+        FetchedRecords records = fetched.resultNow().getFirst().orThrow();
+        assertEquals(1, records.nextOffset());
+        assertEquals(
+                records.batches().getFirst().remaining(), budgets.responses().usedBytes());
+        account.close();
+        assertEquals(0, budgets.responses().usedBytes() + budgets.produce().usedBytes());
+    }
+
+    @Test
+    void cancellingALongPollCancelsItsFuture() throws FailureException {
+        var fetched = longPoll();
+        cancelHandler.run();
+        assertTrue(fetched.isCancelled());
+    }
+
+    @Test
+    void remotePartitionNamesItsLeaderWithoutForwarding() throws FailureException {
+        Failure failure =
+                failure(produce.produce(this, request(REMOTE), null).resultNow().getFirst());
+        assertEquals(ErrorReason.NOT_LEADER, failure.reason());
+        assertEquals(REMOTE_LEADER, failure.leader());
+    }
+
+    @Test
+    void incompleteForwardedResponseLeavesTheOutcomeUnknown() throws FailureException {
+        var produced =
+                produce.produce(this, request(REMOTE), (_, _, _) -> CompletableFuture.completedFuture(List.of()));
+        assertFalse(failure(produced.resultNow().getFirst()).definitelyNotWritten());
+    }
+
+    private CompletableFuture<List<Result<FetchedRecords>>> longPoll() throws FailureException {
+        var fetched = fetch.fetch(
+                this, new FetchApi.Request(List.of(new FetchApi.Partition(LOCAL, 0, 0, 0)), 10_000, 1, 0, false));
+        world.group.run();
+        return fetched;
+    }
+
+    private static ProduceApi.Request request(PartitionId partition) {
+        var write = new ProduceApi.Write(partition, _ -> Batches.bytes(ProducerStamp.NONE, "a"), 0, false);
+        return new ProduceApi.Request(List.of(write), Acks.QUORUM, 0, 100);
+    }
+
+    private static Failure failure(Result<?> result) {
+        return ((Result.Failed<?>) result).failure();
+    }
+
+    @Override
+    public Route find(PartitionId partition) {
+        return new Route.Known(new GroupId(10), REMOTE_LEADER);
+    }
+
+    @Override
+    public String endpoint(int brokerId) {
+        return REMOTE_LEADER.endpoint();
+    }
+
+    @Override
+    public String principal() {
+        return ANONYMOUS;
+    }
+
+    @Override
+    public String listener() {
+        return "test";
+    }
+
+    @Override
+    public String clientHost() {
+        return "";
+    }
+
+    @Override
+    public long remainingNanos() {
+        return Long.MAX_VALUE;
+    }
+
+    @Override
+    public boolean isCancelled() {
+        return false;
+    }
+
+    @Override
+    public void onCancel(Runnable handler) {
+        cancelHandler = handler;
+    }
+
+    @Override
+    public MemoryAccount memory() {
+        return account;
+    }
+}

@@ -1,0 +1,123 @@
+package dev.balsa.broker.grpc;
+
+import dev.balsa.broker.api.BrokerIdentity;
+import dev.balsa.broker.api.ByteBudget;
+import dev.balsa.broker.api.ClientMemory;
+import dev.balsa.broker.api.FetchApi;
+import dev.balsa.broker.api.LeaderLookup;
+import dev.balsa.broker.api.PartitionRouter;
+import dev.balsa.broker.api.ProduceApi;
+import dev.balsa.broker.api.ProducerIds;
+import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.grpc.limits.ClientConnections;
+import dev.balsa.broker.peer.BrokerChannels;
+import dev.balsa.broker.testing.ReplicaWorld;
+import dev.balsa.broker.topic.PartitionId;
+import dev.balsa.proto.v1.TopicPartition;
+import dev.balsa.raft.GroupId;
+import io.grpc.BindableService;
+import io.grpc.Channel;
+import io.grpc.ManagedChannel;
+import io.grpc.Server;
+import io.grpc.inprocess.InProcessChannelBuilder;
+import io.grpc.inprocess.InProcessServerBuilder;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Broker 1 with one replica, its services, and other brokers as in-process servers; everything runs in the test's thread. */
+final class GrpcFixture implements AutoCloseable, LeaderLookup, BrokerChannels {
+    static final String CLUSTER = "test-cluster";
+    static final TopicPartition TARGET =
+            TopicPartition.newBuilder().setTopic("orders").setPartition(0).build();
+
+    final ReplicaWorld world;
+    final ByteBudget budget;
+
+    private final ClientConnections connections;
+    /** If set, thrown by every leader lookup. */
+    @Nullable
+    RuntimeException bug;
+
+    final Map<PartitionId, Route> routes = new HashMap<>();
+    private final Map<Integer, Channel> others = new HashMap<>();
+    private final List<Server> servers = new ArrayList<>();
+    private final List<ManagedChannel> channels = new ArrayList<>();
+    final Channel channel;
+    private long nextProducerId = 1_000;
+
+    GrpcFixture() throws IOException {
+        this(new ReplicaWorld(), ClientMemory.withDefaults());
+    }
+
+    GrpcFixture(ReplicaWorld world, ClientMemory memory) throws IOException {
+        this.world = world;
+        this.connections = new ClientConnections(world.clock, memory, ClientMemory.DEFAULT_BYTES);
+        this.budget = memory.produce();
+        BrokerIdentity identity = new BrokerIdentity(CLUSTER, 1);
+        ProducerIds ids = (onId, failed) -> onId.accept(nextProducerId++);
+        PartitionRouter router = new PartitionRouter(1, this, world.replicas);
+        ProduceApi produceApi = new ProduceApi(router, ids, budget, world.clock);
+        FetchApi fetchApi = new FetchApi(router, world.clock, Runnable::run);
+        channel = serve(
+                new ProduceService(identity, produceApi, this, () -> Instant.ofEpochMilli(world.clock.millis()))
+                        ::definition,
+                new FetchService(identity, fetchApi, this, Runnable::run));
+        routes.put(id("orders", 0), known(1, LeaderAddress.UNKNOWN));
+    }
+
+    static PartitionId id(String topic, int partition) {
+        return new PartitionId(topic, partition);
+    }
+
+    static Route known(long group, LeaderAddress leader) {
+        return new Route.Known(new GroupId(group), leader);
+    }
+
+    /** Another broker with these services, which leads nothing by itself. */
+    void other(int brokerId, BindableService... services) throws IOException {
+        others.put(brokerId, serve(services));
+    }
+
+    Channel serve(BindableService... services) throws IOException {
+        String name = InProcessServerBuilder.generateName();
+        InProcessServerBuilder builder =
+                InProcessServerBuilder.forName(name).directExecutor().addStreamTracerFactory(connections.tracers());
+        for (BindableService service : services) {
+            builder.addService(service);
+        }
+        servers.add(builder.build().start());
+        ManagedChannel opened =
+                InProcessChannelBuilder.forName(name).directExecutor().build();
+        channels.add(opened);
+        return opened;
+    }
+
+    @Override
+    public Route find(PartitionId partition) {
+        if (bug != null) {
+            throw bug;
+        }
+        return routes.getOrDefault(partition, new Route.UnknownTopic());
+    }
+
+    @Override
+    public String endpoint(int brokerId) {
+        return "broker" + brokerId + ":9092";
+    }
+
+    @Override
+    public @Nullable Channel channel(int brokerId) {
+        return others.get(brokerId);
+    }
+
+    @Override
+    public void close() {
+        channels.forEach(ManagedChannel::shutdownNow);
+        servers.forEach(Server::shutdownNow);
+    }
+}

@@ -1,0 +1,85 @@
+package dev.balsa.broker.peer;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.api.RedirectException;
+import dev.balsa.broker.api.Result;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.protocol.GrpcErrors;
+import dev.balsa.proto.v1.DeleteTopicRequest;
+import dev.balsa.proto.v1.TopicServiceGrpc;
+import io.grpc.Channel;
+import io.grpc.MethodDescriptor;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+class ForwarderTest implements BrokerChannels {
+    private static final DeleteTopicRequest REQUEST =
+            DeleteTopicRequest.newBuilder().setName("orders").build();
+    private static final DeleteTopicRequest FORWARDED =
+            REQUEST.toBuilder().setNoForward(true).build();
+    private static final Failure REDIRECT =
+            Failure.of(ErrorReason.NOT_LEADER, "redirect").withLeader(new LeaderAddress(2, "broker2:9092", 1));
+
+    private final Forwarder forwarder = new Forwarder(this, 1);
+    private final List<Object> requests = new ArrayList<>();
+    private final List<CompletableFuture<?>> responses = new ArrayList<>();
+
+    @Test
+    void requestTravelsOneHop() {
+        assertNotForwarded(REDIRECT, FORWARDED);
+        assertFalse(follow(REDIRECT, REQUEST).isDone());
+        assertEquals(List.of(FORWARDED), requests);
+    }
+
+    @Test
+    void requestThatAReplicaHasProcessedIsNotForwarded() {
+        var response =
+                forwarder.followRedirect(REDIRECT.toException(), TopicServiceGrpc.getDeleteTopicMethod(), REQUEST, 1);
+        assertEquals(REDIRECT, Futures.failure(response.exceptionNow()));
+    }
+
+    @Test
+    void clientGetsTheRedirectWhileTooManyRequestsAreInFlight() {
+        assertFalse(follow(REDIRECT, REQUEST).isDone());
+        assertNotForwarded(REDIRECT, REQUEST);
+        responses.getFirst().completeExceptionally(REDIRECT.toException());
+        assertFalse(follow(REDIRECT, REQUEST).isDone());
+    }
+
+    @Test
+    void partitionErrorSurvivesTheHop() {
+        Failure failure = REDIRECT.withRetryAfterMs(7).with("key", "value");
+        for (Failure sent : List.of(failure, failure.withOutcomeUnknown())) {
+            assertEquals(new Result.Failed<>(sent), GrpcErrors.toResult(GrpcErrors.toPartitionError(sent)));
+        }
+    }
+
+    private void assertNotForwarded(Failure failure, DeleteTopicRequest request) {
+        assertEquals(failure, Futures.failure(follow(failure, request).exceptionNow()));
+    }
+
+    private CompletableFuture<?> follow(Failure failure, DeleteTopicRequest request) {
+        return forwarder.followRedirect(
+                new RedirectException(failure), TopicServiceGrpc.getDeleteTopicMethod(), request, 1);
+    }
+
+    @Override
+    public Channel channel(int brokerId) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public <Q, R> CompletableFuture<R> call(int brokerId, MethodDescriptor<Q, R> method, Q request, long timeoutNanos) {
+        CompletableFuture<R> response = new CompletableFuture<>();
+        requests.add(request);
+        responses.add(response);
+        return response;
+    }
+}
