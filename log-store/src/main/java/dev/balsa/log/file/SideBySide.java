@@ -113,6 +113,10 @@ public final class SideBySide {
             results.forEach(one -> one.handle((_, _) -> true).join());
             List<R> all = new ArrayList<>(items.size());
             for (CompletableFuture<R> one : results) {
+                if (one.isCancelled()) {
+                    // Cancelled because a later item failed; that failure is thrown below.
+                    continue;
+                }
                 if (one.isCompletedExceptionally()) {
                     throw failure(one.exceptionNow());
                 }

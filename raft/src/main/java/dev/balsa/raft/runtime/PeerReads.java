@@ -76,6 +76,10 @@ final class PeerReads {
         } else if (group.isGone(read.fromIndex())) {
             // Removed while it was being read. The core will bring the peer to where the log begins.
             unanswered.add(read);
+        } else if (group.log().diskState().isDamaged()) {
+            // Halting would outlast the repair of the corrupt range.
+            failuresInRow = 0;
+            unanswered.add(read);
         } else if (++failuresInRow >= FAILURES_TO_HALT) {
             group.fail("entries from " + read.fromIndex() + " on cannot be read for a peer", failure);
         } else {

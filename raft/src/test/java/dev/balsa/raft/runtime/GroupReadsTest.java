@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.core.RaftSettings;
+import dev.balsa.raft.log.DiskState;
 import dev.balsa.raft.log.Entry;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -111,6 +112,25 @@ class GroupReadsTest {
                 "another replica serves the peer",
                 5_000,
                 () -> lagging.listener(GROUP).texts().equals(texts));
+    }
+
+    @Test
+    void readFailuresDuringRepairDoNotHaltTheLeader() {
+        TestWorld world = world(3);
+        TestWorld.Broker leader = world.awaitLeader(GROUP);
+        TestWorld.Broker lagging = follower(world, leader);
+        world.kill(lagging);
+        List<String> texts = produce(world, leader);
+        // With corruption on every disk, the leader cannot transfer leadership.
+        DiskState corrupt = new DiskState(DiskState.Room.OPEN, true, false);
+        world.brokers.forEach(broker -> broker.store.log(GROUP).diskIs(corrupt));
+        leader.store.log(GROUP).failReads(5);
+        world.boot(lagging);
+        world.runUntil(
+                "the follower catches up",
+                5_000,
+                () -> lagging.listener(GROUP).texts().equals(texts));
+        assertNull(leader.listener(GROUP).haltReason);
     }
 
     @Test

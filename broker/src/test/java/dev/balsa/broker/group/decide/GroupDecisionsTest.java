@@ -15,11 +15,17 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.group.state.CommittedOffset;
+import dev.balsa.broker.group.state.GroupEvent;
 import dev.balsa.broker.group.state.GroupEvent.Cause;
 import dev.balsa.broker.group.state.PartitionKey;
+import dev.balsa.broker.group.state.Rebalance;
 import dev.balsa.broker.group.state.Subscription;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -352,6 +358,61 @@ class GroupDecisionsTest {
         coordinator.handle(leave("a"));
         assertNull(partFailure(remove));
         assertTrue(coordinator.group().offsets().isEmpty());
+    }
+
+    @Test
+    void repeatedCommitSequenceIsIgnoredButUnsequencedCommitsApply() throws FailureException {
+        coordinator.handle(join("a", "t"));
+        long epoch = coordinator.member("a").epoch();
+        coordinator.handle(coordinator.commit("a", epoch, 1, "t", 0, 20));
+        coordinator.handle(coordinator.commit("a", epoch, 1, "t", 0, 10));
+        assertEquals(20, offset(0));
+        assertNull(commit("a", 0, 30));
+        assertEquals(30, offset(0));
+    }
+
+    @Test
+    void rejectsOversizedCommits() {
+        var offset = new GroupRequest.Commit.Offset("t", null, 0, 1, -1, "m".repeat(GroupSettings.MAX_METADATA_BYTES));
+        assertRefused(
+                ErrorReason.INVALID_REQUEST,
+                new GroupRequest.Commit(GROUP, "", "", 0, 0, Collections.nCopies(10_001, offset)));
+        assertRefused(
+                ErrorReason.OFFSET_METADATA_TOO_LARGE,
+                new GroupRequest.Commit(GROUP, "", "", 0, 0, Collections.nCopies(257, offset)));
+    }
+
+    @Test
+    void resetsOffsetsOnlyInAnEmptyGroup() throws FailureException {
+        coordinator.handle(join("a", "t"));
+        var reset = new GroupRequest.SetOffsets(
+                GROUP, new TreeMap<>(Map.of(key(0), new CommittedOffset(7, -1, "", 0, 0, 0))));
+        assertRefused(ErrorReason.GROUP_NOT_EMPTY, reset);
+        coordinator.handle(leave("a"));
+        coordinator.handle(reset);
+        assertEquals(7, offset(0));
+    }
+
+    @Test
+    void subscriptionChangeTriggersRebalance() throws FailureException {
+        coordinator.topics.with("u", 1);
+        coordinator.handle(join("a", "t"));
+        coordinator.handle(join("a", "t", "u"));
+        assertTrue(coordinator.assigned("a").contains(coordinator.partition("u", 0)));
+        var rebalance = Collections.max(coordinator.group().history(), Comparator.comparingLong(Rebalance::epoch));
+        assertEquals(
+                GroupEvent.Cause.SUBSCRIPTION_CHANGED,
+                rebalance.events().getFirst().cause());
+        assertEquals(1, rebalance.moved());
+    }
+
+    @Test
+    void removingAMemberWithoutPartitionsAdvancesTheGroupEpoch() throws FailureException {
+        coordinator.handle(join("a", "t"));
+        coordinator.handle(join("idle", "missing"));
+        long epoch = coordinator.group().epoch();
+        coordinator.handle(leave("idle"));
+        assertEquals(epoch + 1, coordinator.group().epoch());
     }
 
     private void assertRefused(ErrorReason reason, GroupRequest request) {
