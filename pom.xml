@@ -31,11 +31,13 @@
     <project.reporting.outputEncoding>UTF-8</project.reporting.outputEncoding>
     <project.build.outputTimestamp>2025-01-01T00:00:00Z</project.build.outputTimestamp>
 
-    <!-- Servers run on 25; proto and client lower this to 17. -->
+    <!-- Servers need Java 25; the client-side modules target 17. -->
     <maven.compiler.release>25</maven.compiler.release>
     <balsa.lint>all,-processing,-serial,-classfile,-path</balsa.lint>
     <balsa.test.heap>1g</balsa.test.heap>
     <balsa.test.args></balsa.test.args>
+    <!-- JUnit tags that Surefire skips. The profile "long" clears it. -->
+    <excludedGroups>long</excludedGroups>
 
     <archunit.version>1.5.0</archunit.version>
     <awaitility.version>4.3.0</awaitility.version>
@@ -329,7 +331,7 @@
           <artifactId>maven-compiler-plugin</artifactId>
           <version>3.16.0</version>
           <configuration>
-            <!-- Forked, so that javac is the toolchain's and gets the exports Error Prone needs. -->
+            <!-- Forked, so that javac is the toolchain's and gets the exports Error Prone needs. It exits too soon to benefit from the C2 compiler. -->
             <fork>true</fork>
             <parameters>true</parameters>
             <showWarnings>true</showWarnings>
@@ -337,6 +339,8 @@
             <compilerArgs>
               <arg>-Xlint:${balsa.lint}</arg>
               <arg>-Werror</arg>
+              <arg>-J-XX:TieredStopAtLevel=1</arg>
+              <arg>-J-XX:+UseSerialGC</arg>
               <arg>-XDcompilePolicy=simple</arg>
               <arg>--should-stop=ifError=FLOW</arg>
               <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
@@ -370,10 +374,12 @@
             <execution>
               <id>default-testCompile</id>
               <configuration>
-                <!-- Tests are held to javac's lint and to Error Prone's errors; its opinions and null checks are for what is shipped. -->
+                <!-- Tests get javac's lint and Error Prone's errors, but not its warnings or NullAway. -->
                 <compilerArgs combine.self="override">
                   <arg>-Xlint:${balsa.lint}</arg>
                   <arg>-Werror</arg>
+                  <arg>-J-XX:TieredStopAtLevel=1</arg>
+                  <arg>-J-XX:+UseSerialGC</arg>
                   <arg>-XDcompilePolicy=simple</arg>
                   <arg>--should-stop=ifError=FLOW</arg>
                   <arg>-Xplugin:ErrorProne -XepDisableAllWarnings -Xep:NullAway:OFF</arg>
@@ -468,7 +474,7 @@
                 </requireMavenVersion>
                 <requireJavaVersion>
                   <version>[17,)</version>
-                  <message>Run Maven on Java 17 or newer and have a JDK 25 installed: compiler and tests use it through the toolchain. If it is not found by itself, set JAVA_HOME to it or name it in a toolchains file.</message>
+                  <message>Run Maven on Java 17 or newer and have a JDK 25 or newer installed: compiler and tests use it through the toolchain. If it is not found by itself, set JAVA_HOME to it or name it in a toolchains file.</message>
                 </requireJavaVersion>
                 <banDuplicatePomDependencyVersions/>
               </rules>
@@ -486,7 +492,7 @@
               <goal>select-jdk-toolchain</goal>
             </goals>
             <configuration>
-              <version>[25,26)</version>
+              <version>[25,)</version>
             </configuration>
           </execution>
         </executions>
@@ -495,6 +501,13 @@
   </build>
 
   <profiles>
+    <!-- Adds the tests that are slow or need root. -->
+    <profile>
+      <id>long</id>
+      <properties>
+        <excludedGroups/>
+      </properties>
+    </profile>
     <!-- The formatter parses with the JVM that runs Maven, so it needs that JVM to know the language level. -->
     <profile>
       <id>format-check</id>
@@ -534,14 +547,20 @@
               <artifactId>maven-compiler-plugin</artifactId>
               <configuration>
                 <showWarnings>false</showWarnings>
-                <compilerArgs combine.self="override"/>
+                <compilerArgs combine.self="override">
+                  <arg>-J-XX:TieredStopAtLevel=1</arg>
+                  <arg>-J-XX:+UseSerialGC</arg>
+                </compilerArgs>
                 <annotationProcessorPaths combine.self="override"/>
               </configuration>
               <executions>
                 <execution>
                   <id>default-testCompile</id>
                   <configuration>
-                    <compilerArgs combine.self="override"/>
+                    <compilerArgs combine.self="override">
+                      <arg>-J-XX:TieredStopAtLevel=1</arg>
+                      <arg>-J-XX:+UseSerialGC</arg>
+                    </compilerArgs>
                   </configuration>
                 </execution>
               </executions>
