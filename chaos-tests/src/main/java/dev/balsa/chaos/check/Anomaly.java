@@ -30,6 +30,8 @@ public enum Anomaly {
     COMMITTED_TOO_FAR("committed-too-far", "automatic commits cover only records that were worked off"),
     NONLINEAR_REGISTER("nonlinear-register", "metadata reads and writes are linearizable"),
     TWO_LEADERS("two-leaders", "a term has one leader"),
+    FALSE_HEALTH("false-health", "a cluster that reports itself healthy survives the loss of any one broker"),
+    UNREPORTED_LOSS("unreported-loss", "cluster health reports every loss caused by a rollback that had no witness"),
     UNEXPECTED_EXIT("unexpected-exit", "a broker ends only when somebody or a fault ends it"),
     SLOW_RECOVERY("slow-recovery", "every partition acknowledges again soon after all faults are healed");
 

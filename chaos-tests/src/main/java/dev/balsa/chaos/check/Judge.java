@@ -27,6 +27,9 @@ public final class Judge {
         observers.add(timeline);
         Replay.run(history, observers, facts.steps());
         List<Verdict> verdicts = checkers.stream().map(Checker::verdict).toList();
+        if (!facts.rollbacks().isEmpty()) {
+            verdicts = allowingFor(facts.rollbacks(), history, verdicts);
+        }
         List<String> voidReasons = VoidRun.reasons(facts);
         return new Judgement(
                 history.header(),
@@ -38,6 +41,29 @@ public final class Judge {
                 availability.windows(),
                 timeline,
                 facts.steps().count());
+    }
+
+    /** Checks each property again on the part of the history in which it must hold despite the rollbacks. */
+    private static List<Verdict> allowingFor(UnwitnessedRollbacks rollbacks, History history, List<Verdict> strict)
+            throws IOException {
+        List<Verdict> masked = verdicts(rollbacks.masked(history));
+        List<Verdict> verdicts = new ArrayList<>(verdicts(rollbacks.before(history)));
+        for (int i = 0; i < verdicts.size(); i++) {
+            Anomaly anomaly = verdicts.get(i).anomaly();
+            if (UnwitnessedRollbacks.CHECKED_THROUGHOUT.contains(anomaly)) {
+                verdicts.set(i, strict.get(i));
+            } else if (UnwitnessedRollbacks.CHECKED_AFTERWARDS.contains(anomaly)) {
+                verdicts.set(i, masked.get(i));
+            }
+        }
+        return List.copyOf(verdicts);
+    }
+
+    private static List<Verdict> verdicts(History history) throws IOException {
+        RunFacts facts = RunFacts.of(history);
+        List<Checker> checkers = checkers(facts, new Duplicate(facts), new LostLeaderWrite(facts));
+        Replay.run(history, checkers, facts.steps());
+        return checkers.stream().map(Checker::verdict).toList();
     }
 
     /** In the order of {@link Anomaly}. */
@@ -68,6 +94,8 @@ public final class Judge {
                 new CommittedTooFar(),
                 new NonlinearRegister(facts),
                 new TwoLeaders(),
+                new FalseHealth(),
+                new UnreportedLoss(facts),
                 new UnexpectedExit(facts),
                 new SlowRecovery(facts));
     }

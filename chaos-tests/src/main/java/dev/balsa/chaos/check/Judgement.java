@@ -30,6 +30,14 @@ public record Judgement(
         VOID
     }
 
+    /** Returns the number of acknowledged records lost in rollbacks without a witness, provided that every such loss was reported. */
+    public long reportedLosses() {
+        return verdicts.stream()
+                .filter(verdict -> verdict.anomaly() == Anomaly.UNREPORTED_LOSS)
+                .mapToLong(verdict -> verdict instanceof Verdict.Absent held ? held.judged() : 0)
+                .sum();
+    }
+
     public List<Verdict.Found> found() {
         return verdicts.stream()
                 .filter(Verdict.Found.class::isInstance)

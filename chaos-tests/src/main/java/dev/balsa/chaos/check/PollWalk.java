@@ -151,6 +151,7 @@ abstract class PollWalk implements Checker {
                     HistoryEvent.Drained _,
                     HistoryEvent.BrokerExited _,
                     HistoryEvent.Joined _,
+                    HistoryEvent.HealthChecked _,
                     HistoryEvent.Note _ -> {}
         }
     }

@@ -9,6 +9,7 @@ import dev.balsa.chaos.history.HistoryFormatException;
 import dev.balsa.chaos.history.HistoryHeader;
 import dev.balsa.chaos.history.HistoryLine;
 import dev.balsa.chaos.history.Request;
+import dev.balsa.chaos.plan.FaultKind;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -33,6 +34,7 @@ final class RunFacts {
     private final List<PartitionLog> logs = new ArrayList<>();
     private final Elections elections = new Elections();
     private final DiskDamages damages = new DiskDamages();
+    private final UnwitnessedRollbacks rollbacks = new UnwitnessedRollbacks();
     private final Operations operations = new Operations();
     private final Map<Integer, Long> firstLineOfProcess = new HashMap<>();
     private final Loads loads = new Loads();
@@ -87,6 +89,7 @@ final class RunFacts {
                     HistoryEvent.Gained _,
                     HistoryEvent.GaveUp _,
                     HistoryEvent.BrokerExited _,
+                    HistoryEvent.HealthChecked _,
                     HistoryEvent.Note _ -> {}
         }
     }
@@ -154,11 +157,12 @@ final class RunFacts {
 
     private void fault(HistoryLine line, HistoryEvent.Fault fault) {
         damages.add(line.number(), fault);
+        rollbacks.add(line.number(), fault);
         if (fault.phase() == FaultPhase.BEGIN) {
             faultCount++;
             injectedFaults.add(fault.id());
             faultsByName.merge(fault.name(), 1, Integer::sum);
-            if (firstFaultLine == 0) {
+            if (firstFaultLine == 0 && !fault.name().equals(FaultKind.BOOTSTRAP_CRASH.text())) {
                 firstFaultLine = line.number();
             }
         }
@@ -209,6 +213,10 @@ final class RunFacts {
 
     Elections elections() {
         return elections;
+    }
+
+    UnwitnessedRollbacks rollbacks() {
+        return rollbacks;
     }
 
     DiskDamages damages() {

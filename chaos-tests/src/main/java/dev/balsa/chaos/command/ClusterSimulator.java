@@ -32,7 +32,8 @@ final class ClusterSimulator implements ClusterSimulation {
         // their own.
         System.setProperty(LOG_LEVEL, Objects.requireNonNullElse(System.getenv(LOG_LEVEL), "off"));
         BrokerLogging.install();
-        VirtualOptions options = VirtualOptions.DEFAULT.withBrokers(order.nodes());
+        VirtualOptions options = (order.operatorFaults() ? VirtualOptions.OPERATOR_FAULTS : VirtualOptions.DEFAULT)
+                .withBrokers(order.nodes());
         return order.isReplay() ? replay(order, options, terminal) : many(order, options, terminal);
     }
 
@@ -55,6 +56,10 @@ final class ClusterSimulator implements ClusterSimulation {
                 summary.faults(),
                 summary.simulatedMs() / 1e3,
                 seconds));
+        if (order.operatorFaults()) {
+            terminal.line(summary.reportedLosses()
+                    + " acknowledged records were lost in rollbacks without a witness and reported by cluster health");
+        }
         VirtualResult failing = summary.firstFailure();
         if (failing == null) {
             return ExitCode.OK;
@@ -112,7 +117,6 @@ final class ClusterSimulator implements ClusterSimulation {
         shown.tail().stream()
                 .skip(Math.max(0, shown.tail().size() - TAIL_LINES))
                 .forEach(terminal::line);
-        terminal.line("again: balsa simulate --cluster --replay " + failing.seed()
-                + (options.brokers() > 0 ? " --nodes " + options.brokers() : ""));
+        terminal.line("again: " + options.replayCommand(failing.seed()));
     }
 }

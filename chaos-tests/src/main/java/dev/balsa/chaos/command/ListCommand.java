@@ -8,6 +8,7 @@ import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Terminal;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -25,7 +26,7 @@ final class ListCommand implements Callable<Integer> {
             terminal.line(scenario.text() + ": " + scenario.description()
                     + (scenario.kinds(Nemesis.kinds()).stream().anyMatch(Nemesis::needsRoot) ? " (needs root)" : ""));
             terminal.line("  "
-                    + scenario.kinds(Nemesis.kinds()).stream()
+                    + Stream.concat(scenario.addedKinds().stream(), scenario.kinds(Nemesis.kinds()).stream())
                             .map(FaultKind::text)
                             .collect(Collectors.joining(", ")));
         }

@@ -48,7 +48,7 @@ import picocli.CommandLine.Parameters;
         mixinStandardHelpOptions = true,
         description = {
             "Starts a cluster of its own, breaks it for a while under load, and judges what it did.",
-            "Process faults (scenario kills) run on plain processes and need no privileges.",
+            "The scenarios kills and operator run on plain processes and need no privileges.",
             "Network, disk, clock and resource faults need Linux and root: each broker gets a network namespace and a volume, which are removed at the end."
         },
         footer = {
@@ -248,8 +248,11 @@ final class RunCommand implements Callable<Integer> {
         Scenario chosen = Scenario.ofText(scenario)
                 .orElseThrow(() ->
                         new CommandFailure(ExitCode.USAGE, "there is no scenario " + scenario, "balsa chaos list"));
+        if (chosen == Scenario.OPERATOR) {
+            check("--brokers", brokers, 3, 9);
+        }
         long chosenSeed = seed != null ? seed : ThreadLocalRandom.current().nextInt(1, Integer.MAX_VALUE);
-        return validator.retainValid(PlanGenerator.generate(
+        return validator.retainValid(chosen.plan(
                 chosenSeed, PlanOptions.of(seconds * 1_000L, chosen.kinds(Nemesis.kinds()), partitions, groups)));
     }
 

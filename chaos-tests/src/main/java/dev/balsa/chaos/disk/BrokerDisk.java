@@ -58,17 +58,26 @@ public final class BrokerDisk implements AutoCloseable {
     }
 
     /**
-     * Keeps what stands on it at this moment, whoever is writing.
+     * Takes a copy. A volume is copied atomically; the writer of a plain directory must be paused.
      *
      * @param name of the copy
      */
     public synchronized void copy(String name) throws IOException {
-        requireVolume().snapshot(copyFile(name), hasPower);
+        if (volume == null) {
+            Shell.run("cp", "-R", data().toString(), copyFile(name).toString());
+        } else {
+            volume.snapshot(copyFile(name), hasPower);
+        }
     }
 
     /** Everything is again as it was when that copy was taken, which is used up. The broker must have ended. */
     public synchronized void restoreCopy(String name) throws IOException {
-        requireVolume().replaceBy(copyFile(name));
+        if (volume == null) {
+            wipe();
+            Files.move(copyFile(name), data());
+        } else {
+            volume.replaceBy(copyFile(name));
+        }
         hasPower = true;
         isFilled = false;
         // The copy may be of a time when it was full, which nobody would undo.
@@ -76,7 +85,7 @@ public final class BrokerDisk implements AutoCloseable {
     }
 
     private Path copyFile(String name) {
-        return root.resolveSibling("disk-" + name + ".img");
+        return root.resolveSibling("disk-" + name + (volume == null ? "" : ".img"));
     }
 
     /** Takes all the space there is; nothing of a disk without power. */
@@ -110,6 +119,13 @@ public final class BrokerDisk implements AutoCloseable {
     /** Deletes everything. The broker must have ended. */
     public synchronized void wipe() throws IOException {
         Shell.run("find", root.toString(), "-mindepth", "1", "-not", "-name", "lost+found", "-delete");
+    }
+
+    /** Deletes a subdirectory of the data directory, if it exists and the disk has power. */
+    public synchronized void delete(String subdirectory) throws IOException {
+        if (hasPower) {
+            Shell.run("rm", "-rf", data().resolve(subdirectory).toString());
+        }
     }
 
     private Path hog() {

@@ -1,11 +1,14 @@
 package dev.balsa.chaos.history;
 
-import org.jspecify.annotations.Nullable;
+import com.google.gson.annotations.SerializedName;
 
 /** What a producer waits for, and what a broker says it has reached. */
 public enum AckLevel {
+    @SerializedName("0")
     NONE("0"),
+    @SerializedName("1")
     LEADER("1"),
+    @SerializedName("all")
     ALL("all");
 
     private final String text;
@@ -17,14 +20,5 @@ public enum AckLevel {
     /** As people spell it, and as the format does. */
     public String text() {
         return text;
-    }
-
-    static @Nullable AckLevel ofText(String text) {
-        for (AckLevel level : values()) {
-            if (level.text.equals(text)) {
-                return level;
-            }
-        }
-        return null;
     }
 }

@@ -1,5 +1,6 @@
 package dev.balsa.chaos.history;
 
+import com.google.gson.annotations.SerializedName;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +20,10 @@ public sealed interface Answer {
      * @param term of the leader that answered, {@link #NONE} if not told
      * @param offsets one for each record; empty if none were told, as with acks 0
      */
-    record Sent(AckLevel reached, long term, long[] offsets) implements Answer {}
+    record Sent(
+            AckLevel reached,
+            @IfAbsent("-1") long term,
+            @IfAbsent("[]") long[] offsets) implements Answer {}
 
     /** To a poll; a partition may occur more than once. */
     record Polled(List<Batch> batches) implements Answer {}
@@ -30,7 +34,11 @@ public sealed interface Answer {
      * @param values as sent; {@link #FOREIGN} for a record whose content nobody sent
      * @param highWatermark the offset after the last committed record as the broker told it, {@link #NONE} if not told
      */
-    record Batch(String partition, long highWatermark, long[] offsets, long[] values) {
+    record Batch(
+            @SerializedName("k") String partition,
+            @SerializedName("hw") @IfAbsent("-1") long highWatermark,
+            @IfAbsent("[]") long[] offsets,
+            @SerializedName("v") @IfAbsent("[]") long[] values) {
         public static final long FOREIGN = Long.MIN_VALUE;
     }
 
@@ -41,12 +49,12 @@ public sealed interface Answer {
     record Owned(List<Request.Ownership> owners) implements Answer {}
 
     /** To a question for a partition's end. */
-    record EndOffset(long offset) implements Answer {}
+    record EndOffset(@SerializedName("end") long offset) implements Answer {}
 
     /**
      * To a read of a register.
      *
      * @param value null if it was never set
      */
-    record Value(@Nullable Long value) implements Answer {}
+    record Value(@SerializedName("v") @Nullable Long value) implements Answer {}
 }

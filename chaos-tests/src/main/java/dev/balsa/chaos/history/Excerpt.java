@@ -1,7 +1,6 @@
 package dev.balsa.chaos.history;
 
 import java.io.IOException;
-import java.io.StringWriter;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Set;
@@ -29,13 +28,7 @@ public final class Excerpt {
     }
 
     private static String text(HistoryLine line) {
-        StringWriter out = new StringWriter();
-        try {
-            new LineEncoder(out).event(line.timeNs(), line.event());
-        } catch (IOException e) {
-            throw new IllegalStateException("writing to memory", e);
-        }
-        String text = out.toString().strip();
+        String text = HistoryJson.encode(line.timeNs(), line.event()).strip();
         return text.length() <= MAX_CHARS ? text : text.substring(0, MAX_CHARS) + "\u2026";
     }
 }

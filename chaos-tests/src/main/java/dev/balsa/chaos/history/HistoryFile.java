@@ -29,16 +29,15 @@ public final class HistoryFile implements History {
             if (first == null) {
                 throw new HistoryFormatException(1, "the file is empty", "name a file that a history was written to");
             }
-            return new HistoryFile(path, LineDecoder.header(first));
+            return new HistoryFile(path, HistoryJson.decodeHeader(first));
         }
     }
 
     /** Copies a history into a file, which is created or replaced. */
     public static void write(Path path, History history) throws IOException {
         try (Writer out = Files.newBufferedWriter(path, StandardCharsets.UTF_8)) {
-            LineEncoder encoder = new LineEncoder(out);
-            encoder.header(history.header());
-            history.forEach(line -> encoder.event(line.timeNs(), line.event()));
+            out.write(HistoryJson.encode(history.header()));
+            history.forEach(line -> out.write(HistoryJson.encode(line.timeNs(), line.event())));
         }
     }
 
@@ -65,7 +64,7 @@ public final class HistoryFile implements History {
 
     private static HistoryLine decode(Lines lines, String text) throws HistoryFormatException {
         try {
-            return LineDecoder.event(lines.number(), text);
+            return HistoryJson.decodeEvent(lines.number(), text);
         } catch (HistoryFormatException e) {
             if (lines.endedWithinLine()) {
                 throw new HistoryFormatException(

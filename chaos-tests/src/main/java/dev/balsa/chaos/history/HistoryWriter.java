@@ -52,7 +52,7 @@ public final class HistoryWriter implements AutoCloseable {
     public static HistoryWriter create(Path file, HistoryHeader header, LongSupplier nanoTime) throws IOException {
         BufferedWriter out = Files.newBufferedWriter(file, StandardCharsets.UTF_8);
         try {
-            new LineEncoder(out).header(header);
+            out.write(HistoryJson.encode(header));
             // A run that dies at once leaves a history that says which one it was.
             out.flush();
         } catch (IOException e) {
@@ -105,6 +105,7 @@ public final class HistoryWriter implements AutoCloseable {
                     HistoryEvent.Drained _,
                     HistoryEvent.BrokerExited _,
                     HistoryEvent.Joined _,
+                    HistoryEvent.HealthChecked _,
                     HistoryEvent.Note _ -> append(event, 1);
         }
     }
@@ -146,10 +147,9 @@ public final class HistoryWriter implements AutoCloseable {
 
     private void run() {
         try {
-            LineEncoder encoder = new LineEncoder(file);
             for (List<Stamped> lines = take(); !lines.isEmpty(); lines = take()) {
                 for (Stamped line : lines) {
-                    encoder.event(line.timeNs(), line.event());
+                    file.write(HistoryJson.encode(line.timeNs(), line.event()));
                 }
                 file.flush();
             }

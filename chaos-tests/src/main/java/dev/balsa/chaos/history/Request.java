@@ -1,5 +1,6 @@
 package dev.balsa.chaos.history;
 
+import com.google.gson.annotations.SerializedName;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +16,12 @@ public sealed interface Request {
      * @param idempotent whether the producer promises no duplicates and keeps the order of its calls
      * @param values one for each record; no other record of the whole history has the same
      */
-    record Send(String partition, AckLevel acks, boolean idempotent, long[] values) implements Request {
+    record Send(
+            @SerializedName("k") String partition,
+            AckLevel acks,
+            @IfAbsent("false") boolean idempotent,
+            @SerializedName("v") long[] values)
+            implements Request {
         @Override
         public String function() {
             return "send";
@@ -23,7 +29,7 @@ public sealed interface Request {
     }
 
     /** Reads on from the reader's positions. A member reads what its group gives it, everybody else what was assigned. */
-    record Poll(@Nullable String group) implements Request {
+    record Poll(@IfAbsent("null") @Nullable String group) implements Request {
         @Override
         public String function() {
             return "poll";
@@ -36,7 +42,12 @@ public sealed interface Request {
      * @param member empty if the group has no members
      * @param isReset meant to go back; anything else is expected only to go forward
      */
-    record Commit(String group, String member, Map<String, Long> offsets, boolean isReset) implements Request {
+    record Commit(
+            String group,
+            @IfAbsent("''") String member,
+            Map<String, Long> offsets,
+            @SerializedName("reset") @IfAbsent("false") boolean isReset)
+            implements Request {
         @Override
         public String function() {
             return "commit";
@@ -60,7 +71,7 @@ public sealed interface Request {
     }
 
     /** Asks for the offset after the last committed record, linearizable. */
-    record End(String partition) implements Request {
+    record End(@SerializedName("k") String partition) implements Request {
         @Override
         public String function() {
             return "end";
@@ -68,7 +79,7 @@ public sealed interface Request {
     }
 
     /** Sets a register, for example an option of a topic; no other write of this register has the same value. */
-    record Write(String register, long value) implements Request {
+    record Write(String register, @SerializedName("v") long value) implements Request {
         @Override
         public String function() {
             return "write";
@@ -83,7 +94,7 @@ public sealed interface Request {
     }
 
     /** Any other call that changes the cluster; shown, and judged only by what it does to others. */
-    record Admin(String what) implements Request {
+    record Admin(@IfAbsent("''") String what) implements Request {
         @Override
         public String function() {
             return "admin";

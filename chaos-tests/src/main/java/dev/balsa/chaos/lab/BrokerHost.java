@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -65,6 +66,8 @@ public final class BrokerHost implements AutoCloseable {
     private @Nullable Run run;
     private boolean isClosed;
     private volatile boolean isRotten;
+    private volatile boolean isMisconfigured;
+    private final AtomicInteger disruptions = new AtomicInteger();
     private volatile Operator operator = NOBODY;
 
     /** One process. Whether its end was wanted has to be known before it ends. */
@@ -81,8 +84,9 @@ public final class BrokerHost implements AutoCloseable {
         }
 
         private void ended(Process process) {
+            disruptions.incrementAndGet();
             boolean hasRefused = !isEndExpected && process.exitValue() == NOT_STARTED && isRotten && wantsEmptyDisk();
-            exits.exited(id, process.exitValue(), isEndExpected || hasRefused);
+            exits.exited(id, process.exitValue(), isEndExpected || hasRefused || isMisconfigured);
             if (hasRefused || (isWantedAgain && isEndExpected)) {
                 // Whoever ends a process waits for this method, so the operator must not wait for them here.
                 Thread.ofVirtual().name("operator-" + id).start(() -> callOperator(hasRefused));
@@ -139,6 +143,11 @@ public final class BrokerHost implements AutoCloseable {
     /** Memory and processor time of its process. */
     public ControlGroup limits() {
         return Objects.requireNonNull(limits, "a plain process has no control group");
+    }
+
+    /** Returns how often its process has ended or been paused. */
+    public synchronized int disruptions() {
+        return disruptions.get();
     }
 
     public Path log() {
@@ -245,6 +254,7 @@ public final class BrokerHost implements AutoCloseable {
     public synchronized void pause() throws IOException {
         Run current = run;
         if (current != null && current.process.isAlive()) {
+            disruptions.incrementAndGet();
             signal(current, "STOP");
             current.isPaused = true;
         }
@@ -269,7 +279,14 @@ public final class BrokerHost implements AutoCloseable {
 
     /** A copy of its disk as it is at this moment, under the running process. */
     public synchronized void copyDisk(String name) throws IOException {
+        boolean mustPause = settings.isPlain() && isRunning();
+        if (mustPause) {
+            pause();
+        }
         disk.copy(name);
+        if (mustPause) {
+            resume();
+        }
     }
 
     /** Ends the process and puts the disk that was copied into the place of the one it had. */
@@ -306,7 +323,8 @@ public final class BrokerHost implements AutoCloseable {
         return home.resolve("broker.properties");
     }
 
-    void writeConfig(List<String> lines) throws IOException {
+    void writeConfig(List<String> lines, boolean isWrong) throws IOException {
+        isMisconfigured = isWrong;
         Files.write(config(), lines);
     }
 

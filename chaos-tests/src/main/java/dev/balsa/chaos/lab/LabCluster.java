@@ -1,5 +1,6 @@
 package dev.balsa.chaos.lab;
 
+import dev.balsa.broker.config.Endpoint;
 import dev.balsa.chaos.Shell;
 import dev.balsa.chaos.disk.BrokerDisk;
 import dev.balsa.chaos.disk.FaultPage;
@@ -7,10 +8,14 @@ import dev.balsa.chaos.disk.FaultyLibc;
 import dev.balsa.chaos.net.BrokerNetwork;
 import dev.balsa.chaos.net.Loopback;
 import dev.balsa.chaos.net.NetworkLab;
+import dev.balsa.chaos.plan.Misconfiguration;
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.ClusterDescription;
 import java.io.IOException;
+import java.net.ConnectException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -35,7 +40,7 @@ public final class LabCluster implements AutoCloseable {
     private final BrokerNetwork network;
 
     private final Map<Integer, BrokerHost> hosts = new LinkedHashMap<>();
-    private final List<String> controllers = new ArrayList<>();
+
     private final Thread endsWithJvm;
 
     private LabCluster(LabSettings settings, BrokerNetwork network) {
@@ -77,9 +82,7 @@ public final class LabCluster implements AutoCloseable {
 
     private void build(BrokerHost.ExitListener exits) throws IOException {
         FaultyLibc libc = settings.isPlain() ? null : FaultyLibc.compile(settings.home());
-        for (int id = 1; id <= Math.min(CONTROLLERS, settings.brokers()); id++) {
-            controllers.add(id + "@" + network.peerEndpoint(id));
-        }
+
         for (int id = 1; id <= settings.brokers(); id++) {
             Path home = settings.home().resolve("broker-" + id);
             Files.createDirectories(home);
@@ -88,7 +91,7 @@ public final class LabCluster implements AutoCloseable {
             BrokerHost host = newHost(id, home, disk, libc, exits);
             hosts.put(id, host);
 
-            host.writeConfig(config(id, network, disk));
+            configure(id, Misconfiguration.NONE);
         }
     }
 
@@ -112,16 +115,41 @@ public final class LabCluster implements AutoCloseable {
                 exits);
     }
 
-    private List<String> config(int id, BrokerNetwork network, BrokerDisk disk) {
+    /** Writes a broker's configuration file, which takes effect at its next start. */
+    public void configure(int id, Misconfiguration mistake) throws IOException {
+        int controllers = Math.min(CONTROLLERS, settings.brokers());
         List<String> lines = new ArrayList<>(List.of(
                 "node.id=" + id,
-                "controller.quorum.voters=" + String.join(",", controllers),
-                "process.roles=" + (id <= controllers.size() ? "controller,broker" : "broker"),
-                "listener=" + network.endpoint(id),
-                "peer.listener=" + network.peerEndpoint(id),
-                "log.dir=" + disk.data()));
+                "process.roles=" + (id <= controllers ? "controller,broker" : "broker"),
+                "log.dir=" + host(id).disk().data()));
+        mistake.options(id, controllers, network::endpoint, network::peerEndpoint)
+                .forEach((key, value) -> lines.add(key + "=" + value));
         lines.addAll(settings.configs());
-        return lines;
+        host(id).writeConfig(lines, mistake != Misconfiguration.NONE);
+    }
+
+    /** Waits, for a minute at most, until every running process has started far enough to open its peer port. */
+    public void awaitListening() {
+        long deadlineNanos = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+        for (BrokerHost host : hosts.values()) {
+            while (host.isRunning()
+                    && refusesConnections(host.id())
+                    && System.nanoTime() - deadlineNanos < 0
+                    && !Thread.currentThread().isInterrupted()) {
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50));
+            }
+        }
+    }
+
+    private boolean refusesConnections(int broker) {
+        Endpoint peer = Endpoint.parse(network.peerEndpoint(broker));
+        try (Socket socket = new Socket()) {
+            socket.connect(new InetSocketAddress(peer.host(), peer.port()), (int) SHORT_PATIENCE_MS);
+            return false;
+        } catch (IOException e) {
+            // Any other failure comes from a network fault and says nothing about the process.
+            return e instanceof ConnectException;
+        }
     }
 
     /** Starts every broker that does not run. */

@@ -26,10 +26,10 @@ final class Injector {
     private final long seed;
 
     /** @param seed of what a fault chooses by itself, such as which bits it flips */
-    Injector(LabCluster cluster, long seed) {
+    Injector(LabCluster cluster, Downtime downtime, long seed) {
         this.cluster = cluster;
         this.seed = seed;
-        this.downtime = new Downtime(cluster);
+        this.downtime = downtime;
         cluster.hosts().forEach(host -> host.operatedBy(downtime));
     }
 
@@ -87,7 +87,6 @@ final class Injector {
             case Fault.BitFlip(int flips) -> rotten(hosts, host -> rot(id, host).flipBits(flips));
             case Fault.Truncate(int sizeBytes) ->
                 rotten(hosts, host -> rot(id, host).truncate(sizeBytes));
-            case Fault.WipeDisk() -> damaged(hosts, cluster::replaceDisk);
             case Fault.ClockJump(int jumpMs) ->
                 forEach(
                         hosts,
@@ -98,7 +97,6 @@ final class Injector {
                         hosts,
                         host -> host.faults().setClock(0, percent),
                         host -> host.faults().resetClock());
-            case Fault.RestoreOldDisk() -> restoreOldDisk("copy-" + id, hosts);
             case Fault.MemoryLimit(int sizeMebibytes) ->
                 failing(
                         hosts,
@@ -109,7 +107,7 @@ final class Injector {
                         hosts,
                         host -> host.limits().limitCpu(percent),
                         host -> host.limits().freeCpu());
-            case Fault.CrashClient _ ->
+            case Fault.CrashClient _, Fault.Operator _, Fault.BootstrapCrash _ ->
                 throw new UnsupportedOperationException(fault.kind().text() + " cannot be injected into a broker");
         };
     }
@@ -181,20 +179,6 @@ final class Injector {
             healing.heal();
             for (BrokerHost host : hosts) {
                 downtime.wantsStart(host);
-            }
-        };
-    }
-
-    /** Whatever these brokers take in until the fault is over, their disks forget. */
-    private Healing restoreOldDisk(String copy, List<BrokerHost> hosts) throws IOException {
-        for (BrokerHost host : hosts) {
-            host.copyDisk(copy);
-        }
-        return () -> {
-            for (BrokerHost host : hosts) {
-                downtime.begin(host);
-                host.restoreDisk(copy);
-                downtime.end(host);
             }
         };
     }

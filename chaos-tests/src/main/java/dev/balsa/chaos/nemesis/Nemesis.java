@@ -7,6 +7,7 @@ import dev.balsa.chaos.lab.BrokerHost;
 import dev.balsa.chaos.lab.LabCluster;
 import dev.balsa.chaos.plan.Fault;
 import dev.balsa.chaos.plan.FaultKind;
+import dev.balsa.chaos.plan.OperatorScript;
 import dev.balsa.chaos.plan.Plan;
 import dev.balsa.chaos.plan.PlanText;
 import dev.balsa.chaos.plan.PlannedFault;
@@ -16,6 +17,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -31,7 +33,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Nemesis implements AutoCloseable {
     private static final Set<FaultKind> UNPRIVILEGED = Set.of(
-            FaultKind.KILL, FaultKind.PAUSE, FaultKind.RESTART, FaultKind.ROLLING_RESTART, FaultKind.CRASH_CLIENT);
+            FaultKind.KILL,
+            FaultKind.PAUSE,
+            FaultKind.RESTART,
+            FaultKind.ROLLING_RESTART,
+            FaultKind.CRASH_CLIENT,
+            FaultKind.BOOTSTRAP_CRASH);
+    private static final int LOOKUP_ATTEMPTS = 3;
     private static final long LOOK_MS = 20;
     private static final long CLOSE_PATIENCE_SECONDS = 30;
 
@@ -39,17 +47,20 @@ public final class Nemesis implements AutoCloseable {
     private final Injection injection;
     private final HistoryWriter history;
     private final ClientTargets clients;
+    private final @Nullable LabOperator operator;
     private final ExecutorService strikes = Executors.newThreadPerTaskExecutor(
             Thread.ofVirtual().name("nemesis-", 0).factory());
 
-    /** Breaks a cluster in a lab. */
-    public Nemesis(LabCluster cluster, HistoryWriter history, long seed, ClientTargets clients) {
-        this(
-                cluster.hosts().stream().map(BrokerHost::id).toList(),
-                cluster::admin,
-                inLab(cluster, seed),
-                history,
-                clients);
+    /** Injects faults into a lab cluster, and records its health verdicts next to the actual state of {@code topic}. */
+    public Nemesis(LabCluster cluster, HistoryWriter history, long seed, String topic, ClientTargets clients) {
+        Downtime downtime = new Downtime(cluster);
+        Injector injector = new Injector(cluster, downtime, seed);
+        this.targets = new Targets(cluster.hosts().stream().map(BrokerHost::id).toList(), cluster::admin);
+        this.injection = (id, fault, _, brokers) ->
+                injector.inject(id, fault, brokers.stream().map(cluster::host).toList());
+        this.history = history;
+        this.clients = clients;
+        this.operator = new LabOperator(cluster, downtime, new HealthMonitor(cluster, history, topic));
     }
 
     /**
@@ -68,12 +79,7 @@ public final class Nemesis implements AutoCloseable {
         this.injection = injection;
         this.history = history;
         this.clients = clients;
-    }
-
-    private static Injection inLab(LabCluster cluster, long seed) {
-        Injector injector = new Injector(cluster, seed);
-        return (id, fault, durationMs, brokers) ->
-                injector.inject(id, fault, brokers.stream().map(cluster::host).toList());
+        this.operator = null;
     }
 
     /** What plans for a nemesis in a lab may hold. */
@@ -86,13 +92,16 @@ public final class Nemesis implements AutoCloseable {
 
     /** Whether a fault needs brokers with network namespaces, volumes and control groups, as opposed to plain processes. */
     public static boolean needsRoot(FaultKind kind) {
-        return !UNPRIVILEGED.contains(kind);
+        return !UNPRIVILEGED.contains(kind) && !OperatorScript.KINDS.contains(kind);
     }
 
     /** Learns who plays which part in the plan, while everybody can say. */
     public void look(Plan plan) {
         for (PlannedFault planned : plan.faults()) {
-            var _ = brokers(planned);
+            int attempts = 1;
+            while (brokers(planned) == null && attempts < LOOKUP_ATTEMPTS) {
+                attempts++;
+            }
         }
     }
 
@@ -109,22 +118,40 @@ public final class Nemesis implements AutoCloseable {
     public int run(Plan plan, BooleanSupplier isEnough) throws IOException, InterruptedException {
         long beganNanos = System.nanoTime();
         List<Future<Boolean>> running = new ArrayList<>();
-        for (PlannedFault planned : plan.faults()) {
-            running.add(strikes.submit(() -> {
-                PlanTime.until(beganNanos + TimeUnit.MILLISECONDS.toNanos(planned.atMs()));
-                return strike(planned);
-            }));
-        }
-        long endNanos = beganNanos + TimeUnit.MILLISECONDS.toNanos(plan.durationMs());
-        while (!isEnough.getAsBoolean()) {
-            boolean isOver =
-                    System.nanoTime() - endNanos >= 0 && running.stream().allMatch(Future::isDone);
-            if (isOver || failed(running)) {
+        BooleanSupplier isAborted = () -> isEnough.getAsBoolean() || failed(running);
+        BooleanSupplier isIdle = () -> running.stream().allMatch(Future::isDone);
+        for (PlannedFault planned : plan.underLoad()) {
+            FaultKind kind = planned.fault().kind();
+            long dueNanos = beganNanos + TimeUnit.MILLISECONDS.toNanos(planned.atMs());
+            await(() -> System.nanoTime() - dueNanos >= 0 && (!kind.isAlone() || isIdle.getAsBoolean()), isAborted);
+            if (isAborted.getAsBoolean()) {
                 break;
             }
+            if (kind.awaitsHealth()) {
+                operator().health().awaitHealthy(false);
+            }
+            running.add(strikes.submit(() -> strike(planned)));
+            if (kind.isAlone()) {
+                await(isIdle, isAborted);
+            }
+            if (kind.awaitsHealth()) {
+                // The plan's clock stops while a fault waits for a healthy cluster or runs alone.
+                beganNanos += System.nanoTime() - dueNanos;
+            }
+        }
+        long endNanos = beganNanos + TimeUnit.MILLISECONDS.toNanos(plan.durationMs());
+        await(() -> System.nanoTime() - endNanos >= 0 && isIdle.getAsBoolean(), isAborted);
+        return plan.duringBootstrap().size() + injected(running);
+    }
+
+    private static void await(BooleanSupplier condition, BooleanSupplier isAborted) throws InterruptedException {
+        while (!condition.getAsBoolean() && !isAborted.getAsBoolean()) {
             PlanTime.elapse(LOOK_MS);
         }
-        return injected(running);
+    }
+
+    private LabOperator operator() {
+        return Objects.requireNonNull(operator, "operator faults need a cluster that the harness started");
     }
 
     private static boolean failed(List<Future<Boolean>> running) {
@@ -159,6 +186,14 @@ public final class Nemesis implements AutoCloseable {
             record(planned, FaultPhase.FAILED, List.of());
             return false;
         }
+        if (fault instanceof Fault.Operator) {
+            OperatorScript script =
+                    OperatorScript.of(planned, ids, operator().cluster().hosts().size());
+            record(planned, FaultPhase.BEGIN, script.affectedBrokers());
+            operator().execute(script);
+            record(planned, FaultPhase.HEAL, script.affectedBrokers());
+            return true;
+        }
         record(planned, FaultPhase.BEGIN, ids);
         long beganNanos = System.nanoTime();
         Healing healing = injection.inject(planned.id(), fault, planned.durationMs(), ids);
@@ -178,8 +213,12 @@ public final class Nemesis implements AutoCloseable {
     }
 
     private void record(PlannedFault planned, FaultPhase phase, List<Integer> brokers) {
-        history.event(new HistoryEvent.Fault(
-                planned.id(), phase, PlanText.fault(planned.fault()), PlanText.target(planned.target()), brokers));
+        history.event(event(planned, phase, brokers));
+    }
+
+    static HistoryEvent event(PlannedFault planned, FaultPhase phase, List<Integer> brokers) {
+        return new HistoryEvent.Fault(
+                planned.id(), phase, PlanText.fault(planned.fault()), PlanText.target(planned.target()), brokers);
     }
 
     /** Ends what is under way, without healing it. */
@@ -192,6 +231,10 @@ public final class Nemesis implements AutoCloseable {
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
+        } finally {
+            if (operator != null) {
+                operator.health().close();
+            }
         }
     }
 }

@@ -177,19 +177,25 @@ public sealed interface Fault {
         }
     }
 
-    /** The stopped broker's disk is emptied. */
-    record WipeDisk() implements Fault {
-        @Override
-        public FaultKind kind() {
-            return FaultKind.WIPE_DISK;
+    /** An operator's action, made of the steps that {@link OperatorScript} lists for this kind. */
+    record Operator(FaultKind kind) implements Fault {
+        public Operator {
+            if (!OperatorScript.KINDS.contains(kind)) {
+                throw new IllegalArgumentException(kind.text() + " is not an operator fault");
+            }
         }
     }
 
-    /** The stopped broker's disk is set back to an earlier copy. */
-    record RestoreOldDisk() implements Fault {
+    /**
+     * A crash and restart while the cluster is first created, whatever the planned time.
+     *
+     * @param step in the simulator, the number of the disk operation that the crash interrupts, from 1; for a real process, the time after
+     *     its data directory appears, in units of 10 ms
+     */
+    record BootstrapCrash(int step) implements Fault {
         @Override
         public FaultKind kind() {
-            return FaultKind.RESTORE_OLD_DISK;
+            return FaultKind.BOOTSTRAP_CRASH;
         }
     }
 

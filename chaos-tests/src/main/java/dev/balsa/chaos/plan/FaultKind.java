@@ -32,7 +32,16 @@ public enum FaultKind {
     CLOCK_DRIFT("clock-drift", Reach.ANY),
     MEMORY_LIMIT("memory-limit", Reach.SINGLE),
     CPU_LIMIT("cpu-limit", Reach.ANY),
-    CRASH_CLIENT("crash-client", Reach.CLIENT);
+    CRASH_CLIENT("crash-client", Reach.CLIENT),
+    WIPE_TWO_DISKS("wipe-two-disks", Reach.OPERATOR),
+    WIPE_WITH_WRONG_VOTERS("wipe-with-wrong-voters", Reach.OPERATOR),
+    RESTORE_WHILE_LAGGING("restore-while-lagging", Reach.OPERATOR),
+    RESTORE_WITHOUT_WITNESS("restore-without-witness", Reach.OPERATOR),
+    DELETE_STATE("delete-state", Reach.OPERATOR),
+    SWAPPED_VOTERS("swapped-voters", Reach.OPERATOR),
+    UNREACHABLE_VOTERS("unreachable-voters", Reach.OPERATOR),
+    WRONG_ADVERTISED_ADDRESS("wrong-advertised-address", Reach.OPERATOR),
+    BOOTSTRAP_CRASH("bootstrap-crash", Reach.OPERATOR);
 
     /** Whom a generated plan may aim it at. */
     enum Reach {
@@ -49,6 +58,8 @@ public enum FaultKind {
         ALONE,
         EVERYBODY,
         CLIENT,
+        /** Generated only by {@link OperatorPlan}. */
+        OPERATOR,
         /** Breaks the promises by intent, to see that the judge notices; never generated. */
         CONTROL
     }
@@ -70,19 +81,27 @@ public enum FaultKind {
         return reach;
     }
 
-    /** Whether plans that are made from a seed may hold it. */
+    /** Whether {@link PlanGenerator} may choose it. */
     public boolean isGenerated() {
-        return reach != Reach.CONTROL;
+        return reach != Reach.CONTROL && reach != Reach.OPERATOR;
     }
 
     /** Whether the target's data is damaged, so that others have to repair it afterwards. */
     public boolean damagesDisk() {
-        return reach == Reach.ONE_DISK || reach == Reach.ALONE;
+        return reach == Reach.ONE_DISK || this == WIPE_WITH_WRONG_VOTERS || isAlone();
     }
 
     /** Whether no other fault may be under way. */
-    boolean isAlone() {
-        return reach == Reach.ALONE;
+    public boolean isAlone() {
+        return reach == Reach.ALONE
+                || this == WIPE_TWO_DISKS
+                || this == RESTORE_WHILE_LAGGING
+                || this == RESTORE_WITHOUT_WITNESS;
+    }
+
+    /** Whether the plan is suspended before this fault until {@code cluster health} succeeds, as an operator would wait. */
+    public boolean awaitsHealth() {
+        return damagesDisk() && OperatorScript.KINDS.contains(this);
     }
 
     /** Whether what the target has synced may be gone afterwards. */

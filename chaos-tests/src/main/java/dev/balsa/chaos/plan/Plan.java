@@ -31,4 +31,18 @@ public record Plan(long seed, long durationMs, List<PlannedFault> faults) {
     public Plan with(List<PlannedFault> others) {
         return new Plan(seed, durationMs, others);
     }
+
+    /** Returns the crashes that are injected while the cluster is created. */
+    public List<PlannedFault> duringBootstrap() {
+        return faults.stream()
+                .filter(planned -> planned.fault() instanceof Fault.BootstrapCrash)
+                .toList();
+    }
+
+    /** Returns the faults that are injected under load, in order. */
+    public List<PlannedFault> underLoad() {
+        return faults.stream()
+                .filter(planned -> !(planned.fault() instanceof Fault.BootstrapCrash))
+                .toList();
+    }
 }

@@ -30,7 +30,7 @@ public final class PlanGenerator {
 
     private long busyUntilMs;
 
-    private PlanGenerator(long seed, PlanOptions options) {
+    PlanGenerator(long seed, PlanOptions options) {
         this.seed = seed;
         this.options = options;
         this.random = new SplittableRandom(seed);
@@ -98,9 +98,15 @@ public final class PlanGenerator {
         faults.add(new PlannedFault(faults.size() + 1, atMs, durationMs, fault, target));
     }
 
+    /** Draws the parameters, duration and target of one fault. */
+    PlannedFault draw(int id, long atMs, FaultKind kind) {
+        return new PlannedFault(
+                id, atMs, Math.min(durationMs(kind), options.durationMs() - atMs), fault(kind), target(kind));
+    }
+
     private long durationMs(FaultKind kind) {
         return switch (kind) {
-            case RESET, CRASH_CLIENT -> 0;
+            case RESET, CRASH_CLIENT, BOOTSTRAP_CRASH -> 0;
             case CLOCK_JUMP, CLOCK_DRIFT, CPU_LIMIT, MEMORY_LIMIT, BANDWIDTH, LOSS, DUPLICATE, DELAY, REORDER ->
                 between(2_000, 8_000);
             case KILL,
@@ -120,7 +126,15 @@ public final class PlanGenerator {
                     BIT_FLIP,
                     TRUNCATE,
                     WIPE_DISK,
-                    RESTORE_OLD_DISK -> between(500, 4_000);
+                    RESTORE_OLD_DISK,
+                    WIPE_TWO_DISKS,
+                    WIPE_WITH_WRONG_VOTERS,
+                    RESTORE_WHILE_LAGGING,
+                    RESTORE_WITHOUT_WITNESS,
+                    DELETE_STATE,
+                    SWAPPED_VOTERS,
+                    UNREACHABLE_VOTERS,
+                    WRONG_ADVERTISED_ADDRESS -> between(500, 4_000);
         };
     }
 
@@ -152,8 +166,17 @@ public final class PlanGenerator {
             case LYING_SYNC -> new Fault.LyingSync();
             case BIT_FLIP -> new Fault.BitFlip(between(1, 16));
             case TRUNCATE -> new Fault.Truncate(between(1, 65_536));
-            case WIPE_DISK -> new Fault.WipeDisk();
-            case RESTORE_OLD_DISK -> new Fault.RestoreOldDisk();
+            case WIPE_DISK,
+                    RESTORE_OLD_DISK,
+                    WIPE_TWO_DISKS,
+                    WIPE_WITH_WRONG_VOTERS,
+                    RESTORE_WHILE_LAGGING,
+                    RESTORE_WITHOUT_WITNESS,
+                    DELETE_STATE,
+                    SWAPPED_VOTERS,
+                    UNREACHABLE_VOTERS,
+                    WRONG_ADVERTISED_ADDRESS -> new Fault.Operator(kind);
+            case BOOTSTRAP_CRASH -> new Fault.BootstrapCrash(between(1, OperatorPlan.BOOTSTRAP_STEPS));
             case CLOCK_JUMP -> new Fault.ClockJump(between(-3_600_000, 3_600_000));
             case CLOCK_DRIFT -> new Fault.ClockDrift(random.nextBoolean() ? 200 : 50);
             case MEMORY_LIMIT -> new Fault.MemoryLimit(between(512, 1_024));
@@ -163,10 +186,13 @@ public final class PlanGenerator {
     }
 
     private Target target(FaultKind kind) {
+        if (kind == FaultKind.BOOTSTRAP_CRASH) {
+            return new Target.One(pick());
+        }
         return switch (kind.reach()) {
             case CLIENT -> new Target.Client(pick());
             case EVERYBODY -> new Target.All();
-            case SINGLE, ONE_DISK, ALONE, CONTROL -> single();
+            case SINGLE, ONE_DISK, ALONE, OPERATOR, CONTROL -> single();
             case ANY -> random.nextInt(100) < WIDE_TARGETS ? wide() : narrow();
         };
     }

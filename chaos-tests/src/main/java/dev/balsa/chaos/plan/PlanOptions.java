@@ -37,7 +37,7 @@ public record PlanOptions(
         }
         for (FaultKind kind : kinds) {
             if (!kind.isGenerated()) {
-                throw new IllegalArgumentException(kind.text() + " breaks the promises by intent; plan it by hand");
+                throw new IllegalArgumentException(kind.text() + " is not generated at random; plan it by hand");
             }
         }
         kinds = EnumSet.copyOf(kinds);

@@ -112,8 +112,17 @@ final class PlanParser {
             case LYING_SYNC -> plain(call, new Fault.LyingSync());
             case BIT_FLIP -> new Fault.BitFlip(only(call, 1, 1_000_000));
             case TRUNCATE -> new Fault.Truncate(only(call, 1, Integer.MAX_VALUE));
-            case WIPE_DISK -> plain(call, new Fault.WipeDisk());
-            case RESTORE_OLD_DISK -> plain(call, new Fault.RestoreOldDisk());
+            case WIPE_DISK,
+                    RESTORE_OLD_DISK,
+                    WIPE_TWO_DISKS,
+                    WIPE_WITH_WRONG_VOTERS,
+                    RESTORE_WHILE_LAGGING,
+                    RESTORE_WITHOUT_WITNESS,
+                    DELETE_STATE,
+                    SWAPPED_VOTERS,
+                    UNREACHABLE_VOTERS,
+                    WRONG_ADVERTISED_ADDRESS -> plain(call, new Fault.Operator(kind));
+            case BOOTSTRAP_CRASH -> new Fault.BootstrapCrash(only(call, 1, 1_000));
             case CLOCK_JUMP -> new Fault.ClockJump(only(call, Integer.MIN_VALUE, Integer.MAX_VALUE));
             case CLOCK_DRIFT -> new Fault.ClockDrift(only(call, 1, 10_000));
             case MEMORY_LIMIT -> new Fault.MemoryLimit(only(call, 1, 1 << 20));

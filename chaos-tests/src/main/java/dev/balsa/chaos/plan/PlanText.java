@@ -63,6 +63,7 @@ public final class PlanText {
             case Fault.ClockDrift(int percent) -> call(name, percent);
             case Fault.MemoryLimit(int sizeMebibytes) -> call(name, sizeMebibytes);
             case Fault.CpuLimit(int percent) -> call(name, percent);
+            case Fault.BootstrapCrash(int step) -> call(name, step);
             case Fault.Kill _,
                     Fault.Pause _,
                     Fault.Restart _,
@@ -76,8 +77,7 @@ public final class PlanText {
                     Fault.DiskError _,
                     Fault.SyncError _,
                     Fault.LyingSync _,
-                    Fault.WipeDisk _,
-                    Fault.RestoreOldDisk _,
+                    Fault.Operator _,
                     Fault.CrashClient _ -> name;
         };
     }

@@ -26,6 +26,10 @@ public record PlanValidator(int brokers, List<String> partitions, List<String> g
     }
 
     private Optional<String> error(PlannedFault planned) {
+        FaultKind kind = planned.fault().kind();
+        if (OperatorScript.KINDS.contains(kind) && brokers < 3) {
+            return Optional.of(kind.text() + " needs at least 3 brokers");
+        }
         return switch (planned.target()) {
             case Target.Leader(String partition) -> unknown("partition", partition, partitions);
             case Target.Follower _ when brokers == 1 -> Optional.of("a single broker has no followers");

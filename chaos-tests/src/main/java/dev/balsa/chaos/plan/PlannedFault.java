@@ -10,6 +10,10 @@ public record PlannedFault(int id, long atMs, long durationMs, Fault fault, Targ
         if (id < 0 || atMs < 0 || durationMs < 0) {
             throw new IllegalArgumentException("negative: " + id + " at " + atMs + " for " + durationMs);
         }
+        if (fault instanceof Fault.BootstrapCrash
+                && !(target instanceof Target.Broker || target instanceof Target.One)) {
+            throw new IllegalArgumentException("bootstrap-crash needs the target broker(ID) or one(PICK)");
+        }
         boolean wantsClient = fault.kind().reach() == FaultKind.Reach.CLIENT;
         if (wantsClient != target instanceof Target.Client) {
             throw new IllegalArgumentException(

@@ -35,9 +35,14 @@ public record Banner(String style, List<Section> sections) {
                                 result.voidReasons()))
                 .filter(section -> !section.details().isEmpty())
                 .toList();
+        List<String> allowed = result.reportedLosses() == 0
+                ? List.of()
+                : List.of(
+                        Durations.count(result.reportedLosses())
+                                + " acknowledged records were lost in a rollback without a witness. Cluster health reported the divergence.");
         return switch (result.outcome()) {
             case PASSED ->
-                new Banner("passed", List.of(new Section("No safety or liveness property was violated.", List.of())));
+                new Banner("passed", List.of(new Section("No safety or liveness property was violated.", allowed)));
             case FAILED -> new Banner(safety.isEmpty() ? "liveness" : "failed", sections);
             case VOID -> new Banner("void", sections);
         };

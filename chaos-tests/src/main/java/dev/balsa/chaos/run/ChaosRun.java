@@ -6,6 +6,7 @@ import dev.balsa.chaos.history.HistoryHeader;
 import dev.balsa.chaos.history.HistoryWriter;
 import dev.balsa.chaos.lab.ElectionWatch;
 import dev.balsa.chaos.lab.LabCluster;
+import dev.balsa.chaos.nemesis.BootstrapCrashes;
 import dev.balsa.chaos.nemesis.Nemesis;
 import dev.balsa.chaos.nemesis.PlanTime;
 import dev.balsa.chaos.plan.PlanText;
@@ -85,7 +86,7 @@ public final class ChaosRun {
 
     private void run(LabCluster cluster, HistoryWriter history) throws IOException, InterruptedException {
         progress.accept("starting " + options.lab().brokers() + " brokers");
-        cluster.start();
+        BootstrapCrashes.start(cluster, options.plan(), history);
         cluster.awaitHealth(START_PATIENCE_MS);
         try (ElectionWatch elections = new ElectionWatch(history, cluster.hosts(), createTopic(cluster));
                 Load load = new Load(
@@ -145,7 +146,7 @@ public final class ChaosRun {
     }
 
     private void faults(LabCluster cluster, HistoryWriter history, Load load) throws IOException, InterruptedException {
-        try (Nemesis nemesis = new Nemesis(cluster, history, options.plan().seed(), load::crash)) {
+        try (Nemesis nemesis = new Nemesis(cluster, history, options.plan().seed(), RunOptions.TOPIC, load::crash)) {
             nemesis.look(options.plan());
             begin(
                     history,
@@ -154,6 +155,8 @@ public final class ChaosRun {
                             + options.plan().durationMs() / 1_000 + " s");
             int injected = nemesis.run(options.plan(), isEnough);
             if (!isEnough.getAsBoolean()) {
+                // Recovery time excludes JVM startup, which depends on how much CPU the workload leaves.
+                cluster.awaitListening();
                 begin(history, Phase.HEALED, injected + " were injected; all is healed");
             }
         }

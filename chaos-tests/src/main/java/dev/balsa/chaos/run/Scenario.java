@@ -1,20 +1,31 @@
 package dev.balsa.chaos.run;
 
 import dev.balsa.chaos.plan.FaultKind;
+import dev.balsa.chaos.plan.OperatorPlan;
+import dev.balsa.chaos.plan.OperatorScript;
+import dev.balsa.chaos.plan.Plan;
+import dev.balsa.chaos.plan.PlanGenerator;
+import dev.balsa.chaos.plan.PlanOptions;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** Faults that go together. A seed leaves out a random half of them each time. */
 public enum Scenario {
-    EVERYTHING("whatever can be done to a cluster"),
+    EVERYTHING("all process, network, disk, clock and resource faults"),
     KILLS("processes killed, frozen, restarted; clients that crash"),
+    OPERATOR(
+            "wiped disks, restored copies, deleted state, wrong addresses and crashes during bootstrap, with kills and pauses"),
     PARTITIONS("networks that are cut, lossy, slow, or deliver twice and in another order"),
     POWER("power cuts of one, some and all brokers, kills, slow disks"),
     DISKS("disks that are full, slow, failing, rotten, cut short, lost or put back from an old copy"),
     SHORTAGE("machines with little memory, processor time, bandwidth and disk speed"),
     CLOCKS("wall clocks that jump and drift, with brokers killed and cut off meanwhile");
+
+    private static final long MS_PER_OPERATOR_FAULT = 10_000;
 
     private final String description;
 
@@ -39,6 +50,21 @@ public enum Scenario {
         return kinds;
     }
 
+    /** Returns the faults that {@link #plan} adds to the random mix of {@link #kinds}. */
+    public List<FaultKind> addedKinds() {
+        return this == OPERATOR
+                ? Stream.concat(OperatorScript.KINDS.stream(), Stream.of(FaultKind.BOOTSTRAP_CRASH))
+                        .toList()
+                : List.of();
+    }
+
+    /** Generates this scenario's plan for a seed. */
+    public Plan plan(long seed, PlanOptions options) {
+        return this == OPERATOR
+                ? OperatorPlan.generate(seed, options, (int) Math.ceilDiv(options.durationMs(), MS_PER_OPERATOR_FAULT))
+                : PlanGenerator.generate(seed, options);
+    }
+
     private Set<FaultKind> wanted() {
         return switch (this) {
             case EVERYTHING -> EnumSet.allOf(FaultKind.class);
@@ -61,6 +87,7 @@ public enum Scenario {
                         FaultKind.REORDER,
                         FaultKind.BANDWIDTH,
                         FaultKind.RESET);
+            case OPERATOR -> EnumSet.of(FaultKind.KILL, FaultKind.PAUSE, FaultKind.CRASH_CLIENT);
             case POWER -> EnumSet.of(FaultKind.POWER_CUT, FaultKind.KILL, FaultKind.SLOW_SYNC);
             case DISKS ->
                 EnumSet.of(

@@ -16,6 +16,8 @@ import io.grpc.MethodDescriptor;
  * number of partitions is a register.
  */
 final class TopicChurner extends VirtualClient {
+    static final String TOPIC_PREFIX = "churn-";
+
     private static final String UNKNOWN_TOPIC = "UNKNOWN_TOPIC";
     private static final long PAUSE_MIN_MS = 20;
     private static final long PAUSE_MAX_MS = 150;
@@ -44,11 +46,11 @@ final class TopicChurner extends VirtualClient {
 
     @Override
     long pauseUs() {
-        return VirtualRun.us(chance.between(PAUSE_MIN_MS, PAUSE_MAX_MS));
+        return VirtualRun.us(chance.between(PAUSE_MIN_MS, PAUSE_MAX_MS)) * Math.ceilDiv(site.slowdown(), 2);
     }
 
     private String topic() {
-        return "churn-" + number + "-" + topics;
+        return TOPIC_PREFIX + number + "-" + topics;
     }
 
     private String register() {

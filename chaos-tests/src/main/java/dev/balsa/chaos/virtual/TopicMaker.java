@@ -1,11 +1,12 @@
 package dev.balsa.chaos.virtual;
 
+import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.proto.v1.CreateTopicRequest;
 import dev.balsa.proto.v1.TopicServiceGrpc;
 
 /** Makes a topic as soon as there is a cluster that can. */
 final class TopicMaker extends VirtualClient {
-    private static final String EXISTS = "TOPIC_ALREADY_EXISTS";
+    private static final String EXISTS = ErrorReason.TOPIC_EXISTS.name();
     private static final long PAUSE_MS = 200;
 
     private final CreateTopicRequest request;

@@ -53,7 +53,13 @@ abstract class VirtualClient {
 
     /** Between two pieces of work. */
     long pauseUs() {
-        return VirtualRun.us(chance.between(1, 60));
+        return VirtualRun.us(chance.between(1, 60)) * slowdown();
+    }
+
+    int slowdown() { return site.slowdown(); }
+
+long timeoutMs() {
+        return TIMEOUT_MS;
     }
 
     void start() {
@@ -104,7 +110,7 @@ abstract class VirtualClient {
     final <Q, S> void call(
             int channel, MethodDescriptor<Q, S> method, Q request, Consumer<S> done, Consumer<Refusal> failed) {
         ClientCall<Q, S> call = channels.get(channel)
-                .newCall(method, CallOptions.DEFAULT.withOption(VirtualChannel.TIMEOUT_MS, TIMEOUT_MS));
+                .newCall(method, CallOptions.DEFAULT.withOption(VirtualChannel.TIMEOUT_MS, timeoutMs()));
         ClientCalls.asyncUnaryCall(call, request, new StreamObserver<>() {
             private @Nullable S answer;
 

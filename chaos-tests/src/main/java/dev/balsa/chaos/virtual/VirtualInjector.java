@@ -4,6 +4,7 @@ import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.history.HistoryEvent.FaultPhase;
 import dev.balsa.chaos.plan.Fault;
 import dev.balsa.chaos.plan.FaultKind;
+import dev.balsa.chaos.plan.OperatorScript;
 import dev.balsa.chaos.plan.Plan;
 import dev.balsa.chaos.plan.PlanText;
 import dev.balsa.chaos.plan.PlannedFault;
@@ -12,10 +13,9 @@ import dev.balsa.simulation.engine.InvariantViolation;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumSet;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 
 /** Does to simulated machines what a plan says. */
 final class VirtualInjector {
@@ -36,16 +36,19 @@ final class VirtualInjector {
             FaultKind.CLOCK_JUMP,
             FaultKind.CRASH_CLIENT));
 
+    private static final long POLL_US = 50_000;
+
     private final VirtualWorld world;
     private final VirtualNetwork network;
     private final VirtualHistory history;
     private final List<VirtualMachine> machines;
     private final Watcher watcher;
     private final VirtualCrew crew;
-    /** By broker: how many faults want it down, and frozen. */
-    private final Map<Integer, Integer> down = new HashMap<>();
-
-    private final Map<Integer, Integer> frozen = new HashMap<>();
+    private final VirtualAdmin admin;
+    private final VirtualSupervisor supervisor;
+    private final VirtualOperator operator;
+    private int activeFaults;
+    private boolean isFinished;
 
     VirtualInjector(
             VirtualWorld world,
@@ -53,29 +56,95 @@ final class VirtualInjector {
             VirtualHistory history,
             List<VirtualMachine> machines,
             Watcher watcher,
-            VirtualCrew crew) {
+            VirtualCrew crew,
+            VirtualAdmin admin) {
         this.world = world;
         this.network = network;
         this.history = history;
         this.machines = machines;
         this.watcher = watcher;
         this.crew = crew;
+        this.admin = admin;
+        this.supervisor = new VirtualSupervisor(world, machines);
+        this.operator = new VirtualOperator(world, supervisor, admin);
     }
 
-    /** Has all faults of the plan happen, counted from now on. */
+    /** Starts the brokers on empty disks, with the plan's bootstrap crashes. */
+    void bootstrap(Plan plan) {
+        for (PlannedFault planned : plan.duringBootstrap()) {
+            List<Integer> brokers = brokers(planned.target());
+            note(planned, FaultPhase.BEGIN, brokers);
+            inject(planned, brokers).run();
+            note(planned, FaultPhase.HEAL, brokers);
+        }
+        supervisor.startAll();
+    }
+
+    /** Starts the plan's clock. It stops while a fault waits for a healthy cluster or runs alone. */
     void schedule(Plan plan) {
-        for (PlannedFault planned : plan.faults()) {
-            world.queue().in(VirtualRun.us(planned.atMs()), () -> begin(planned));
+        schedule(plan.underLoad(), 0, plan.durationMs());
+    }
+
+    /** Whether the plan's time is over and every fault is healed. */
+    boolean isFinished() {
+        return isFinished;
+    }
+
+    /** Whether no fault is active. */
+    boolean isIdle() {
+        return activeFaults == 0 && supervisor.isIdle();
+    }
+
+    private void schedule(List<PlannedFault> remaining, long nowMs, long endMs) {
+        if (remaining.isEmpty()) {
+            world.queue().in(VirtualRun.us(Math.max(0, endMs - nowMs)), () -> whenIdle(() -> isFinished = true));
+            return;
+        }
+        PlannedFault planned = remaining.getFirst();
+        Runnable next = () -> schedule(remaining.subList(1, remaining.size()), planned.atMs(), endMs);
+        Runnable concurrently = () -> {
+            begin(planned, () -> {});
+            next.run();
+        };
+        world.queue().in(VirtualRun.us(planned.atMs() - nowMs), () -> {
+            if (planned.fault().kind().isAlone()) {
+                whenIdle(() -> admin.whenHealthy(false, () -> begin(planned, next)));
+            } else if (planned.fault().kind().awaitsHealth()) {
+                admin.whenHealthy(false, concurrently);
+            } else {
+                concurrently.run();
+            }
+        });
+    }
+
+    private void whenIdle(Runnable then) {
+        if (isIdle()) {
+            then.run();
+        } else {
+            world.queue().in(POLL_US, () -> whenIdle(then));
         }
     }
 
-    private void begin(PlannedFault planned) {
-        List<Integer> brokers = brokers(planned.target());
+    private void begin(PlannedFault planned, Runnable whenHealed) {
+        List<Integer> targets = brokers(planned.target());
+        OperatorScript script =
+                planned.fault() instanceof Fault.Operator ? OperatorScript.of(planned, targets, machines.size()) : null;
+        List<Integer> brokers = script == null ? targets : script.affectedBrokers();
+        activeFaults++;
         note(planned, FaultPhase.BEGIN, brokers);
+        Runnable healed = () -> {
+            activeFaults--;
+            note(planned, FaultPhase.HEAL, brokers);
+            whenHealed.run();
+        };
+        if (script != null) {
+            operator.execute(script.steps(), healed);
+            return;
+        }
         Runnable undo = inject(planned, brokers);
         world.queue().in(VirtualRun.us(planned.durationMs()), () -> {
             undo.run();
-            note(planned, FaultPhase.HEAL, brokers);
+            healed.run();
         });
     }
 
@@ -155,6 +224,11 @@ final class VirtualInjector {
                 crew.crash(planned.target() instanceof Target.Client(int pick) ? pick : 0);
                 yield () -> {};
             }
+            case Fault.BootstrapCrash(int step) -> {
+                brokers.forEach(broker -> supervisor.crashDuringStartup(broker, step));
+                yield () -> {};
+            }
+            case Fault.Operator _ -> throw new IllegalArgumentException("operator faults run as scripts");
             case Fault.Restart _,
                     Fault.RollingRestart _,
                     Fault.Duplicate _,
@@ -164,8 +238,6 @@ final class VirtualInjector {
                     Fault.SyncError _,
                     Fault.BitFlip _,
                     Fault.Truncate _,
-                    Fault.WipeDisk _,
-                    Fault.RestoreOldDisk _,
                     Fault.ClockDrift _,
                     Fault.MemoryLimit _,
                     Fault.CpuLimit _ ->
@@ -174,36 +246,14 @@ final class VirtualInjector {
         };
     }
 
-    private interface Deed {
-        void does(VirtualMachine machine);
-    }
-
-    private Runnable ends(List<Integer> brokers, Deed deed) {
-        brokers.forEach(broker -> {
-            down.merge(broker, 1, Integer::sum);
-            deed.does(machine(broker));
-        });
-        return () -> brokers.forEach(broker -> {
-            if (down.merge(broker, -1, Integer::sum) == 0) {
-                machine(broker).powerOn();
-                machine(broker).start();
-                if (frozen.getOrDefault(broker, 0) > 0) {
-                    machine(broker).freeze();
-                }
-            }
-        });
+    private Runnable ends(List<Integer> brokers, Consumer<VirtualMachine> how) {
+        brokers.forEach(broker -> supervisor.stop(broker, how));
+        return () -> brokers.forEach(supervisor::release);
     }
 
     private Runnable pauses(List<Integer> brokers) {
-        brokers.forEach(broker -> {
-            frozen.merge(broker, 1, Integer::sum);
-            machine(broker).freeze();
-        });
-        return () -> brokers.forEach(broker -> {
-            if (frozen.merge(broker, -1, Integer::sum) == 0) {
-                machine(broker).thaw();
-            }
-        });
+        brokers.forEach(supervisor::pause);
+        return () -> brokers.forEach(supervisor::resume);
     }
 
     private record Way(int from, int to) {}

@@ -7,13 +7,16 @@ import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ConfigReader;
 import dev.balsa.broker.store.MemoryStateStore;
 import dev.balsa.broker.store.StateStore;
+import dev.balsa.chaos.plan.Misconfiguration;
 import dev.balsa.log.JournaledLogStore;
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.crash.PowerCutException;
 import dev.balsa.raft.runtime.MultiRaftHost;
+import dev.balsa.raft.runtime.RaftGroup;
 import dev.balsa.simulation.engine.InvariantViolation;
 import dev.balsa.simulation.engine.Randomness;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -30,7 +33,13 @@ final class VirtualMachine {
         void ended(VirtualMachine machine, String reason);
     }
 
+    private record Backup(CrashFs disk, MemoryStateStore state) {}
+
+    /** A planned crash happens after this time at the latest, since a waiting node does not use its disk. */
+    private static final long CRASH_TIMEOUT_US = 4_000_000;
+
     private static final Path DATA = Path.of("/data");
+private static final Path QUARANTINE = DATA.resolve("quarantine");
     private static final long EPOCH_MS = 1_700_000_000_000L;
     private static final long UPKEEP_US = 10_000;
     private static final long SYNC_MIN_US = 80;
@@ -52,7 +61,14 @@ final class VirtualMachine {
     private long wallOffsetMs;
     private int syncDelayMs;
     private int starts;
-    private String voters = "";
+    private final int brokers;
+    private Misconfiguration mistake = Misconfiguration.NONE;
+    private @Nullable Backup backup;
+    private boolean mayBeRolledBack;
+private int disruptions;
+    private long operationsAtStart = -1;
+    private long startupOperations;
+    private @Nullable Runnable afterCrash;
     private @Nullable Node node;
     private @Nullable VirtualProcess process;
     private @Nullable VirtualPlatform platform;
@@ -61,7 +77,8 @@ final class VirtualMachine {
     private boolean isCutComing;
     private @Nullable String fatal;
 
-    VirtualMachine(VirtualWorld world, VirtualNetwork network, int id, Watch watch) {
+    VirtualMachine(VirtualWorld world, VirtualNetwork network, int id, int brokers, Watch watch) {
+        this.brokers = brokers;
         this.world = world;
         this.network = network;
         this.id = id;
@@ -74,14 +91,28 @@ final class VirtualMachine {
         return id;
     }
 
-    /** Sets controller.quorum.voters for the following starts. */
-    void configure(String voters) {
-        this.voters = voters;
+    /** Sets the addresses for the following starts. */
+    void configure(Misconfiguration mistake) {
+        this.mistake = mistake;
     }
 
-    /** Returns the divergences that the running node reports. */
-    List<String> divergences() {
-        return process == null || node == null ? List.of() : node.divergences();
+    /** Returns the replicas of the process; empty while it is stopped or paused. */
+    List<RaftGroup> runningReplicas() {
+        MultiRaftHost host =
+                process == null || process.isFrozen() || platform == null || node == null || node.broker() == null
+                        ? null
+                        : platform.loops();
+        return host == null ? List.of() : host.groups();
+    }
+
+    /** Returns the most disk operations between a start and the broker being ready. */
+    long startupOperations() {
+        return startupOperations;
+    }
+
+    /** Returns how often the process has been stopped or paused. */
+    int disruptions() {
+        return disruptions;
     }
 
     /** The store stands for the files in its directory, and is lost when they are wiped or quarantined. */
@@ -105,6 +136,7 @@ final class VirtualMachine {
             return;
         }
         starts++;
+        operationsAtStart = disk.operations();
         fatal = null;
         isJournalDue = false;
         isJournalIdle = false;
@@ -137,17 +169,12 @@ final class VirtualMachine {
 
     private BrokerSettings settings() throws ConfigException {
         return BrokerSettings.of(new ConfigReader()
+                .overrides(mistake.options(id, brokers, Hosts::listener, Hosts::peerListener))
                 .overrides(Map.of(
                         "node.id",
                         Integer.toString(id),
-                        "controller.quorum.voters",
-                        voters,
                         "log.dir",
                         DATA.toString(),
-                        "listener",
-                        Hosts.listener(id),
-                        "peer.listener",
-                        Hosts.peerListener(id),
                         "journal.file.bytes",
                         "2MiB",
                         "journal.files",
@@ -178,14 +205,20 @@ final class VirtualMachine {
             }
         }
         if (disk.isCut()) {
-            blackout();
+            if (afterCrash != null && !isCutComing && chance.chance(0.5)) {
+                kill();
+            } else {
+                blackout();
+            }
             return;
         }
         String reason = fatal;
         if (reason != null && process == self) {
             end(self);
             disk = disk.afterKill();
-            watch.ended(this, reason);
+            if (mistake == Misconfiguration.NONE) {
+                watch.ended(this, reason);
+            }
         }
     }
 
@@ -223,15 +256,28 @@ final class VirtualMachine {
     private void upkeep(VirtualProcess self, long delayUs) {
         self.in(delayUs, () -> {
             Objects.requireNonNull(platform).stores().forEach(JournaledLogStore::turnBackground);
+            if (operationsAtStart >= 0 && node != null && node.isReady()) {
+                startupOperations = Math.max(startupOperations, disk.operations() - operationsAtStart);
+                operationsAtStart = -1;
+            }
             upkeep(self, UPKEEP_US);
         });
     }
 
-    private void end(VirtualProcess self) {
+    private void terminate(VirtualProcess self) {
         isCutComing = false;
+        disruptions++;
         self.die();
         process = null;
         platform = null;
+        if (afterCrash != null) {
+            afterCrash.run();
+            afterCrash = null;
+        }
+    }
+
+    private void end(VirtualProcess self) {
+        terminate(self);
         network.processDied(self);
     }
 
@@ -271,10 +317,7 @@ final class VirtualMachine {
             return;
         }
         network.powerLost(id);
-        isCutComing = false;
-        self.die();
-        process = null;
-        platform = null;
+        terminate(self);
         disk = disk.afterPowerCut(chance);
         forgetState();
     }
@@ -292,9 +335,69 @@ final class VirtualMachine {
         network.powerIsBack(id);
     }
 
+    /** Kills the starting process, or cuts its power, at this disk operation from now. Runs {@code then} when the process has ended. */
+    void crashAt(int operation, Runnable then) {
+        VirtualProcess self = process;
+        afterCrash = then;
+        disk.cutAtOperation(disk.operations() + operation);
+        world.queue().in(CRASH_TIMEOUT_US, () -> {
+            if (process == self) {
+                kill();
+            }
+        });
+    }
+
+    /** Fails the run if the node quarantined a data directory that was never rolled back. */
+void checkQuarantine() {
+if (!mayBeRolledBack && disk.exists(QUARANTINE) && !disk.list(QUARANTINE).isEmpty()) {
+throw new InvariantViolation("no-false-rollback", "broker " + id + " quarantined an intact data directory");
+}
+}
+
+void wipe() {
+checkQuarantine();
+mayBeRolledBack = false;
+        disk = new CrashFs(chance.nextLong());
+        deleteState();
+    }
+
+    void deleteState() {
+        state = new MemoryStateStore();
+    }
+
+    /** Takes a crash-consistent copy of the disk, like a volume snapshot. */
+    void backUp() {
+        backup = new Backup(disk.afterPowerCut(chance), state.crashed(Integer.MAX_VALUE));
+    }
+
+    void restore() {
+        Backup copy = Objects.requireNonNull(backup);
+        disk = copy.disk();
+        state = copy.state();
+        backup = null;
+mayBeRolledBack = true;
+    }
+
+    /** Moves the quarantined data out of the data directory, as the health report tells the operator to. */
+    void clearQuarantine() {
+        
+        if (afterCrash != null || !disk.exists(QUARANTINE)) {
+            return;
+        }
+        try {
+            for (String name : disk.list(QUARANTINE)) {
+                disk.rename(QUARANTINE.resolve(name), DATA.resolveSibling(name));
+            }
+            disk.syncDirectory(QUARANTINE);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
     void freeze() {
         VirtualProcess self = process;
         if (self != null) {
+            disruptions++;
             self.freeze();
         }
     }
@@ -318,5 +421,6 @@ final class VirtualMachine {
     /** Lies from now on about what is synced. A control: promises do not hold then. */
     void lieAboutSyncs() {
         disk.lieAboutForce();
+mayBeRolledBack = true;
     }
 }

@@ -9,15 +9,20 @@ import org.jspecify.annotations.Nullable;
  *
  * @param brokers 0 to let the seed decide
  * @param faultsMs simulated time with faults
+ * @param operatorFaults number of operator faults; if positive, brokers also crash during bootstrap
  * @param plan of faults, null for the one that the seed makes
  * @param lines given every event in readable form; null for none
  */
 public record VirtualOptions(
         int brokers,
         long faultsMs,
+        int operatorFaults,
         @Nullable Plan plan,
         @Nullable Consumer<String> lines) {
-    public static final VirtualOptions DEFAULT = new VirtualOptions(0, 25_000, null, null);
+    public static final VirtualOptions DEFAULT = new VirtualOptions(0, 25_000, 0, null, null);
+
+    /** The plan is shorter, because its clock stops during most operator faults. */
+    public static final VirtualOptions OPERATOR_FAULTS = new VirtualOptions(0, 6_000, 3, null, null);
 
     public VirtualOptions {
         if (brokers != 0 && (brokers < 3 || brokers > 9)) {
@@ -29,18 +34,24 @@ public record VirtualOptions(
     }
 
     public VirtualOptions withBrokers(int count) {
-        return new VirtualOptions(count, faultsMs, plan, lines);
+        return new VirtualOptions(count, faultsMs, operatorFaults, plan, lines);
     }
 
     public VirtualOptions withFaultsMs(long lengthMs) {
-        return new VirtualOptions(brokers, lengthMs, plan, lines);
+        return new VirtualOptions(brokers, lengthMs, operatorFaults, plan, lines);
     }
 
     public VirtualOptions withPlan(Plan other) {
-        return new VirtualOptions(brokers, faultsMs, other, lines);
+        return new VirtualOptions(brokers, faultsMs, operatorFaults, other, lines);
     }
 
     public VirtualOptions withLines(Consumer<String> sink) {
-        return new VirtualOptions(brokers, faultsMs, plan, sink);
+        return new VirtualOptions(brokers, faultsMs, operatorFaults, plan, sink);
+    }
+
+    /** Returns the command that runs one seed with these options. */
+    public String replayCommand(long seed) {
+        return "balsa simulate --cluster" + (operatorFaults > 0 ? " --operator-faults" : "") + " --replay " + seed
+                + (brokers > 0 ? " --nodes " + brokers : "");
     }
 }

@@ -38,6 +38,10 @@ final class VirtualProcess {
         return host;
     }
 
+    boolean isFrozen() {
+        return isFrozen;
+    }
+
     boolean isDead() {
         return isDead;
     }

@@ -5,6 +5,7 @@ import dev.balsa.chaos.check.Judgement;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.history.HistoryEvent.Phase;
 import dev.balsa.chaos.history.HistoryHeader;
+import dev.balsa.chaos.plan.OperatorPlan;
 import dev.balsa.chaos.plan.Plan;
 import dev.balsa.chaos.plan.PlanGenerator;
 import dev.balsa.chaos.plan.PlanOptions;
@@ -18,8 +19,8 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
@@ -33,12 +34,16 @@ public final class VirtualRun {
     private static final long MAX_EVENTS = 20_000_000;
     private static final long SETUP_MS = 30_000;
     private static final long QUIET_MS = 1_000;
-    private static final long HEALED_MS = 8_000;
+    private static final long HEALED_MS = 4_000;
     /** The longest that a call takes, and what its answer needs. */
-    private static final long LAST_CALLS_MS = VirtualClient.TIMEOUT_MS + 12_000;
+    private static final long LAST_CALLS_MS = VirtualClient.TIMEOUT_MS + 1_000;
 
     private static final long FINAL_READ_MS = 30_000;
-    private static final long STEP_MS = 50;
+    /** Operator faults take many seconds each, and a lighter load keeps such a seed cheap. */
+private static final int OPERATOR_SLOWDOWN = 10;
+
+private static final long MIN_OPERATOR_OPERATIONS = 300;
+private static final long STEP_MS = 50;
 
     private static final long GAP_MIN_MS = 700;
     private static final long GAP_MAX_MS = 2_500;
@@ -55,6 +60,7 @@ public final class VirtualRun {
     private final VirtualSite site;
     private final VirtualCrew crew;
     private final Watcher watcher;
+    private final VirtualAdmin admin;
     private final VirtualInjector injector;
 
     private VirtualRun(long seed, VirtualOptions options) {
@@ -66,9 +72,9 @@ public final class VirtualRun {
                 ? options.brokers()
                 : (world.chance("size").chance(0.8) ? 3 : 5);
         plan = plan(seed, options);
-        history = new VirtualHistory(world, header(brokers));
+        history = new VirtualHistory(world, header(brokers, options));
         for (int id = 1; id <= brokers; id++) {
-            machines.add(new VirtualMachine(world, network, id, this::ended));
+            machines.add(new VirtualMachine(world, network, id, brokers, this::ended));
         }
         site = new VirtualSite(
                 world,
@@ -76,10 +82,11 @@ public final class VirtualRun {
                 history,
                 machines.stream().map(VirtualMachine::id).toList(),
                 partitions(),
-                new VirtualSite.Numbers());
+                new VirtualSite.Numbers(), options.operatorFaults() > 0 ? OPERATOR_SLOWDOWN : 1);
         crew = new VirtualCrew(site);
         watcher = new Watcher(site, crew.takeNumber());
-        injector = new VirtualInjector(world, network, history, machines, watcher, crew);
+        admin = new VirtualAdmin(site, machines);
+        injector = new VirtualInjector(world, network, history, machines, watcher, crew, admin);
     }
 
     static long us(long ms) {
@@ -95,40 +102,55 @@ public final class VirtualRun {
     /** The faults that this seed has with these options. */
     public static Plan plan(long seed, VirtualOptions options) {
         Plan given = options.plan();
-        return given != null
-                ? given
-                : PlanGenerator.generate(
-                        seed,
-                        new PlanOptions(
-                                options.faultsMs(),
-                                GAP_MIN_MS,
-                                GAP_MAX_MS,
-                                PERIOD_MS,
-                                0,
-                                0,
-                                VirtualInjector.KINDS,
-                                partitions().stream()
-                                        .map(TopicPartition::toString)
-                                        .toList(),
-                                List.of(GroupMember.GROUP)));
+        if (given != null) {
+            return given;
+        }
+        PlanOptions ordinary = new PlanOptions(
+                options.faultsMs(),
+                GAP_MIN_MS,
+                GAP_MAX_MS,
+                PERIOD_MS,
+                0,
+                0,
+                VirtualInjector.KINDS,
+                partitions().stream().map(TopicPartition::toString).toList(),
+                List.of(GroupMember.GROUP));
+        return options.operatorFaults() > 0
+                ? OperatorPlan.generate(seed, ordinary, options.operatorFaults())
+                : PlanGenerator.generate(seed, ordinary);
     }
 
-    private HistoryHeader header(int brokers) {
+    private HistoryHeader header(int brokers, VirtualOptions options) {
         return new HistoryHeader(
                 "simulated cluster",
                 seed,
                 brokers,
                 PlanText.lines(plan),
-                "balsa simulate --cluster --replay " + seed,
+                options.replayCommand(seed),
                 "1970-01-01T00:00:00Z",
                 false,
-                HistoryHeader.Floor.DEFAULT,
+                options.operatorFaults() > 0 ? new HistoryHeader.Floor(MIN_OPERATOR_OPERATIONS, 1) : HistoryHeader.Floor.DEFAULT,
                 HistoryHeader.Limits.DEFAULT);
     }
 
     /** Runs a seed to its end or to its first violation. Any number of threads may run seeds at once. */
     public static VirtualResult run(long seed, VirtualOptions options) {
         return new VirtualRun(seed, options).run();
+    }
+
+    /**
+     * Runs only the creation of the cluster, with the plan's bootstrap crashes, until it has a topic and is healthy.
+     *
+     * @return the most disk operations that one start of a broker took until the broker was ready
+     * @throws InvariantViolation if the cluster does not become healthy
+     */
+    static long bootstrap(long seed, VirtualOptions options) {
+        VirtualRun run = new VirtualRun(seed, options);
+        run.form();
+        return run.machines.stream()
+                .mapToLong(VirtualMachine::startupOperations)
+                .max()
+                .orElseThrow();
     }
 
     private VirtualResult run() {
@@ -157,16 +179,13 @@ public final class VirtualRun {
 
     /** Starts the brokers on empty disks and creates the topic. */
     private void form() {
-        String voters = machines.stream()
-                .map(machine -> machine.id() + "@" + Hosts.peerListener(machine.id()))
-                .collect(Collectors.joining(","));
-        for (VirtualMachine machine : machines) {
-            machine.configure(voters);
-            machine.start();
-        }
+        injector.bootstrap(plan);
         TopicMaker maker = new TopicMaker(site, crew.takeNumber(), TOPIC, PARTITIONS, REPLICAS);
         maker.start();
         await("the topic is made", SETUP_MS, maker::isMade);
+        await("the crashes during bootstrap are over", SETUP_MS, injector::isIdle);
+        admin.start();
+        awaitHealthy();
     }
 
     private void play() {
@@ -176,9 +195,12 @@ public final class VirtualRun {
         pass(QUIET_MS);
         phase(Phase.FAULTS);
         injector.schedule(plan);
-        pass(plan.durationMs());
+        passUntil(injector::isFinished);
         phase(Phase.HEALED);
+        awaitHealthy();
         pass(HEALED_MS);
+        admin.stop();
+        watcher.stop();
         crew.stop();
         pass(LAST_CALLS_MS);
         phase(Phase.FINAL_READ);
@@ -191,7 +213,21 @@ public final class VirtualRun {
                 "the final read is complete",
                 FINAL_READ_MS,
                 () -> readers.stream().allMatch(FinalReader::isDrained));
-        phase(Phase.END);
+        machines.forEach(VirtualMachine::checkQuarantine);
+phase(Phase.END);
+    }
+
+    private void awaitHealthy() {
+        AtomicBoolean isHealthy = new AtomicBoolean();
+        admin.whenHealthy(false, () -> isHealthy.set(true));
+        passUntil(isHealthy::get);
+    }
+
+    /** Waits for a condition that has a timeout of its own. */
+    private void passUntil(BooleanSupplier holds) {
+        while (!holds.getAsBoolean()) {
+            pass(STEP_MS);
+        }
     }
 
     private void phase(Phase phase) {

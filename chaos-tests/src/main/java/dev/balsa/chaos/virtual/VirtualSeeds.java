@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 public final class VirtualSeeds {
     /**
      * @param failed seeds in which something was found, or that were no test
+     * @param reportedLosses see {@link Judgement#reportedLosses}
      * @param firstFailure null if there is none
      */
     public record Summary(
@@ -21,6 +22,7 @@ public final class VirtualSeeds {
             long acknowledged,
             long returned,
             long faults,
+            long reportedLosses,
             long simulatedMs,
             @Nullable VirtualResult firstFailure) {
         Summary with(VirtualResult result) {
@@ -31,6 +33,7 @@ public final class VirtualSeeds {
                     acknowledged + (judged == null ? 0 : judged.figures().recordsAcknowledged()),
                     returned + (judged == null ? 0 : judged.figures().recordsReturned()),
                     faults + (judged == null ? 0 : judged.figures().faultCount()),
+                    reportedLosses + (judged == null ? 0 : judged.reportedLosses()),
                     simulatedMs + result.simulatedMs(),
                     firstFailure == null && !result.passed() ? result : firstFailure);
         }
@@ -46,7 +49,7 @@ public final class VirtualSeeds {
      */
     public static Summary run(long from, int seeds, int threads, VirtualOptions options, Consumer<VirtualResult> told)
             throws InterruptedException {
-        Summary summary = new Summary(0, 0, 0, 0, 0, 0, null);
+        Summary summary = new Summary(0, 0, 0, 0, 0, 0, 0, null);
         ExecutorService workers = Executors.newFixedThreadPool(threads);
         try {
             ArrayDeque<Future<VirtualResult>> underWay = new ArrayDeque<>();

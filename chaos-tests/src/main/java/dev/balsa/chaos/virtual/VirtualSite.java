@@ -7,6 +7,7 @@ import java.util.List;
  * Where simulated clients work.
  *
  * @param brokers ids of all
+ * @param slowdown factor on the pauses between the requests of a client
  */
 record VirtualSite(
         VirtualWorld world,
@@ -14,7 +15,7 @@ record VirtualSite(
         VirtualHistory history,
         List<Integer> brokers,
         List<TopicPartition> partitions,
-        Numbers numbers) {
+        Numbers numbers, int slowdown) {
     /** Values of records: no two are the same. */
     static final class Numbers {
         private long next = 1;

@@ -55,7 +55,7 @@ final class Watcher extends VirtualClient {
 
     @Override
     long pauseUs() {
-        return VirtualRun.us(PAUSE_MS);
+        return VirtualRun.us(PAUSE_MS) * Math.ceilDiv(site.slowdown(), 2);
     }
 
     @Override

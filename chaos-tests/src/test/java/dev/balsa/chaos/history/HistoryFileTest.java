@@ -77,10 +77,10 @@ class HistoryFileTest {
                     {"t":1,"type":"invoke","op":1,"p":1,"f":"send","k":"a-0","acks":"all","v":[]}  | v has to be a list
                     {"t":1,"type":"invoke","op":1,"p":1,"f":"send","k":"a-0","acks":"all","v":[-5]}| a value is negative
                     {"t":1,"type":"invoke","op":1,"p":1,"f":"send","k":"a-0","acks":"all","v":[null]}| a value is negative
-                    {"t":1,"type":"invoke","op":1,"p":1,"f":"write","register":"r","v":null}       | a write needs a number
+                    {"t":1,"type":"invoke","op":1,"p":1,"f":"write","register":"r","v":null}       | the field v is missing
                     {"t":1,"type":"ok","op":1,"p":1,"f":"poll","batches":[{"k":"a-0","offsets":[1],"v":[]}]} | a batch needs k
                     {"t":1,"type":"ok","op":1,"p":1,"f":"poll","batches":[{"k":"a-0","offsets":[null],"v":[1]}]} | an offset is negative
-                    {"t":1,"type":"fault","id":1,"phase":"soon","fault":"kill"}           | there is no phase soon
+                    {"t":1,"type":"fault","id":1,"phase":"soon","fault":"kill"}           | phase has to be one of ["begin","heal","failed"], not "soon"
                     {"t":1,"type":"exit","broker":99999999999,"code":1}                   | the field broker is larger""")
     void brokenLinesAreNamedWithWhatToDo(String line, String why) {
         HistoryFormatException problem =

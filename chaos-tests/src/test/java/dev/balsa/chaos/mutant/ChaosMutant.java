@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param sourceFile from the root of the project
  * @param test that convicts it; null if chaos runs do
  * @param finds what chaos runs may convict it of; empty if a test does
+ * @param simulatedFaults plan lines with which the whole-cluster simulator detects it; empty if that takes real processes or a test
  */
 record ChaosMutant(
         String name,
@@ -23,7 +24,8 @@ record ChaosMutant(
         String sourceFile,
         List<Edit> edits,
         @Nullable UnitTest test,
-        Set<Anomaly> finds) {
+        Set<Anomaly> finds,
+        List<String> simulatedFaults) {
     Map<String, byte[]> compile() throws IOException {
         return MutantCompiler.compile(name, Path.of("..", sourceFile), edits);
     }

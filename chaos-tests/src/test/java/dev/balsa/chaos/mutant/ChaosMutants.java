@@ -16,6 +16,7 @@ import java.util.stream.Stream;
 /**
  * The bugs of {@code src/mutants}, a file each: lines that begin with {@code #} say what it does, {@code finds:} names
  * anomalies of chaos runs, or {@code test:} a module, a test class of it and a method, {@code file:} a source file; {@code -} lines are replaced by the {@code +} lines that follow.
+ * Each {@code simulate:} line is a fault of the plan that {@link SimulatedMutantsTest} runs.
  */
 final class ChaosMutants {
     private static final String SUFFIX = ".mutant";
@@ -37,6 +38,7 @@ final class ChaosMutants {
         List<String> meaning = new ArrayList<>();
         List<Edit> edits = new ArrayList<>();
         Set<Anomaly> finds = EnumSet.noneOf(Anomaly.class);
+        List<String> simulatedFaults = new ArrayList<>();
         UnitTest test = null;
         String sourceFile = "";
         StringBuilder original = new StringBuilder();
@@ -50,6 +52,8 @@ final class ChaosMutants {
                 List<String> words =
                         List.of(line.substring("test:".length()).strip().split(" ", -1));
                 test = new UnitTest(words.get(0), words.get(1), words.get(2));
+            } else if (line.startsWith("simulate:")) {
+                simulatedFaults.add(line.substring("simulate:".length()).strip());
             } else if (line.startsWith("file:")) {
                 sourceFile = line.substring("file:".length()).strip();
             } else if (line.startsWith("- ")) {
@@ -73,7 +77,8 @@ final class ChaosMutants {
                 sourceFile,
                 edits,
                 test,
-                finds);
+                finds,
+                simulatedFaults);
     }
 
     private static List<String> words(String line) {

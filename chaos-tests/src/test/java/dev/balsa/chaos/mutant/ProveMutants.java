@@ -89,7 +89,7 @@ public final class ProveMutants {
 
     private void prove() throws Exception {
         for (ChaosMutant mutant : ChaosMutants.all()) {
-            if (isWanted(mutant.name())) {
+            if (isWanted(mutant.name()) && mutant.simulatedFaults().isEmpty()) {
                 Path classes = compiled(mutant);
                 if (mutant.test() != null) {
                     isProven &= row(mutant, mutant.test(), classes);

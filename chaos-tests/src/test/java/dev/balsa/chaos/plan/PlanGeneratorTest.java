@@ -6,15 +6,18 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 class PlanGeneratorTest {
     private static final int SEEDS = 300;
-    private static final Set<FaultKind> GENERATED = EnumSet.complementOf(EnumSet.of(FaultKind.LYING_SYNC));
+    private static final Set<FaultKind> GENERATED =
+            Arrays.stream(FaultKind.values()).filter(FaultKind::isGenerated).collect(Collectors.toSet());
     private static final PlanOptions OPTIONS =
             PlanOptions.of(300_000, GENERATED, List.of("orders-0", "orders-1"), List.of("billing"));
 
@@ -111,7 +114,7 @@ class PlanGeneratorTest {
         for (long seed = 0; seed < SEEDS; seed++) {
             List<PlannedFault> faults = PlanGenerator.generate(seed, OPTIONS).faults();
             for (PlannedFault alone : faults) {
-                if (alone.fault() instanceof Fault.RestoreOldDisk) {
+                if (alone.fault().kind() == FaultKind.RESTORE_OLD_DISK) {
                     seen++;
                     for (PlannedFault other : faults) {
                         assertTrue(

@@ -15,6 +15,7 @@ public interface ClusterSimulation {
      * @param seeds how many
      * @param nodes brokers of each cluster, 0 to let the seed decide
      * @param threads seeds run at once
+     * @param operatorFaults whether to add operator faults and crashes during bootstrap
      * @param isReplay one seed is looked at closely
      * @param onlyFaults numbers of the faults to keep of the seed's plan, null for all; only of a replay
      * @param history where to write what happened, null for nowhere; only of a replay
@@ -25,6 +26,7 @@ public interface ClusterSimulation {
             int seeds,
             int nodes,
             int threads,
+            boolean operatorFaults,
             boolean isReplay,
             @Nullable SortedSet<Integer> onlyFaults,
             @Nullable Path history,

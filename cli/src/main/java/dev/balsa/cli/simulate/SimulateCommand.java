@@ -33,6 +33,7 @@ import picocli.CommandLine.Option;
             "  balsa simulate --seeds 500",
             "  balsa simulate --replay 17 --nodes 5 --verbose",
             "  balsa simulate --cluster --seeds 500",
+            "  balsa simulate --cluster --operator-faults --seeds 500",
             "  balsa simulate --cluster --from 501 --seeds 100 --verbose",
             "  balsa simulate --cluster --replay 17 --history 17.jsonl"
         })
@@ -92,6 +93,12 @@ public final class SimulateCommand implements Callable<Integer> {
     private boolean wholeClusters;
 
     @Option(
+            names = "--operator-faults",
+            description =
+                    "With --cluster: also wipe disks, restore old copies, misconfigure addresses and crash during bootstrap.")
+    private boolean operatorFaults;
+
+    @Option(
             names = "--history",
             paramLabel = "FILE",
             description = "With --cluster and --replay: where to write the history of the run, for balsa chaos report.")
@@ -118,6 +125,7 @@ public final class SimulateCommand implements Callable<Integer> {
         require(threads >= 0, "--threads must not be negative");
         require(nodes == 0 || CLUSTER_SIZES.contains(nodes), "--nodes must be 3, 5 or 7");
         require(faults == null || replayed != null, "--faults belongs to one seed: it needs --replay");
+        require(wholeClusters || !operatorFaults, "--operator-faults needs --cluster");
         require(history == null || (wholeClusters && replayed != null), "--history needs --cluster and --replay");
         SimulationOptions options = SimulationOptions.DEFAULT.withVoters(nodes);
         return faults == null ? options : options.withOnlyFaults(ids(faults));
@@ -172,6 +180,7 @@ public final class SimulateCommand implements Callable<Integer> {
                 one == null ? seeds : 1,
                 nodes,
                 threads == 0 ? Runtime.getRuntime().availableProcessors() : threads,
+                operatorFaults,
                 one != null,
                 faults == null ? null : ids(faults),
                 history,

@@ -1,0 +1,50 @@
+package dev.balsa.chaos.check;
+
+import dev.balsa.chaos.history.HistoryEvent;
+import dev.balsa.chaos.history.HistoryLine;
+import java.util.HashSet;
+import java.util.OptionalLong;
+import java.util.Set;
+
+/** Detects an acknowledged record that was lost in a rollback without a witness, although no health check reported a divergence. */
+final class UnreportedLoss implements Checker {
+    private final RunFacts facts;
+    private final Set<Long> reportedRollbacks = new HashSet<>();
+
+    UnreportedLoss(RunFacts facts) {
+        this.facts = facts;
+    }
+
+    @Override
+    public void event(HistoryLine line, HistoryEvent event) {
+        if (event instanceof HistoryEvent.HealthChecked health && health.reportsDivergence()) {
+            facts.rollbacks().overlapping(line.number(), line.number()).ifPresent(reportedRollbacks::add);
+        }
+    }
+
+    @Override
+    public Verdict verdict() {
+        Findings findings = new Findings(Anomaly.UNREPORTED_LOSS);
+        Records records = facts.records();
+        for (int record = 0; record < records.count(); record++) {
+            PartitionLog log = facts.logs().get(records.partition(record));
+            if (!log.isDrained() || !LostWrite.isPromised(records, record) || records.isInFinalRead(record)) {
+                continue;
+            }
+            OptionalLong rollback =
+                    facts.rollbacks().overlapping(records.invokedLine(record), records.completedLine(record));
+            if (rollback.isPresent()) {
+                findings.judged();
+                if (!reportedRollbacks.contains(rollback.getAsLong())) {
+                    findings.add(
+                            "value " + records.value(record) + " of " + log.name()
+                                    + " was lost in a rollback, and no health check reported a divergence",
+                            rollback.getAsLong(),
+                            records.completedLine(record),
+                            log.drainedLine());
+                }
+            }
+        }
+        return findings.verdict("no record was lost in a rollback without a witness");
+    }
+}

@@ -1,0 +1,43 @@
+package dev.balsa.chaos.nemesis;
+
+import dev.balsa.chaos.history.HistoryEvent.FaultPhase;
+import dev.balsa.chaos.history.HistoryWriter;
+import dev.balsa.chaos.lab.BrokerHost;
+import dev.balsa.chaos.lab.LabCluster;
+import dev.balsa.chaos.plan.Fault;
+import dev.balsa.chaos.plan.Plan;
+import dev.balsa.chaos.plan.PlannedFault;
+import dev.balsa.chaos.plan.Target;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.List;
+
+/** Starts a new cluster of real processes, and kills and restarts brokers while they create it. */
+public final class BootstrapCrashes {
+    private static final long STEP_MS = 10;
+    private static final long START_TIMEOUT_MS = 60_000;
+
+    private BootstrapCrashes() {}
+
+    /** Returns when the plan's last bootstrap crash is over; the cluster may not be ready yet. */
+    public static void start(LabCluster cluster, Plan plan, HistoryWriter history)
+            throws IOException, InterruptedException {
+        cluster.start();
+        for (PlannedFault planned : plan.duringBootstrap()) {
+            int broker = planned.target() instanceof Target.One(int pick)
+                    ? 1 + pick % cluster.hosts().size()
+                    : ((Target.Broker) planned.target()).id();
+            BrokerHost host = cluster.host(broker);
+            for (long waitedMs = 0;
+                    waitedMs < START_TIMEOUT_MS && !Files.exists(host.disk().data());
+                    waitedMs += STEP_MS) {
+                PlanTime.elapse(STEP_MS);
+            }
+            PlanTime.elapse(STEP_MS * ((Fault.BootstrapCrash) planned.fault()).step());
+            history.event(Nemesis.event(planned, FaultPhase.BEGIN, List.of(broker)));
+            host.kill();
+            host.start();
+            history.event(Nemesis.event(planned, FaultPhase.HEAL, List.of(broker)));
+        }
+    }
+}
