@@ -139,8 +139,7 @@ final class CommandEvaluator {
         }
         checkPartitionCount(image, wanted.partitions(), wanted.partitions());
         int replicationFactor = wanted.replicationFactor() == 0
-                ? asManyAsUsual(image)
-                : replicationFactor(image, wanted.replicationFactor());
+                ? asManyAsUsual(image, false) : replicationFactor(image, wanted.replicationFactor());
         return make(image, wanted.name(), wanted.partitions(), replicationFactor, new TreeMap<>());
     }
 
@@ -230,7 +229,7 @@ final class CommandEvaluator {
     private int replicationFactor(MetadataImage image, int wanted) throws FailureException {
         if (wanted == 0) {
             int byDefault = settings.defaultReplicationFactor();
-            return byDefault == 0 ? asManyAsUsual(image) : byDefault;
+            return byDefault == 0 ? asManyAsUsual(image, true) : byDefault;
         }
         if (wanted < 1 || wanted > ControllerSettings.MAX_REPLICATION_FACTOR) {
             throw failure(
@@ -240,9 +239,10 @@ final class CommandEvaluator {
         return wanted;
     }
 
-    private int asManyAsUsual(MetadataImage image) {
+    /** @param countsLost true for user topics: unlike internal ones, they do not grow when a lost broker is replaced */
+private int asManyAsUsual(MetadataImage image, boolean countsLost) {
         long registered = image.brokers().values().stream()
-                .filter(broker -> !broker.controllerOnly() && !image.fenced().contains(broker.replicaId()))
+                .filter(broker -> !broker.controllerOnly() && (countsLost || !image.fenced().contains(broker.replicaId())))
                 .count();
         return Math.clamp(registered + unregistered(image).size(), 1, ControllerSettings.USUAL_REPLICATION_FACTOR);
     }

@@ -403,7 +403,19 @@ class CommandEvaluatorTest {
         assertEquals(ErrorReason.TOO_FEW_BROKERS, rejection(liveness, List.of(), 4));
     }
 
-    private ErrorReason rejection(LiveBrokers liveness, List<Integer> unregistered, int replicationFactor) {
+    @Test
+void recoveryDoesNotLowerTheDefaultReplicationFactor() throws FailureException {
+carryOut(new ControllerCommand.FenceDirectories(List.of(broker(2, 2).replicaId(), broker(3, 3).replicaId())));
+assertRefused(ErrorReason.TOO_FEW_BROKERS, topic("t", 1, 0));
+
+alive.remove(2);
+register(broker(2, 20));
+alive.add(2);
+carryOut(topic("t", 1, 0));
+assertEquals(3, requireNonNull(image.topic("t")).replicationFactor());
+}
+
+private ErrorReason rejection(LiveBrokers liveness, List<Integer> unregistered, int replicationFactor) {
         return assertThrows(
                         FailureException.class,
                         () -> PlacementCandidates.select(image, liveness, unregistered, replicationFactor))
