@@ -139,7 +139,8 @@ final class CommandEvaluator {
         }
         checkPartitionCount(image, wanted.partitions(), wanted.partitions());
         int replicationFactor = wanted.replicationFactor() == 0
-                ? asManyAsUsual(image, false) : replicationFactor(image, wanted.replicationFactor());
+                ? asManyAsUsual(image, false)
+                : replicationFactor(image, wanted.replicationFactor());
         return make(image, wanted.name(), wanted.partitions(), replicationFactor, new TreeMap<>());
     }
 
@@ -240,9 +241,10 @@ final class CommandEvaluator {
     }
 
     /** @param countsLost true for user topics: unlike internal ones, they do not grow when a lost broker is replaced */
-private int asManyAsUsual(MetadataImage image, boolean countsLost) {
+    private int asManyAsUsual(MetadataImage image, boolean countsLost) {
         long registered = image.brokers().values().stream()
-                .filter(broker -> !broker.controllerOnly() && (countsLost || !image.fenced().contains(broker.replicaId())))
+                .filter(broker -> !broker.controllerOnly()
+                        && (countsLost || !image.fenced().contains(broker.replicaId())))
                 .count();
         return Math.clamp(registered + unregistered(image).size(), 1, ControllerSettings.USUAL_REPLICATION_FACTOR);
     }

@@ -42,7 +42,8 @@ record PlacementCandidates(List<BrokerRegistration> live, List<ReplicaId> down) 
                     .toException();
         }
         List<BrokerRegistration> live = registered.stream()
-                .filter(broker -> liveness.isAlive(broker.id()) && !image.fenced().contains(broker.replicaId()))
+                .filter(broker ->
+                        liveness.isAlive(broker.id()) && !image.fenced().contains(broker.replicaId()))
                 .toList();
         int majority = replicationFactor / 2 + 1;
         if (shortfall > 0 || live.size() < majority) {

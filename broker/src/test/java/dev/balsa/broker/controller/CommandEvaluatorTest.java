@@ -18,6 +18,7 @@ import dev.balsa.broker.controller.ControllerCommand.ReportReplicas;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionImage;
@@ -404,18 +405,19 @@ class CommandEvaluatorTest {
     }
 
     @Test
-void recoveryDoesNotLowerTheDefaultReplicationFactor() throws FailureException {
-carryOut(new ControllerCommand.FenceDirectories(List.of(broker(2, 2).replicaId(), broker(3, 3).replicaId())));
-assertRefused(ErrorReason.TOO_FEW_BROKERS, topic("t", 1, 0));
+    void recoveryDoesNotLowerTheDefaultReplicationFactor() throws FailureException {
+        carryOut(new ControllerCommand.FenceDirectories(
+                List.of(broker(2, 2).replicaId(), broker(3, 3).replicaId())));
+        assertRefused(ErrorReason.TOO_FEW_BROKERS, topic("t", 1, 0));
 
-alive.remove(2);
-register(broker(2, 20));
-alive.add(2);
-carryOut(topic("t", 1, 0));
-assertEquals(3, requireNonNull(image.topic("t")).replicationFactor());
-}
+        alive.remove(2);
+        register(new BrokerRegistration(2, new UUID(2, 20), "h:2", "p:2", "", false, FeatureRange.SUPPORTED));
+        alive.add(2);
+        carryOut(topic("t", 1, 0));
+        assertEquals(3, requireNonNull(image.topic("t")).replicationFactor());
+    }
 
-private ErrorReason rejection(LiveBrokers liveness, List<Integer> unregistered, int replicationFactor) {
+    private ErrorReason rejection(LiveBrokers liveness, List<Integer> unregistered, int replicationFactor) {
         return assertThrows(
                         FailureException.class,
                         () -> PlacementCandidates.select(image, liveness, unregistered, replicationFactor))

@@ -105,7 +105,8 @@ public final class OperatorScript {
                         .on(witnesses, Action.KILL)
                         .on(both, Action.START)
                         .sleep(WITHOUT_WITNESS_MS)
-                        .on(witnesses, Action.START).recoverIf(witnesses.size() > 1)
+                        .on(witnesses, Action.START)
+                        .recoverIf(witnesses.size() > 1)
                         .then(new AwaitHealth(true));
             case WIPE_WITH_WRONG_VOTERS ->
                 script.on(targets, Action.KILL, Action.WIPE)
@@ -151,9 +152,11 @@ public final class OperatorScript {
     }
 
     /** Each diverged witness rejoins with an empty log, so several of them can take a majority with them. */
-private OperatorScript recoverIf(boolean mayHaveLostMajority) { return mayHaveLostMajority ? sleep(CATCH_UP_MS).then(new Recover()) : this; }
+    private OperatorScript recoverIf(boolean mayHaveLostMajority) {
+        return mayHaveLostMajority ? sleep(CATCH_UP_MS).then(new Recover()) : this;
+    }
 
-private OperatorScript misconfigure(List<Integer> stopped, Misconfiguration mistake, long durationMs) {
+    private OperatorScript misconfigure(List<Integer> stopped, Misconfiguration mistake, long durationMs) {
         stopped.forEach(broker -> steps.add(new Configure(broker, mistake)));
         on(stopped, Action.START).sleep(durationMs).on(stopped, Action.KILL);
         stopped.forEach(broker -> steps.add(new Configure(broker, Misconfiguration.NONE)));

@@ -379,7 +379,9 @@ final class GroupMember extends VirtualClient {
         again();
     }
 
-/** A member needs several requests for each poll, and must stay within its session timeout. */
-@Override
-int slowdown() { return Math.min(2, site.slowdown()); }
+    /** A member needs several requests for each poll, and must stay within its session timeout. */
+    @Override
+    int slowdown() {
+        return Math.min(2, site.slowdown());
+    }
 }

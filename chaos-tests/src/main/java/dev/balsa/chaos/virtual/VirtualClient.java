@@ -56,9 +56,11 @@ abstract class VirtualClient {
         return VirtualRun.us(chance.between(1, 60)) * slowdown();
     }
 
-    int slowdown() { return site.slowdown(); }
+    int slowdown() {
+        return site.slowdown();
+    }
 
-long timeoutMs() {
+    long timeoutMs() {
         return TIMEOUT_MS;
     }
 

@@ -39,7 +39,7 @@ final class VirtualMachine {
     private static final long CRASH_TIMEOUT_US = 4_000_000;
 
     private static final Path DATA = Path.of("/data");
-private static final Path QUARANTINE = DATA.resolve("quarantine");
+    private static final Path QUARANTINE = DATA.resolve("quarantine");
     private static final long EPOCH_MS = 1_700_000_000_000L;
     private static final long UPKEEP_US = 10_000;
     private static final long SYNC_MIN_US = 80;
@@ -65,7 +65,7 @@ private static final Path QUARANTINE = DATA.resolve("quarantine");
     private Misconfiguration mistake = Misconfiguration.NONE;
     private @Nullable Backup backup;
     private boolean mayBeRolledBack;
-private int disruptions;
+    private int disruptions;
     private long operationsAtStart = -1;
     private long startupOperations;
     private @Nullable Runnable afterCrash;
@@ -348,15 +348,17 @@ private int disruptions;
     }
 
     /** Fails the run if the node quarantined a data directory that was never rolled back. */
-void checkQuarantine() {
-if (!mayBeRolledBack && disk.exists(QUARANTINE) && !disk.list(QUARANTINE).isEmpty()) {
-throw new InvariantViolation("no-false-rollback", "broker " + id + " quarantined an intact data directory");
-}
-}
+    void checkQuarantine() {
+        if (!mayBeRolledBack
+                && disk.exists(QUARANTINE)
+                && !disk.list(QUARANTINE).isEmpty()) {
+            throw new InvariantViolation("no-false-rollback", "broker " + id + " quarantined an intact data directory");
+        }
+    }
 
-void wipe() {
-checkQuarantine();
-mayBeRolledBack = false;
+    void wipe() {
+        checkQuarantine();
+        mayBeRolledBack = false;
         disk = new CrashFs(chance.nextLong());
         deleteState();
     }
@@ -375,12 +377,12 @@ mayBeRolledBack = false;
         disk = copy.disk();
         state = copy.state();
         backup = null;
-mayBeRolledBack = true;
+        mayBeRolledBack = true;
     }
 
     /** Moves the quarantined data out of the data directory, as the health report tells the operator to. */
     void clearQuarantine() {
-        
+
         if (afterCrash != null || !disk.exists(QUARANTINE)) {
             return;
         }
@@ -421,6 +423,6 @@ mayBeRolledBack = true;
     /** Lies from now on about what is synced. A control: promises do not hold then. */
     void lieAboutSyncs() {
         disk.lieAboutForce();
-mayBeRolledBack = true;
+        mayBeRolledBack = true;
     }
 }

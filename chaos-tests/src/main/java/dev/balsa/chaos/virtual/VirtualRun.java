@@ -5,6 +5,7 @@ import dev.balsa.chaos.check.Judgement;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.history.HistoryEvent.Phase;
 import dev.balsa.chaos.history.HistoryHeader;
+import dev.balsa.chaos.plan.FaultKind;
 import dev.balsa.chaos.plan.OperatorPlan;
 import dev.balsa.chaos.plan.Plan;
 import dev.balsa.chaos.plan.PlanGenerator;
@@ -40,10 +41,10 @@ public final class VirtualRun {
 
     private static final long FINAL_READ_MS = 30_000;
     /** Operator faults take many seconds each, and a lighter load keeps such a seed cheap. */
-private static final int OPERATOR_SLOWDOWN = 10;
+    private static final int OPERATOR_SLOWDOWN = 10;
 
-private static final long MIN_OPERATOR_OPERATIONS = 300;
-private static final long STEP_MS = 50;
+    private static final long MIN_OPERATOR_OPERATIONS = 300;
+    private static final long STEP_MS = 50;
 
     private static final long GAP_MIN_MS = 700;
     private static final long GAP_MAX_MS = 2_500;
@@ -82,7 +83,8 @@ private static final long STEP_MS = 50;
                 history,
                 machines.stream().map(VirtualMachine::id).toList(),
                 partitions(),
-                new VirtualSite.Numbers(), options.operatorFaults() > 0 ? OPERATOR_SLOWDOWN : 1);
+                new VirtualSite.Numbers(),
+                options.operatorFaults() > 0 ? OPERATOR_SLOWDOWN : 1);
         crew = new VirtualCrew(site);
         watcher = new Watcher(site, crew.takeNumber());
         admin = new VirtualAdmin(site, machines);
@@ -129,7 +131,9 @@ private static final long STEP_MS = 50;
                 options.replayCommand(seed),
                 "1970-01-01T00:00:00Z",
                 false,
-                options.operatorFaults() > 0 ? new HistoryHeader.Floor(MIN_OPERATOR_OPERATIONS, 1) : HistoryHeader.Floor.DEFAULT,
+                options.operatorFaults() > 0
+                        ? new HistoryHeader.Floor(MIN_OPERATOR_OPERATIONS, 1)
+                        : HistoryHeader.Floor.DEFAULT,
                 HistoryHeader.Limits.DEFAULT);
     }
 
@@ -213,8 +217,11 @@ private static final long STEP_MS = 50;
                 "the final read is complete",
                 FINAL_READ_MS,
                 () -> readers.stream().allMatch(FinalReader::isDrained));
-        machines.forEach(VirtualMachine::checkQuarantine);
-phase(Phase.END);
+        // A returning witness quarantines its intact directory on purpose.
+        if (!PlanGenerator.kindsOf(plan).contains(FaultKind.RESTORE_WITHOUT_WITNESS)) {
+            machines.forEach(VirtualMachine::checkQuarantine);
+        }
+        phase(Phase.END);
     }
 
     private void awaitHealthy() {

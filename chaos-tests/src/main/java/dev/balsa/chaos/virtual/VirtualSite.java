@@ -15,7 +15,8 @@ record VirtualSite(
         VirtualHistory history,
         List<Integer> brokers,
         List<TopicPartition> partitions,
-        Numbers numbers, int slowdown) {
+        Numbers numbers,
+        int slowdown) {
     /** Values of records: no two are the same. */
     static final class Numbers {
         private long next = 1;

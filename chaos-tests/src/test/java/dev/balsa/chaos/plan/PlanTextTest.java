@@ -44,7 +44,16 @@ class PlanTextTest {
             "27 at 26ms for 10ms clock-drift(200) one(1)",
             "28 at 27ms for 10ms memory-limit(512) one(1)",
             "29 at 28ms for 10ms cpu-limit(10) one(1)",
-            "30 at 29ms for 0ms crash-client client(4)");
+            "30 at 29ms for 0ms crash-client client(4)",
+            "31 at 30ms for 10ms wipe-two-disks one(1)",
+            "32 at 30ms for 10ms wipe-with-wrong-voters one(1)",
+            "33 at 30ms for 10ms restore-while-lagging one(1)",
+            "34 at 30ms for 10ms restore-without-witness one(1)",
+            "35 at 30ms for 10ms delete-state one(1)",
+            "36 at 30ms for 10ms swapped-voters one(1)",
+            "37 at 30ms for 10ms unreachable-voters one(1)",
+            "38 at 30ms for 10ms wrong-advertised-address one(1)",
+            "39 at 30ms for 10ms bootstrap-crash(7) one(1)");
 
     @Test
     void everyFaultAndTargetIsReadAsItWasWritten() throws PlanFormatException {
