@@ -444,4 +444,14 @@ class ReplicaLifecycleTest {
         assertEquals(before, life().replicas.find(MINE));
         assertFalse(images.tasks().containsKey(MINE));
     }
+
+@Test void aMoveRemovesNoReplicaWhileTheMetadataLogIsReplayed() throws IOException {
+life(); decide(registered(SELF), registered(OTHER)); decide(topicOfTwo());
+decide(new PartitionMoveDecided(NOT_MINE, List.of(SELF.brokerId()))); runWork();
+
+caughtUp = false; decide(new ReplicasChanged(NOT_MINE, List.of(OTHER))); runWork();
+assertNotNull(life().replicas.find(NOT_MINE), "a later entry may move it back");
+
+caughtUp = true; life().lifecycle.retry(); runWorkUntilNoTaskIsLeft();
+assertNull(life().replicas.find(NOT_MINE)); }
 }
