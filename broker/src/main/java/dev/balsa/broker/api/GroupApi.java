@@ -51,7 +51,7 @@ public final class GroupApi {
         /** The members, sorted by id. */
         public List<Member> members() {
             List<Member> members = new ArrayList<>();
-            for (Map.Entry<String, Member> entry : group.members()) {
+            for (Map.Entry<String, Member> entry : group.members().entrySet()) {
                 members.add(entry.getValue());
             }
             return members;
@@ -169,8 +169,7 @@ public final class GroupApi {
 
     private Page page(GroupsState state, ListQuery query) {
         List<Listing> groups = new ArrayList<>();
-        for (Map.Entry<String, Group> entry : state.groups()) {
-            Group group = entry.getValue();
+        for (Group group : state.groups().values()) {
             if (group.name().compareTo(query.pageToken()) > 0 && query.states().contains(State.of(group))) {
                 if (groups.size() == query.pageSize()) {
                     return new Page(groups, List.of(), groups.getLast().group());

@@ -52,7 +52,7 @@ public record GroupOffset(
     /** Returns a mutable set of the partitions for which the group has offsets. */
     static Set<PartitionKey> committedKeys(Group group) {
         Set<PartitionKey> keys = new TreeSet<>();
-        for (Map.Entry<PartitionKey, CommittedOffset> entry : group.offsets()) {
+        for (Map.Entry<PartitionKey, CommittedOffset> entry : group.offsets().entrySet()) {
             keys.add(entry.getKey());
         }
         return keys;

@@ -164,7 +164,7 @@ public final class OffsetApi {
     private CompletableFuture<GroupLag> measureLag(Group group, List<String> topicNames, long deadlineNanos) {
         long asOfMs = wallClock.millis();
         Map<PartitionKey, Member> owners = new HashMap<>();
-        for (Map.Entry<String, Member> entry : group.members()) {
+        for (Map.Entry<String, Member> entry : group.members().entrySet()) {
             entry.getValue().assigned().keySet().forEach(key -> owners.put(key, entry.getValue()));
         }
         Set<PartitionKey> keys = GroupOffset.committedKeys(group);

@@ -113,7 +113,7 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
             Function<V, byte[]> key,
             Function<V, MetadataFact> record,
             RowWriter rows) {
-        List<K> changed = MapDiff.changedKeys(before.entrySet(), after.entrySet());
+        List<K> changed = MapDiff.changedKeys(before, after);
         // Row keys are not map keys: a topic that is recreated under its name moves to another row.
         changed.stream().map(before::get).filter(Objects::nonNull).forEach(old -> rows.write(key.apply(old), null));
         changed.stream()

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import org.jspecify.annotations.Nullable;
 
 /** Compares two versions of an immutable sorted map that share their unchanged values. */
@@ -12,15 +13,15 @@ public final class MapDiff {
 
     /**
      * Returns the keys that were added, removed or mapped to another instance, in linear time. Both arguments must
-     * iterate in ascending key order.
+     * use the natural key order.
      */
     @SuppressWarnings("ReferenceEquality") // A deep comparison would cost more than rewriting an equal value.
     public static <K extends Comparable<? super K>, V> List<K> changedKeys(
-            Iterable<Map.Entry<K, V>> before, Iterable<Map.Entry<K, V>> after) {
+            NavigableMap<K, V> before, NavigableMap<K, V> after) {
         List<K> changed = new ArrayList<>();
-        Iterator<Map.Entry<K, V>> older = before.iterator();
+        Iterator<Map.Entry<K, V>> older = before.entrySet().iterator();
         Map.Entry<K, V> old = next(older);
-        for (Map.Entry<K, V> entry : after) {
+        for (Map.Entry<K, V> entry : after.entrySet()) {
             for (; old != null && old.getKey().compareTo(entry.getKey()) < 0; old = next(older)) {
                 changed.add(old.getKey());
             }

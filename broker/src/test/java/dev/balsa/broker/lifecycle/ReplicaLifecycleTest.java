@@ -445,13 +445,22 @@ class ReplicaLifecycleTest {
         assertFalse(images.tasks().containsKey(MINE));
     }
 
-@Test void aMoveRemovesNoReplicaWhileTheMetadataLogIsReplayed() throws IOException {
-life(); decide(registered(SELF), registered(OTHER)); decide(topicOfTwo());
-decide(new PartitionMoveDecided(NOT_MINE, List.of(SELF.brokerId()))); runWork();
+    @Test
+    void aMoveRemovesNoReplicaWhileTheMetadataLogIsReplayed() throws IOException {
+        life();
+        decide(registered(SELF), registered(OTHER));
+        decide(topicOfTwo());
+        decide(new PartitionMoveDecided(NOT_MINE, List.of(SELF.brokerId())));
+        runWork();
 
-caughtUp = false; decide(new ReplicasChanged(NOT_MINE, List.of(OTHER))); runWork();
-assertNotNull(life().replicas.find(NOT_MINE), "a later entry may move it back");
+        caughtUp = false;
+        decide(new ReplicasChanged(NOT_MINE, List.of(OTHER)));
+        runWork();
+        assertNotNull(life().replicas.find(NOT_MINE), "a later entry may move it back");
 
-caughtUp = true; life().lifecycle.retry(); runWorkUntilNoTaskIsLeft();
-assertNull(life().replicas.find(NOT_MINE)); }
+        caughtUp = true;
+        life().lifecycle.retry();
+        runWorkUntilNoTaskIsLeft();
+        assertNull(life().replicas.find(NOT_MINE));
+    }
 }

@@ -6,7 +6,6 @@ import dev.balsa.broker.group.state.Group;
 import dev.balsa.broker.group.state.GroupsState;
 import dev.balsa.broker.group.state.Member;
 import dev.balsa.broker.group.state.PartitionKey;
-import dev.balsa.broker.group.state.PersistentMap;
 import dev.balsa.broker.group.state.Rebalance;
 import dev.balsa.broker.statemachine.MapDiff;
 import dev.balsa.proto.internal.v1.StoredGroup;
@@ -21,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.pcollections.TreePMap;
 
 /**
  * State as rows of a key-value store. A key is the table, the group's name behind its length, and what tells the row from
@@ -200,8 +200,8 @@ public final class GroupRows {
                     message.getEpoch(),
                     message.getAssignor(),
                     Parts.readTopics(message.getTopicsList()),
-                    PersistentMap.empty(),
-                    PersistentMap.empty(),
+                    TreePMap.empty(),
+                    TreePMap.empty(),
                     history,
                     message.getEmptySinceMs()));
         }
@@ -217,16 +217,16 @@ public final class GroupRows {
                     Parts.readOwned(message.getRevokingList()),
                     Parts.read(message.getAwaitedList()),
                     Parts.read(message.getReleasedList()));
-            put(group.loaded(group.members().with(member.id(), member), group.offsets()));
+            put(group.loaded(group.members().plus(member.id(), member), group.offsets()));
         }
 
         private void offset(Group group, StoredOffset message) {
-            put(group.loaded(group.members(), group.offsets().with(Parts.partition(message), Parts.read(message))));
+            put(group.loaded(group.members(), group.offsets().plus(Parts.partition(message), Parts.read(message))));
         }
 
         private void put(Group group) {
             state = new GroupsState(
-                    state.groups().with(group.name(), group),
+                    state.groups().plus(group.name(), group),
                     state.epochFloor(),
                     state.lastTimeMs(),
                     state.metadataVersion());

@@ -9,7 +9,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a request comes to.
+ * The records and result of one group request.
  *
  * @param facts without any, nothing has to be written for the answer to be true
  * @param rebalance why the group's assignment has to be made anew once these facts are applied, null if it has not

@@ -26,8 +26,7 @@ final class Handover {
         long epoch = group.epoch() + 1;
         List<GroupFact> facts = new ArrayList<>();
         boolean settled = true;
-        for (Map.Entry<String, Member> entry : group.members()) {
-            Member member = entry.getValue();
+        for (Member member : group.members().values()) {
             SortedSet<PartitionKey> waiting = new TreeSet<>(member.awaited());
             waiting.removeIf(partition -> !held.contains(partition));
             if (waiting.size() < member.awaited().size()) {
@@ -51,7 +50,7 @@ final class Handover {
     /** What some member may still read or commit. */
     private static Set<PartitionKey> held(Group group) {
         Set<PartitionKey> held = new HashSet<>();
-        for (Map.Entry<String, Member> entry : group.members()) {
+        for (Map.Entry<String, Member> entry : group.members().entrySet()) {
             held.addAll(entry.getValue().assigned().keySet());
             held.addAll(entry.getValue().revoking().keySet());
         }

@@ -207,7 +207,7 @@ final class OffsetDecider {
     /** Offsets of topics that are gone. */
     static List<GroupFact> ofGoneTopics(Group group, TopicCatalog catalog) {
         SortedSet<PartitionKey> gone = new TreeSet<>();
-        for (Map.Entry<PartitionKey, CommittedOffset> entry : group.offsets()) {
+        for (Map.Entry<PartitionKey, CommittedOffset> entry : group.offsets().entrySet()) {
             if (catalog.byId(entry.getKey().topicId()) == null) {
                 gone.add(entry.getKey());
             }
@@ -222,7 +222,7 @@ final class OffsetDecider {
         }
         long keptSinceMs = forget.logTimeMs() - settings.offsetRetentionMs();
         SortedSet<PartitionKey> expired = new TreeSet<>();
-        for (Map.Entry<PartitionKey, CommittedOffset> entry : group.offsets()) {
+        for (Map.Entry<PartitionKey, CommittedOffset> entry : group.offsets().entrySet()) {
             if (Math.max(entry.getValue().committedAtMs(), group.emptySinceMs()) <= keptSinceMs) {
                 expired.add(entry.getKey());
             }

@@ -46,7 +46,7 @@ final class Rebalancer {
         this.group = group;
         this.catalog = catalog;
         this.subscriptions = new Subscriptions(catalog);
-        group.members().forEach(entry -> members.add(entry.getValue()));
+        members.addAll(group.members().values());
         members.sort(ORDER);
     }
 

@@ -77,7 +77,7 @@ final class Subscriptions {
     /** All topics that the group's members read, with their numbers of partitions. */
     SortedMap<UUID, Integer> covered(Group group) {
         SortedMap<UUID, Integer> covered = new TreeMap<>();
-        for (Map.Entry<String, Member> entry : group.members()) {
+        for (Map.Entry<String, Member> entry : group.members().entrySet()) {
             for (UUID id : resolve(entry.getValue().profile().subscription())) {
                 TopicCatalog.Topic topic = catalog.byId(id);
                 if (topic != null) {

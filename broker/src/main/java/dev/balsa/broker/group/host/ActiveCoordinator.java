@@ -14,7 +14,6 @@ import dev.balsa.broker.statemachine.StateMachineRuntime;
 import dev.balsa.raft.runtime.RaftGroup;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.SortedMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -140,9 +139,9 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
     void checkTopics() {
         isTopicCheckDue = pendingInternal > 0;
         if (!isTopicCheckDue) {
-            List<GroupRequest> checks = new ArrayList<>();
-            runtime.latestState().groups().forEach(entry -> checks.add(new GroupRequest.CheckTopics(entry.getKey())));
-            submit(checks);
+            submit(runtime.latestState().groups().keySet().stream()
+                    .map(GroupRequest.CheckTopics::new)
+                    .toList());
         }
     }
 
@@ -152,8 +151,7 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
                 Math.max(state.lastTimeMs(), termStartMs + TimeUnit.NANOSECONDS.toMillis(sessions.elapsedNanos())),
                 ports.retention().clock().nowMs());
         List<GroupRequest> expired = new ArrayList<>();
-        for (Map.Entry<String, Group> entry : state.groups()) {
-            Group candidate = entry.getValue();
+        for (Group candidate : state.groups().values()) {
             if (candidate.members().isEmpty()
                     && candidate.emptySinceMs() + ports.settings().offsetRetentionMs() <= logTimeMs) {
                 expired.add(new GroupRequest.ForgetExpired(candidate.name(), logTimeMs));

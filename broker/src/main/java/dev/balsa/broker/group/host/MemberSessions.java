@@ -36,8 +36,8 @@ final class MemberSessions {
 
     MemberSessions(GroupsState state, long nowNanos) {
         tickedNanos = nowNanos;
-        for (Map.Entry<String, Group> entry : state.groups()) {
-            for (Map.Entry<String, Member> member : entry.getValue().members()) {
+        for (Map.Entry<String, Group> entry : state.groups().entrySet()) {
+            for (Map.Entry<String, Member> member : entry.getValue().members().entrySet()) {
                 MemberKey key = new MemberKey(entry.getKey(), member.getKey());
                 heard.put(key, 0L);
                 look(key, member.getValue());

@@ -9,6 +9,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.pcollections.TreePMap;
 
 /**
  * One group.
@@ -25,8 +26,8 @@ public record Group(
         long epoch,
         String assignor,
         SortedMap<UUID, Integer> topics,
-        PersistentMap<String, Member> members,
-        PersistentMap<PartitionKey, CommittedOffset> offsets,
+        TreePMap<String, Member> members,
+        TreePMap<PartitionKey, CommittedOffset> offsets,
         List<Rebalance> history,
         long emptySinceMs) {
     public static final int MAX_HISTORY = 50;
@@ -37,8 +38,7 @@ public record Group(
     }
 
     static Group empty(String name, long epoch, long nowMs) {
-        return new Group(
-                name, epoch, "", new TreeMap<>(), PersistentMap.empty(), PersistentMap.empty(), List.of(), nowMs);
+        return new Group(name, epoch, "", new TreeMap<>(), TreePMap.empty(), TreePMap.empty(), List.of(), nowMs);
     }
 
     public @Nullable Member member(String id) {
@@ -58,7 +58,7 @@ public record Group(
     }
 
     private @Nullable Member find(Predicate<Member> wanted) {
-        for (Map.Entry<String, Member> entry : members) {
+        for (Map.Entry<String, Member> entry : members.entrySet()) {
             if (wanted.test(entry.getValue())) {
                 return entry.getValue();
             }
@@ -77,8 +77,7 @@ public record Group(
     }
 
     /** While rows are put together again. */
-    public Group loaded(
-            PersistentMap<String, Member> loadedMembers, PersistentMap<PartitionKey, CommittedOffset> loadedOffsets) {
+    public Group loaded(TreePMap<String, Member> loadedMembers, TreePMap<PartitionKey, CommittedOffset> loadedOffsets) {
         return new Group(name, epoch, assignor, topics, loadedMembers, loadedOffsets, history, emptySinceMs);
     }
 
@@ -87,10 +86,10 @@ public record Group(
     }
 
     Group withMember(Member member) {
-        return withMembers(members.with(member.id(), member));
+        return withMembers(members.plus(member.id(), member));
     }
 
-    Group withMembers(PersistentMap<String, Member> changed) {
+    Group withMembers(TreePMap<String, Member> changed) {
         return new Group(name, epoch, assignor, topics, changed, offsets, history, emptySinceMs);
     }
 
@@ -98,7 +97,7 @@ public record Group(
         return new Group(name, epoch, assignor, topics, members, offsets, history, nowMs);
     }
 
-    Group withOffsets(PersistentMap<PartitionKey, CommittedOffset> changed) {
+    Group withOffsets(TreePMap<PartitionKey, CommittedOffset> changed) {
         return new Group(name, epoch, assignor, topics, members, changed, history, emptySinceMs);
     }
 

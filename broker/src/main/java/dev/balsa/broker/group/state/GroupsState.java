@@ -15,6 +15,7 @@ import dev.balsa.broker.group.state.GroupFact.RebalanceRecorded;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.pcollections.TreePMap;
 
 /**
  * All groups of one partition of the internal topic.
@@ -25,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  * @param lastTimeMs time of the newest facts; never decreasing
  * @param metadataVersion index of the metadata log that decisions were made with; a leader that knows less must not decide
  */
-public record GroupsState(PersistentMap<String, Group> groups, long epochFloor, long lastTimeMs, long metadataVersion) {
-    public static final GroupsState EMPTY = new GroupsState(PersistentMap.empty(), 0, 0, 0);
+public record GroupsState(TreePMap<String, Group> groups, long epochFloor, long lastTimeMs, long metadataVersion) {
+    public static final GroupsState EMPTY = new GroupsState(TreePMap.empty(), 0, 0, 0);
 
     public @Nullable Group group(String name) {
         return groups.get(name);
@@ -58,7 +59,7 @@ public record GroupsState(PersistentMap<String, Group> groups, long epochFloor, 
             case GroupRemoved removed -> {
                 Group group = existing(removed);
                 yield new GroupsState(
-                        groups.without(group.name()), Math.max(epochFloor, group.epoch()), lastTimeMs, metadataVersion);
+                        groups.minus(group.name()), Math.max(epochFloor, group.epoch()), lastTimeMs, metadataVersion);
             }
             case MemberStored stored -> with(store(groupOrNew(stored.group(), lastTimeMs), stored));
             case OffsetsCommitted committed -> with(commit(groupOrNew(committed.group(), lastTimeMs), committed));
@@ -78,7 +79,7 @@ public record GroupsState(PersistentMap<String, Group> groups, long epochFloor, 
     }
 
     private GroupsState with(Group group) {
-        return new GroupsState(groups.with(group.name(), group), epochFloor, lastTimeMs, metadataVersion);
+        return new GroupsState(groups.plus(group.name(), group), epochFloor, lastTimeMs, metadataVersion);
     }
 
     private Group existing(GroupFact fact) {
@@ -108,12 +109,12 @@ public record GroupsState(PersistentMap<String, Group> groups, long epochFloor, 
     private static Group replace(Group group, MemberReplaced replaced) {
         Member successor = member(group, replaced.replacedId()).replacedBy(replaced.profile(), replaced.epoch());
         return group.withEpoch(replaced.epoch())
-                .withMembers(group.members().without(replaced.replacedId()).with(successor.id(), successor));
+                .withMembers(group.members().minus(replaced.replacedId()).plus(successor.id(), successor));
     }
 
     private Group remove(Group group, MemberRemoved removed) {
         Group left =
-                group.withEpoch(removed.epoch()).withMembers(group.members().without(removed.memberId()));
+                group.withEpoch(removed.epoch()).withMembers(group.members().minus(removed.memberId()));
         return left.members().isEmpty()
                 ? left.withAssignment(left.assignor(), new TreeMap<>()).emptiedAt(lastTimeMs)
                 : left;
@@ -126,11 +127,11 @@ public record GroupsState(PersistentMap<String, Group> groups, long epochFloor, 
     }
 
     private Group commit(Group group, OffsetsCommitted committed) {
-        PersistentMap<PartitionKey, CommittedOffset> offsets = group.offsets();
+        TreePMap<PartitionKey, CommittedOffset> offsets = group.offsets();
         for (Map.Entry<PartitionKey, CommittedOffset> entry :
                 committed.offsets().entrySet()) {
             CommittedOffset offset = entry.getValue();
-            offsets = offsets.with(
+            offsets = offsets.plus(
                     entry.getKey(),
                     new CommittedOffset(
                             offset.offset(),
@@ -144,9 +145,9 @@ public record GroupsState(PersistentMap<String, Group> groups, long epochFloor, 
     }
 
     private static Group forget(Group group, OffsetsRemoved removed) {
-        PersistentMap<PartitionKey, CommittedOffset> offsets = group.offsets();
+        TreePMap<PartitionKey, CommittedOffset> offsets = group.offsets();
         for (PartitionKey partition : removed.partitions()) {
-            offsets = offsets.without(partition);
+            offsets = offsets.minus(partition);
         }
         return group.withOffsets(offsets);
     }

@@ -39,8 +39,7 @@ final class GroupInvariants {
     private static void eachPartitionHasOneOwnerAndOneTarget(Group group, String context) {
         Map<PartitionKey, String> owners = new TreeMap<>();
         Map<PartitionKey, String> targets = new TreeMap<>();
-        for (Map.Entry<String, Member> entry : group.members()) {
-            Member member = entry.getValue();
+        for (Member member : group.members().values()) {
             for (PartitionKey partition : member.assigned().keySet()) {
                 assertNull(owners.put(partition, member.id()), context + ": two owners of " + partition);
                 assertNull(targets.put(partition, member.id()), context + ": two targets of " + partition);
@@ -52,7 +51,7 @@ final class GroupInvariants {
                 assertNull(targets.put(partition, member.id()), context + ": two targets of " + partition);
             }
         }
-        for (Map.Entry<String, Member> entry : group.members()) {
+        for (Map.Entry<String, Member> entry : group.members().entrySet()) {
             for (PartitionKey partition : entry.getValue().awaited()) {
                 assertTrue(owners.containsKey(partition), context + ": free and not handed over: " + partition);
             }
@@ -61,7 +60,7 @@ final class GroupInvariants {
 
     private static void everythingIsAssignedOrOnItsWay(Group group, String context) {
         int targets = 0;
-        for (Map.Entry<String, Member> entry : group.members()) {
+        for (Map.Entry<String, Member> entry : group.members().entrySet()) {
             targets += entry.getValue().target().size();
         }
         int wanted =
@@ -71,8 +70,7 @@ final class GroupInvariants {
 
     /** A partition that is to stay where it is keeps the epoch it was given in: nobody told its owner to stop. */
     private static void whatStaysIsNotTouched(Group before, Group after, String context) {
-        for (Map.Entry<String, Member> entry : after.members()) {
-            Member now = entry.getValue();
+        for (Member now : after.members().values()) {
             Member then = before.member(now.id());
             if (then == null) {
                 continue;

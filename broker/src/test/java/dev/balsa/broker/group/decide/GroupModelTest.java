@@ -196,7 +196,8 @@ class GroupModelTest {
         for (SimulatedMember member : members) {
             if (known != null && member.id.equals(memberId)) {
                 Map<PartitionKey, Long> committed = new HashMap<>();
-                for (Map.Entry<PartitionKey, CommittedOffset> entry : group.offsets()) {
+                for (Map.Entry<PartitionKey, CommittedOffset> entry :
+                        group.offsets().entrySet()) {
                     committed.put(entry.getKey(), entry.getValue().offset());
                 }
                 member.answered(known.epoch(), new TreeSet<>(known.assigned().keySet()), committed)
@@ -233,7 +234,7 @@ class GroupModelTest {
         if (group == null) {
             return;
         }
-        for (Map.Entry<PartitionKey, CommittedOffset> entry : group.offsets()) {
+        for (Map.Entry<PartitionKey, CommittedOffset> entry : group.offsets().entrySet()) {
             long offset = entry.getValue().offset();
             long before = highest.getOrDefault(entry.getKey(), 0L);
             assertTrue(
@@ -263,7 +264,7 @@ class GroupModelTest {
         network.clear();
         Group left = coordinator.state.group(TestCoordinator.GROUP);
         if (left != null) {
-            for (Map.Entry<String, Member> entry : left.members()) {
+            for (Map.Entry<String, Member> entry : left.members().entrySet()) {
                 boolean lives = members.stream().anyMatch(member -> !member.dead && member.id.equals(entry.getKey()));
                 if (!lives) {
                     deliver(new GroupRequest.Expire(
