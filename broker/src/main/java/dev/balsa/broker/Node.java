@@ -28,6 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -70,7 +71,13 @@ public final class Node implements AutoCloseable {
     private Node(BrokerSettings settings, BrokerPorts ports, Consumer<String> end) {
         this.settings = settings;
         this.ports = ports;
-        this.end = end;
+        // A failing disk stops both the broker and the node's own thread.
+        AtomicBoolean ended = new AtomicBoolean();
+        this.end = reason -> {
+            if (ended.compareAndSet(false, true)) {
+                end.accept(reason);
+            }
+        };
         createdNanos = ports.clock().nanos();
         directories = new Provisioning(ports.files(), settings.dataDirectories(), ports.ids());
         network = opened.add("network threads", ports.platform().network());
@@ -83,7 +90,7 @@ public final class Node implements AutoCloseable {
     /**
      * Recovers formatted directories and binds the peer listener. Does not wait for other nodes.
      *
-     * @param end called on a thread of its own if the node cannot continue; it must then close the node
+     * @param end called once, on a thread of its own if the node cannot continue; it must then close the node
      * @throws IOException if a directory or the peer listener cannot be used
      * @throws ConfigException if the configuration does not fit the directories
      */

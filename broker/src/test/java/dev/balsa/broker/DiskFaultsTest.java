@@ -146,12 +146,15 @@ class DiskFaultsTest {
     void aDiskThatDoesNotSyncEndsItsBrokerAndNothingElse() {
         int failing = leaders(2).get(0);
         int other = failing % 3 + 1;
-        disk(failing).failSyncs(directory);
+        disk(failing).failSyncs(brokers.directory(failing).resolve("journal"));
         writeToAll(other);
         await("told", () -> brokers.fatal().size() == 1);
         String told = brokers.fatal().getFirst();
         assertTrue(told.startsWith("broker " + failing + ":") && told.contains("the journal cannot be written"), told);
         assertNotNull(brokers.broker(failing).disk().failure());
+        disk(failing).failSyncs(directory);
+        writeToAll(other);
+        await("the history file fails too", () -> brokers.node(failing).failure() != null);
         brokers.kill(failing);
         writeToAll(other);
         assertReadable(other);
