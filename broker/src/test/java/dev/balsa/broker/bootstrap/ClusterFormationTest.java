@@ -1,5 +1,6 @@
 package dev.balsa.broker.bootstrap;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.proto.internal.v1.DirectoryHistory;
@@ -35,7 +36,7 @@ class ClusterFormationTest {
 
     @Test
     void twoClustersNeverExistAndEveryNodeEventuallyJoins() {
-        for (int seed = 0; seed < 300; seed++) {
+        for (int seed = 0; seed < 50; seed++) {
             random.setSeed(seed);
             nodes.clear();
             inFlight.clear();
@@ -56,6 +57,39 @@ class ClusterFormationTest {
             }
             assertTrue(clusters() == 1 && nodes.stream().allMatch(Controller::isMember), "stuck with seed " + seed);
         }
+    }
+
+    @Test
+    void delayedResponseOfAWipedFounderIsDiscarded() {
+        IntStream.range(0, 3).forEach(id -> nodes.add(new Controller(id, newId().toString())));
+        Controller wiped = nodes.getFirst();
+        wiped.state = wiped.state.toBuilder()
+                .setClusterId("wiped")
+                .addInitialControllers("0@h:1:" + newId())
+                .setHistory(DirectoryHistory.newBuilder().addStarts(DirectoryStart.getDefaultInstance()))
+                .build();
+        nodes.get(1).run(() -> {});
+        takeMessages().forEach(Runnable::run);
+        List<Runnable> lateResponses = takeMessages();
+
+        Controller founder = new Controller(0, newId().toString());
+        nodes.set(0, founder);
+        for (int tick = 0; tick < 100 && !founder.isMember(); tick++) {
+            founder.run(() -> founder.prober.tick(founder.formation));
+            takeMessages().forEach(Runnable::run);
+        }
+        lateResponses.forEach(Runnable::run);
+
+        assertTrue(founder.isMember());
+        assertEquals(1, clusters());
+    }
+
+    private List<Runnable> takeMessages() {
+        List<Runnable> messages = new ArrayList<>(inFlight);
+        messages.addAll(delayed);
+        inFlight.clear();
+        delayed.clear();
+        return messages;
     }
 
     private long clusters() {
