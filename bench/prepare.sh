@@ -1,5 +1,5 @@
-# Sourced by the commands beside it: --help prints what stands at their top; otherwise what they need is built.
-# Leaves the root of the checkout in $root, the Java to use in $java, and the benchmarks with all they need in $classpath.
+# Sourced by the benchmark scripts. Prints the script's header comment for --help; otherwise builds the benchmarks.
+# Sets $root (the checkout), $java (the JVM) and $classpath.
 set -euo pipefail
 for argument in "$@"; do
   if [[ $argument == -h || $argument == --help ]]; then

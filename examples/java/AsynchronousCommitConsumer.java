@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
-/** Commits without waiting while it reads, and waits once, at the end. */
+/** Commits asynchronously while consuming, and synchronously before closing. */
 public final class AsynchronousCommitConsumer {
     public static void main(String[] args) {
         int wanted = Integer.parseInt(args[2]);
@@ -20,16 +20,16 @@ public final class AsynchronousCommitConsumer {
             while (read < wanted) {
                 for (ConsumerRecord<String, String> record : consumer.poll(Duration.ofSeconds(1))) {
                     read++;
-                    // Work on the record here.
+                    // Process the record here.
                 }
                 consumer.commitAsync((offsets, failure) -> {
                     if (failure != null) {
-                        // Not tried again: the next commit covers what this one did not.
+                        // No retry is needed: the next commit supersedes this one.
                         System.err.println("not committed: " + offsets + ", " + failure.getMessage());
                     }
                 });
             }
-            // The last word has to arrive, so that this one is waited for and tried again.
+            // The final commit must succeed, so use commitSync, which blocks and retries.
             consumer.commitSync();
             System.out.println("read " + read + " records");
         }

@@ -4,7 +4,7 @@ import dev.balsa.client.serialization.StringSerializer;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Sends without waiting, and hears of each record in a callback. */
+/** Sends asynchronously and handles each result in a callback. */
 public final class AsynchronousProducer {
     public static void main(String[] args) {
         Map<String, String> options = Map.of("bootstrap.servers", args[0]);
@@ -12,7 +12,7 @@ public final class AsynchronousProducer {
         try (var producer = new BalsaProducer<>(options, new StringSerializer(), new StringSerializer())) {
             for (int i = 0; i < 100; i++) {
                 producer.send(new ProducerRecord<>(args[1], "key-" + i % 10, "asynchronous " + i), (metadata, failure) -> {
-                    // On the sender's thread: no long work here.
+                    // Callbacks run on the sender thread, so keep them short.
                     if (failure == null) {
                         written.incrementAndGet();
                     } else {

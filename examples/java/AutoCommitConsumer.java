@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
-/** Offsets are committed now and then: after a crash some records come again. */
+/** Commits offsets periodically. After a crash, some records are redelivered. */
 public final class AutoCommitConsumer {
     public static void main(String[] args) {
         int wanted = Integer.parseInt(args[2]);
@@ -21,9 +21,9 @@ public final class AutoCommitConsumer {
             while (read < wanted) {
                 for (ConsumerRecord<String, String> record : consumer.poll(Duration.ofSeconds(1))) {
                     read++;
-                    // Work on the record here.
+                    // Process the record here.
                 }
-                // The next poll commits, if it is time for it: everything returned so far was worked on.
+                // The next poll may commit these records, so finish processing them first.
             }
             // Closing commits the rest.
             System.out.println("read " + read + " records");

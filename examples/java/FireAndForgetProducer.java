@@ -3,7 +3,7 @@ import dev.balsa.client.producer.ProducerRecord;
 import dev.balsa.client.serialization.StringSerializer;
 import java.util.Map;
 
-/** Sends records and looks at no result: what fails for good is lost without a word. */
+/** Sends records and ignores the results, so failed records are lost silently. */
 public final class FireAndForgetProducer {
     public static void main(String[] args) {
         Map<String, String> options = Map.of("bootstrap.servers", args[0]);
@@ -11,7 +11,7 @@ public final class FireAndForgetProducer {
             for (int i = 0; i < 100; i++) {
                 producer.send(new ProducerRecord<>(args[1], "key-" + i % 10, "fire and forget " + i));
             }
-            // Closing sends what is still queued.
+            // Closing flushes the buffered records.
         }
         System.out.println("sent 100 records");
     }

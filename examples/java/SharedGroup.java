@@ -39,8 +39,8 @@ public final class SharedGroup {
 
                 @Override
                 public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
-                    // Only these stop; whatever else is assigned is read on all the time.
-                    System.out.println(name + " gives up " + partitions);
+                    // Only these partitions stop; the rest are consumed throughout the rebalance.
+                    System.out.println(name + " releases " + partitions);
                 }
             });
             while (READ.get() < wanted) {

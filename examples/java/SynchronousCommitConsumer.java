@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
-/** Commits after each batch and waits for it: after a crash at most the last batch comes again. */
+/** Commits synchronously after each poll. After a crash, at most one poll's records are redelivered. */
 public final class SynchronousCommitConsumer {
     public static void main(String[] args) {
         int wanted = Integer.parseInt(args[2]);
@@ -21,12 +21,12 @@ public final class SynchronousCommitConsumer {
             while (read < wanted) {
                 for (ConsumerRecord<String, String> record : consumer.poll(Duration.ofSeconds(1))) {
                     read++;
-                    // Work on the record here.
+                    // Process the record here.
                 }
                 try {
                     consumer.commitSync();
                 } catch (CommitFailedException e) {
-                    // Another member has these partitions now, and reads these records again.
+                    // Another member now owns these partitions and will reprocess the records.
                     System.err.println(e.getMessage());
                 }
             }

@@ -21,11 +21,11 @@ const { v1 } = grpc.loadPackageDefinition(definition).balsa;
 function call(client, method, request) {
   return new Promise((resolve, reject) => {
     const options = { deadline: Date.now() + DEADLINE_MS };
-    client[method](request, new grpc.Metadata(), options, (error, answer) => (error ? reject(error) : resolve(answer)));
+    client[method](request, new grpc.Metadata(), options, (error, response) => (error ? reject(error) : resolve(response)));
   });
 }
 
-// The stable reason of a failure stands in a plain trailer, so nothing has to be unpacked.
+// The stable error code is in a plain-text trailer, so it needs no protobuf decoding.
 function reason(error) {
   return error.metadata?.get('balsa-reason')[0] ?? error.details;
 }
@@ -37,7 +37,7 @@ async function createTopic(address, topic) {
     console.log(`created ${topic}`);
   } catch (error) {
     if (reason(error) !== 'TOPIC_EXISTS') throw error;
-    console.log(`${topic} is there already`);
+    console.log(`${topic} already exists`);
   } finally {
     topics.close();
   }
@@ -48,14 +48,14 @@ function resultOf(result) {
   return result[result.outcome];
 }
 
-// Every broker takes the call and hands it to the leader.
+// Any broker accepts the request and forwards it to the leader.
 async function produce(client, target, values) {
   const records = values.map((value) => ({ value: Buffer.from(value) }));
-  const answer = await call(client, 'Produce', {
+  const response = await call(client, 'Produce', {
     acks: 'ACK_LEVEL_QUORUM',
     writes: [{ target, records: { records } }],
   });
-  return BigInt(resultOf(answer.results[0]).baseOffset);
+  return BigInt(resultOf(response.results[0]).baseOffset);
 }
 
 async function fetchRecords(client, target, offset, count) {
@@ -63,8 +63,8 @@ async function fetchRecords(client, target, offset, count) {
   const deadline = Date.now() + DEADLINE_MS;
   while (records.length < count && Date.now() < deadline) {
     const next = (offset + BigInt(records.length)).toString();
-    const answer = await call(client, 'Fetch', { partitions: [{ target, offset: next }], maxWaitMs: 1000 });
-    records.push(...(resultOf(answer.partitions[0]).records?.records ?? []));
+    const response = await call(client, 'Fetch', { partitions: [{ target, offset: next }], maxWaitMs: 1000 });
+    records.push(...(resultOf(response.partitions[0]).records?.records ?? []));
   }
   return records;
 }
@@ -80,7 +80,7 @@ async function main(address, topic) {
     const received = await fetchRecords(fetcher, target, first, sent.length);
     received.forEach((record, position) => {
       if (record.value.toString() !== sent[position]) throw new Error(`record ${position} is not what was produced`);
-      if (BigInt(record.offset) !== first + BigInt(position)) throw new Error('the offsets are not dense');
+      if (BigInt(record.offset) !== first + BigInt(position)) throw new Error('the offsets are not contiguous');
     });
     if (received.length !== sent.length) throw new Error(`only ${received.length} of ${sent.length} records came`);
     console.log(`produced and fetched ${sent.length} records, from offset ${first} on`);

@@ -1,6 +1,6 @@
 """Creates a topic, produces and fetches over plain unary gRPC: all that a client in another language needs.
 
-Run it through ./run, which makes the stubs first. Arguments: the address of any broker, and a topic name.
+Run it through ./run, which generates the stubs first. Arguments: the address of any broker, and a topic name.
 """
 
 import sys
@@ -14,7 +14,7 @@ DEADLINE_SECONDS = 30
 
 
 def reason(error):
-    """The stable reason of a failure; it stands in a plain trailer, so nothing has to be unpacked."""
+    """Returns the stable error code, which is sent in a plain-text trailer."""
     return dict(error.trailing_metadata() or ()).get("balsa-reason", error.code().name)
 
 
@@ -26,11 +26,11 @@ def create_topic(channel, topic):
     except grpc.RpcError as error:
         if reason(error) != "TOPIC_EXISTS":
             raise
-        print(f"{topic} is there already")
+        print(f"{topic} already exists")
 
 
 def produce(channel, topic, partition, values):
-    """Returns the offset of the first record. Every broker takes the call and hands it to the leader."""
+    """Returns the offset of the first record. Any broker accepts the request and forwards it to the leader."""
     write = produce_pb2.PartitionWrite(
         target=common_pb2.TopicPartition(topic=topic, partition=partition),
         records=common_pb2.RecordList(records=[common_pb2.Record(value=value) for value in values]),
@@ -43,7 +43,7 @@ def produce(channel, topic, partition, values):
 
 
 def fetch(channel, topic, partition, offset, count):
-    """Reads until `count` records have come; an answer may hold fewer."""
+    """Reads until `count` records have arrived; a response may hold fewer."""
     stub = fetch_pb2_grpc.FetchServiceStub(channel)
     records = []
     deadline = time.monotonic() + DEADLINE_SECONDS
@@ -51,12 +51,12 @@ def fetch(channel, topic, partition, offset, count):
         wanted = fetch_pb2.FetchPartition(
             target=common_pb2.TopicPartition(topic=topic, partition=partition), offset=offset + len(records)
         )
-        answer = stub.Fetch(
+        response = stub.Fetch(
             fetch_pb2.FetchRequest(partitions=[wanted], max_wait_ms=1000), timeout=DEADLINE_SECONDS
         ).partitions[0]
-        if answer.HasField("error"):
-            raise RuntimeError(f"{answer.error.reason}: {answer.error.message}")
-        records.extend(answer.data.records.records)
+        if response.HasField("error"):
+            raise RuntimeError(f"{response.error.reason}: {response.error.message}")
+        records.extend(response.data.records.records)
     return records
 
 
@@ -67,9 +67,9 @@ def main(address, topic):
         first = produce(channel, topic, 0, sent)
         received = fetch(channel, topic, 0, first, len(sent))
         if [record.value for record in received] != sent:
-            sys.exit("what was fetched is not what was produced")
+            sys.exit("the fetched records differ from the produced ones")
         if [record.offset for record in received] != list(range(first, first + len(sent))):
-            sys.exit("the offsets are not dense")
+            sys.exit("the offsets are not contiguous")
         print(f"produced and fetched {len(sent)} records, offsets {first} to {received[-1].offset}")
 
 

@@ -1,8 +1,7 @@
 """Reads the data directory of a broker that is down, by docs/storage-format.md alone: no Balsa code, no library.
 
-Argument: the directory. Verifies every checksum of what counts, prints what it found, and ends with 1 if anything is
-damaged. A sample, so it takes a shortcut: of the journal it looks at blocks of the current generation only, and does not
-judge whether a missing one is torn or rotten.
+Argument: the directory. Verifies the checksums of all live data, prints a summary, and exits with 1 on corruption.
+For simplicity it reads only journal blocks of the current generation, and does not distinguish torn writes from bit rot.
 """
 
 import os
@@ -15,8 +14,8 @@ BLOCK_HEADER = 64
 ENTRY_HEADER = 64
 RECORD_NAMES = {
     1: "groups", 2: "hard state", 3: "entries", 4: "truncated", 5: "commit hint",
-    6: "group created", 7: "group dropped", 8: "group state", 9: "checkpoint", 10: "begins anew",
-    11: "entries in place",
+    6: "group created", 7: "group dropped", 8: "group state", 9: "checkpoint", 10: "log reset",
+    11: "direct-to-segment entries",
 }
 
 
@@ -34,7 +33,7 @@ CRC_TABLE = _table()
 
 
 def crc32c(data, crc=0):
-    """Castagnoli; a result can be handed in again to go on with more data."""
+    """Castagnoli; pass a previous result as `crc` to continue the checksum."""
     crc ^= 0xFFFFFFFF
     table = CRC_TABLE
     for byte in data:
@@ -42,13 +41,13 @@ def crc32c(data, crc=0):
     return crc ^ 0xFFFFFFFF
 
 
-class Damage(Exception):
+class CorruptionError(Exception):
     pass
 
 
 def require(condition, what):
     if not condition:
-        raise Damage(what)
+        raise CorruptionError(what)
 
 
 def read_identity(directory):
@@ -83,15 +82,15 @@ def read_frames(path, generation, owner):
 
 
 def read_block(block, number, generation, owner):
-    """What a block says about its frame; None if it was not written in this generation."""
+    """Returns a block's frame header; None if it was not written in this generation."""
     if len(block) < BLOCK:
         return None
     magic, checksum, block_owner, block_generation, lsn, durable = struct.unpack_from(">IIQQQQ", block)
     in_file, in_frame, count, length, _, flags, version = struct.unpack_from(">IIIIIHH", block, 40)
     if block_generation != generation or generation == 0:
         return None
-    require(checksum == crc32c(block[8:]), f"block {number} of generation {generation} is damaged")
-    require((magic, block_owner, in_file, version) == (0x424A4231, owner, number, 3), f"block {number} is foreign")
+    require(checksum == crc32c(block[8:]), f"block {number} of generation {generation} is corrupt")
+    require((magic, block_owner, in_file, version) == (0x424A4231, owner, number, 3), f"block {number} has an unexpected header")
     return lsn, durable, in_frame, count, length, flags
 
 
@@ -156,8 +155,8 @@ def read_journal(directory, owner):
 def read_segment_header(data, path, group):
     require(data[:8] == b"BALSASEG", f"{path}: no segment header")
     length, checksum, version = struct.unpack_from(">III", data, 8)
-    require(20 <= length <= len(data), f"{path}: the segment header is cut short")
-    require(checksum == crc32c(data[16:length], crc32c(data[:12])), f"{path}: the segment header is damaged")
+    require(20 <= length <= len(data), f"{path}: the segment header is truncated")
+    require(checksum == crc32c(data[16:length], crc32c(data[:12])), f"{path}: the segment header is corrupt")
     _, found, base_index, base_offset = struct.unpack_from(">IQQQ", data, 20)
     require((version, found) == (2, group), f"{path}: belongs to group {found}")
     return length, base_index, base_offset
@@ -175,11 +174,11 @@ def read_segment(path, group, end):
         length, checksum, found, _, kind, _, _ = struct.unpack_from(">IIQIBBH", data, at)
         base_offset, count, payload_checksum = struct.unpack_from(">QII", data, at + 24)
         header = data[at : at + ENTRY_HEADER]
-        require(checksum == crc32c(header[8:], crc32c(header[:4])), f"{where}: the entry's header is damaged")
-        require((found, base_offset) == (index, offset), f"{where}: entry {found} in the place of {index}")
+        require(checksum == crc32c(header[8:], crc32c(header[:4])), f"{where}: the entry's header is corrupt")
+        require((found, base_offset) == (index, offset), f"{where}: found entry {found}, expected {index}")
         payload = data[at + ENTRY_HEADER : at + length]
         covered = payload[21:] if kind == 1 else payload
-        require(payload_checksum == crc32c(covered), f"{where}: the payload of entry {index} is damaged")
+        require(payload_checksum == crc32c(covered), f"{where}: the payload of entry {index} is corrupt")
         at, index, offset = at + length, index + 1, offset + count
         entries, records = entries + 1, records + count
     return entries, records, index - 1, offset
@@ -210,19 +209,19 @@ def main(directory):
     owner = (directory_id >> 64) ^ (directory_id & 0xFFFFFFFFFFFFFFFF)
     replicas, counts, frames = read_journal(os.path.join(directory, "journal"), owner)
     print(f"broker {identity['broker.id']}: {frames} frames in the journal, {counts}")
-    damaged = 0
+    corrupt = 0
     for group, (name, checkpoint) in sorted(replicas.items()):
         try:
             entries, records = read_partition(os.path.join(directory, "topics", name), group, checkpoint)
             print(f"{name} (group {group}): {entries} entries, {records} records in segments up to the checkpoint")
-        except Damage as damage:
-            damaged += 1
-            print(f"{name} (group {group}): {damage}")
-    return 1 if damaged else 0
+        except CorruptionError as error:
+            corrupt += 1
+            print(f"{name} (group {group}): {error}")
+    return 1 if corrupt else 0
 
 
 if __name__ == "__main__":
     try:
         sys.exit(main(sys.argv[1]))
-    except Damage as damage:
-        sys.exit(f"damaged: {damage}")
+    except CorruptionError as error:
+        sys.exit(f"corrupt: {error}")

@@ -5,7 +5,7 @@
 <configuration>
   <!-- Only what is wrong with this file itself is worth a line; the status of every step is not. -->
   <statusListener class="ch.qos.logback.core.status.NopStatusListener"/>
-  <!-- Switches off in the JDK's logging what is not wanted here, so that it costs nothing there. -->
+  <!-- Propagates log levels to java.util.logging, so that disabled statements cost nothing. -->
   <contextListener class="ch.qos.logback.classic.jul.LevelChangePropagator"/>
 
   <include resource="dev/balsa/broker/logging/${BALSA_LOG_FORMAT:-text}.xml"/>

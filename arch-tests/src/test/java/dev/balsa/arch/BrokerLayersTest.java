@@ -54,7 +54,7 @@ class BrokerLayersTest {
                 .resideOutsideOfPackage("dev.balsa.broker.fault..")
                 .and()
                 .haveNameNotMatching(
-                        "dev\\.balsa\\.broker\\.(FaultSeams|grpc\\.FaultService|grpc\\.FaultMessages)(\\$.*)?")
+                        "dev\\.balsa\\.broker\\.(FaultInjection|grpc\\.FaultService|grpc\\.FaultMessages)(\\$.*)?")
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage("dev.balsa.broker.fault..")

@@ -6,14 +6,14 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.stream.Stream;
 
-/** Where the clusters of one run keep their data: gigabytes that go with it, whether it ends well or not. */
+/** The data directory of one benchmark run. It can reach gigabytes, so it is deleted even if the run fails. */
 public record WorkDirectory(Path path) implements AutoCloseable {
-    /** A new directory where the machine keeps temporary files; its name begins with the given one. */
+    /** Creates a temporary directory with the given name prefix. */
     public static WorkDirectory temporary(String name) throws IOException {
         return new WorkDirectory(Files.createTempDirectory(name).toAbsolutePath());
     }
 
-    /** Deletes all that is in it, and it; nothing if it does not exist. Whoever writes there must have ended. */
+    /** Deletes the directory recursively, if it exists. All writers must have stopped. */
     @Override
     public void close() throws IOException {
         if (Files.exists(path)) {

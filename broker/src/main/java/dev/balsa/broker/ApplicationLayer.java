@@ -54,7 +54,7 @@ record ApplicationLayer(BrokerApi api, ClientMemory memory, PartitionPositions p
         var api = new BrokerApi(
                 context.identity(),
                 new ProduceApi(partitions, producerIds, memory.produce(), clock),
-                new FetchApi(partitions, clock, threads.answers()),
+                new FetchApi(partitions, clock, threads.responses()),
                 new GroupApi(groups, machines.topics, peers, clock),
                 new OffsetApi(groups, machines.topics, positions, context.wallClock(), clock),
                 new MetadataApi(metadata, leaders, control.session::isAlive),

@@ -1,7 +1,7 @@
 package dev.balsa.broker;
 
 import dev.balsa.broker.config.Endpoint;
-import dev.balsa.broker.disk.DiskCare;
+import dev.balsa.broker.disk.DiskMonitor;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.metadata.MetadataImage;
@@ -43,7 +43,7 @@ public final class Broker implements AutoCloseable {
     Broker(BrokerSettings settings, Node node, Membership membership, FatalErrors fatal) throws IOException {
         boolean started = false;
         try {
-            FaultSeams faults = membership.faults();
+            FaultInjection faults = membership.faults();
             BrokerStorage storage = membership.storage();
             BrokerThreads threads = BrokerThreads.start(faults.ports().platform(), resources);
             context = new BrokerContext(settings, faults, storage, threads, node.network(), fatal, resources);
@@ -80,7 +80,7 @@ public final class Broker implements AutoCloseable {
         return control.session.isReady();
     }
 
-    DiskCare disk() {
+    DiskMonitor disk() {
         return control.disk;
     }
 
@@ -115,7 +115,10 @@ public final class Broker implements AutoCloseable {
         List<Future<?>> tasks = List.of(
                 schedule(0, TICK_INTERVAL_MS, context.faults().periodic(this::tick)),
                 schedule(STATE_FLUSH_INTERVAL_MS, STATE_FLUSH_INTERVAL_MS, machines.producers::flush),
-                schedule(REQUESTED_FLUSH_INTERVAL_MS, REQUESTED_FLUSH_INTERVAL_MS, machines.producers::flushIfWanted));
+                schedule(
+                        REQUESTED_FLUSH_INTERVAL_MS,
+                        REQUESTED_FLUSH_INTERVAL_MS,
+                        machines.producers::writeRequestedSnapshots));
         // The control thread itself must outlive the Raft event loops, which submit work to it.
         resources.onClose("periodic tasks", () -> tasks.forEach(task -> task.cancel(false)));
     }
@@ -126,7 +129,7 @@ public final class Broker implements AutoCloseable {
 
     private void tick() {
         try {
-            control.disk.look();
+            control.disk.poll();
             control.session.tick();
             boolean ready = isReady();
             machines.tick(control.controller, ready);
@@ -148,7 +151,7 @@ public final class Broker implements AutoCloseable {
         }
     }
     /** Drops all connections before closing, so that peers and clients observe a crash. For tests. */
-    synchronized void vanish() {
+    synchronized void abort() {
         if (!closed) {
             closed = true;
             replication.transport.close();

@@ -16,7 +16,7 @@ import java.util.function.IntFunction;
  */
 record BrokerContext(
         BrokerSettings settings,
-        FaultSeams faults,
+        FaultInjection faults,
         BrokerStorage storage,
         BrokerThreads threads,
         BrokerNetwork network,

@@ -3,11 +3,11 @@ package dev.balsa.broker;
 import java.util.logging.LogManager;
 import org.slf4j.bridge.SLF4JBridgeHandler;
 
-/** Leads everything that is logged to one place: what libraries and the core write through the JDK's logging joins the rest. */
+/** Routes {@code java.util.logging} output of libraries and the Raft core to SLF4J. */
 public final class BrokerLogging {
     private BrokerLogging() {}
 
-    /** Call once, first thing in a process. */
+    /** Call once, at process startup. */
     public static void install() {
         LogManager.getLogManager().reset();
         SLF4JBridgeHandler.removeHandlersForRootLogger();

@@ -3,33 +3,33 @@ package dev.balsa.broker;
 import dev.balsa.broker.config.Endpoint;
 import dev.balsa.broker.grpc.limits.ClientConnections;
 import dev.balsa.broker.peer.CallChannels;
-import dev.balsa.broker.transport.LaneChannels;
+import dev.balsa.broker.transport.RaftChannels;
 import dev.balsa.broker.transport.TransportSettings;
 import io.grpc.ServerBuilder;
 import java.io.IOException;
 import java.util.concurrent.Executor;
 
-/** How a broker is reached and reaches others. Closed after everything that was made with it. */
+/** Creates a broker's listeners and outbound channels. Close it after everything it created. */
 public interface BrokerNetwork extends AutoCloseable {
-    /** @param callsEach calls one connection may have open at a time */
-    record ClientLimits(int connections, int callsEach) {}
+    /** @param callsPerConnection maximum concurrent calls on one connection */
+    record ClientLimits(int connections, int callsPerConnection) {}
 
-    /** For the lanes of replication. */
-    LaneChannels lanes(TransportSettings settings);
+    /** Returns the channel factory for Raft traffic. */
+    RaftChannels raftChannels(TransportSettings settings);
 
-    /** For calls to other brokers. */
+    /** Returns the channel factory for other broker-to-broker RPCs. */
     CallChannels calls();
 
     /**
-     * @param executor runs the handlers of all services but the lanes, whose handlers only decode and enqueue
-     * @throws IOException if the endpoint's host is not known
+     * @param executor runs all handlers except those of the Raft streams, which only decode and enqueue
+     * @throws IOException if the host cannot be resolved
      */
     ServerBuilder<?> peerListener(Endpoint endpoint, TransportSettings settings, Executor executor) throws IOException;
 
     /**
-     * @param executor runs the handlers of all services but the hot ones, which only decode and enqueue
+     * @param executor runs all handlers except those on the data path, which only decode and enqueue
      * @param connections accounts for the memory that clients use
-     * @throws IOException if the endpoint's host is not known
+     * @throws IOException if the host cannot be resolved
      */
     ServerBuilder<?> clientListener(
             Endpoint endpoint, Executor executor, ClientConnections connections, ClientLimits limits)

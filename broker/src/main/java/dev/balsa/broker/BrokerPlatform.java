@@ -14,32 +14,32 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
 
 /**
- * What a broker runs on: threads, stores, loops, network. A broker asks for each thing once, while it starts. A simulation gives it
- * things that do their work in turns of one thread.
+ * Provides a broker's threads, stores, event loops and network at startup. The simulator substitutes implementations
+ * that all run on one thread.
  */
 public interface BrokerPlatform {
-    /** One thread for what is done from time to time. The broker shuts it down. */
+    /** Creates a single-threaded scheduler, which the caller must shut down. */
     ScheduledExecutorService timer(String name);
 
     /**
-     * Threads that come when needed. The broker shuts them down.
+     * Creates a pool that starts threads on demand, which the caller must shut down.
      *
-     * @param queued tasks that may wait, others are refused; 0 for a queue that something else bounds
+     * @param queueCapacity tasks beyond it are rejected; 0 for an unbounded queue, if the caller limits its submissions
      */
-    ExecutorService workers(String name, int threads, int queued);
+    ExecutorService workers(String name, int threads, int queueCapacity);
 
-    /** Runs something once, on a thread that nobody else needs: it may block, and close the broker. */
-    void once(String name, Runnable task);
+    /** Runs the task on a dedicated thread, so it may block or close the broker. */
+    void runDetached(String name, Runnable task);
 
     /** Recovers the logs. The caller holds the locks of the directories. */
     LogDirectories logs(FileIo files, List<Path> directories, LogStoreSettings settings) throws IOException;
 
-    /** Opens what derived state is kept in. */
+    /** Opens the store for derived state. */
     StateStore state(FileIo files, Path directory) throws IOException;
 
     /**
-     * @param settings the number of loops may be another in the end
-     * @param network made by this platform, and closed after the host: loops may run on its threads
+     * @param settings the platform may override the number of event loops
+     * @param network created by this platform; close it after the host, whose event loops may share its threads
      */
     MultiRaftHost host(HostSettings settings, HostPorts ports, BrokerNetwork network);
 

@@ -10,11 +10,10 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Time, chance and disk as a broker meets them.
+ * A broker's sources of time, randomness and I/O, which tests and the simulator replace.
  *
- * @param seeds seeds for everything that draws lots: election timeouts, jitter
- * @param ids where topic ids come from; never twice the same
- * @param platform what the broker runs on
+ * @param seeds random seeds for election timeouts and jitter
+ * @param ids generates unique topic ids
  */
 public record BrokerPorts(
         MonotonicClock clock,
@@ -23,19 +22,18 @@ public record BrokerPorts(
         FileIo files,
         Supplier<UUID> ids,
         BrokerPlatform platform) {
-    /** Those of this machine. */
-    public static BrokerPorts ofMachine() {
+    /** Returns the production implementations. */
+    public static BrokerPorts system() {
         return new BrokerPorts(
                 System::nanoTime,
                 InstantSource.system(),
                 new SecureRandom()::nextLong,
                 new NioFileIo(),
                 UUID::randomUUID,
-                new MachinePlatform());
+                new SystemPlatform());
     }
 
-    /** The same with another disk. */
-    public BrokerPorts withFiles(FileIo others) {
-        return new BrokerPorts(clock, wallClock, seeds, others, ids, platform);
+    public BrokerPorts withFiles(FileIo fileIo) {
+        return new BrokerPorts(clock, wallClock, seeds, fileIo, ids, platform);
     }
 }

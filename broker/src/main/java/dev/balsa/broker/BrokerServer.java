@@ -8,15 +8,15 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs one broker as a process: until it is told to stop, or cannot go on. */
+/** Runs one broker as a process until it is stopped or fails. */
 public final class BrokerServer {
-    /** It was stopped. */
+    /** Exit code after a requested shutdown. */
     public static final int STOPPED = 0;
 
-    /** It could not start or go on; the log's last error says why. */
+    /** Exit code after a startup failure or fatal error; the last logged error gives the cause. */
     public static final int FAILED = 1;
 
-    /** Its disk has failed: the data directory must be checked before anything is started with it again. */
+    /** Exit code after a disk failure; check the data directory before reusing it. */
     public static final int DISK_FAILED = 74;
 
     private static final int CLOSE_AFTER_DISK_FAILURE_MS = 800;
@@ -26,11 +26,11 @@ public final class BrokerServer {
     private BrokerServer() {}
 
     /**
-     * Starts a broker and blocks until it has ended. A signal that ends the process (TERM, INT) closes the broker in order first.
+     * Starts a broker and blocks until it stops. SIGTERM and SIGINT trigger a graceful shutdown.
      *
-     * @return {@link #STOPPED}, {@link #FAILED} or {@link #DISK_FAILED}, for the process to exit with
-     * @throws ConfigException if the configuration cannot be used; nothing was started
-     * @throws IOException if the data directory or a listener cannot be used; says what to do
+     * @return the exit code: {@link #STOPPED}, {@link #FAILED} or {@link #DISK_FAILED}
+     * @throws ConfigException if the configuration is invalid; nothing was started
+     * @throws IOException if the data directory or a listener cannot be used
      */
     public static int run(BrokerConfig config) throws ConfigException, IOException {
         BrokerLogging.install();
@@ -39,13 +39,13 @@ public final class BrokerServer {
         settings.warnings().forEach(LOG::warn);
         CountDownLatch ended = new CountDownLatch(1);
         AtomicInteger status = new AtomicInteger(STOPPED);
-        Node node = Node.start(settings, BrokerPorts.ofMachine(), reason -> {
+        Node node = Node.start(settings, BrokerPorts.system(), reason -> {
             status.set(FAILED);
             ended.countDown();
         });
 
-        Thread stopper = Thread.ofPlatform().name("balsa-stop").unstarted(node::close);
-        Runtime.getRuntime().addShutdownHook(stopper);
+        Thread shutdownHook = Thread.ofPlatform().name("balsa-stop").unstarted(node::close);
+        Runtime.getRuntime().addShutdownHook(shutdownHook);
         try {
             ended.await();
         } catch (InterruptedException e) {
@@ -60,7 +60,7 @@ public final class BrokerServer {
                         ? failure.toString()
                         : broker.disk().failure();
         if (diskFailure != null) {
-            endAfterDiskFailure(node, diskFailure);
+            exitAfterDiskFailure(node, diskFailure);
             return DISK_FAILED;
         }
         node.close();
@@ -72,8 +72,8 @@ public final class BrokerServer {
         };
     }
 
-    /** A disk that fails may as well hang, and a broker that half lives is worse than none: what takes long is cut off. */
-    private static void endAfterDiskFailure(Node node, String failure) {
+    /** Halts the JVM if closing is slow: a failing disk may hang, and a half-alive broker is worse than a dead one. */
+    private static void exitAfterDiskFailure(Node node, String failure) {
         LOG.error(
                 "the disk has failed and this broker exits with {}; check the disk before its data directory is used again: {}",
                 DISK_FAILED,

@@ -32,7 +32,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** A configuration as the parts of a broker take it. What the options say about each other has been checked. */
+/** Derives each component's settings from a {@link BrokerConfig}, after validating the options against each other. */
 public final class BrokerSettings {
     static final int TICK_MS = 50;
     private static final int EARLY_ELECTION_TICKS = 4;
@@ -51,7 +51,7 @@ public final class BrokerSettings {
         this.controllerAddresses = controllerAddresses;
     }
 
-    /** @throws ConfigException naming all options that do not fit together */
+    /** @throws ConfigException listing all conflicting options */
     public static BrokerSettings of(BrokerConfig config) throws ConfigException {
         List<String> problems = new ArrayList<>();
         checkDirectories(config, problems);
@@ -66,7 +66,7 @@ public final class BrokerSettings {
         Endpoint listener = config.get(BrokerKeys.LISTENER);
         Endpoint peerListener = config.get(BrokerKeys.PEER_LISTENER);
         if (listener.equals(peerListener) && listener.port() != 0) {
-            problems.add("listener and peer.listener are both " + listener + "; give each a port of its own");
+            problems.add("listener and peer.listener are both " + listener + "; use different ports");
         }
         checkAdvertised(
                 listener, "listener", config.get(BrokerKeys.ADVERTISED_LISTENER).isPresent(), problems);
@@ -138,11 +138,11 @@ public final class BrokerSettings {
     }
 
     private static void checkDirectories(BrokerConfig config, List<String> problems) {
-        String alone = config.get(BrokerKeys.LOG_DIR);
-        List<String> several = config.get(BrokerKeys.LOG_DIRS);
+        String logDir = config.get(BrokerKeys.LOG_DIR);
+        List<String> logDirs = config.get(BrokerKeys.LOG_DIRS);
         if (config.dataDirectories().isEmpty()) {
-            problems.add("log.dir is not set; name this broker's data directory");
-        } else if (!alone.isEmpty() && !several.isEmpty() && !several.equals(List.of(alone))) {
+            problems.add("log.dir is not set; set it to this broker's data directory");
+        } else if (!logDir.isEmpty() && !logDirs.isEmpty() && !logDirs.equals(List.of(logDir))) {
             problems.add("log.dir and log.dirs are both set; name all data directories in log.dirs and remove log.dir");
         }
     }
@@ -171,23 +171,23 @@ public final class BrokerSettings {
         boolean isWildcard =
                 listener.host().equals("0.0.0.0") || listener.host().equals("::");
         if (isWildcard && !isAdvertised) {
-            problems.add(key + "=" + listener + " is every address of this machine; set advertised." + key
-                    + " to the one that others use");
+            problems.add(key + "=" + listener + " is a wildcard address; set advertised." + key
+                    + " to an address that other hosts can reach");
         }
     }
 
-    /** What to tell whoever runs this broker before it starts. */
+    /** Returns the warnings to log at startup. */
     public List<String> warnings() {
         List<String> warnings = new ArrayList<>();
         for (Endpoint endpoint : List.of(listener(), peerListener())) {
             if (!endpoint.isLoopback()) {
-                warnings.add("NO SECURITY: whoever reaches " + endpoint
+                warnings.add("NO SECURITY: anyone who can reach " + endpoint
                         + " can read, write and delete everything; use it in a trusted network only");
             }
         }
         if (isFaultInjectionEnabled()) {
-            warnings.add("FAULT INJECTION IS ON: whoever reaches " + listener()
-                    + " can break this broker; remove fault.injection.enable where data matters");
+            warnings.add("FAULT INJECTION IS ON: anyone who can reach " + listener()
+                    + " can break this broker; remove fault.injection.enable in production");
         }
         return warnings;
     }
@@ -212,12 +212,12 @@ public final class BrokerSettings {
         return config.get(BrokerKeys.PEER_LISTENER);
     }
 
-    /** What clients are told, where the listener is bound to this port. */
+    /** Returns the address advertised to clients, given the bound port. */
     Endpoint advertisedListener(int port) {
         return config.get(BrokerKeys.ADVERTISED_LISTENER).orElse(listener().withPort(port));
     }
 
-    /** What other brokers are told, where the listener is bound to this port. */
+    /** Returns the address advertised to other brokers, given the bound port. */
     Endpoint advertisedPeerListener(int port) {
         return config.get(BrokerKeys.ADVERTISED_PEER_LISTENER)
                 .orElse(peerListener().withPort(port));
@@ -254,7 +254,7 @@ public final class BrokerSettings {
         return new TopicDefaults(config.get(BrokerKeys.SEGMENT_BYTES));
     }
 
-    /** @param metadata where the options of topics stand */
+    /** @param metadata supplies the topic configurations */
     RetentionPorts retention(BrokerPorts ports, MetadataSource metadata) {
         RetentionSettings defaults = RetentionSettings.DEFAULT;
         return new RetentionPorts(
@@ -263,7 +263,7 @@ public final class BrokerSettings {
                 new TopicPolicies(metadata, topicDefaults(), metadataRetention())::of);
     }
 
-    /** All that the metadata log says is in the image as well, so nothing in it is kept for its age. */
+    /** No time-based retention applies, because the image contains the effect of every metadata record. */
     private RetentionPolicy metadataRetention() {
         return new RetentionPolicy(
                 RetentionPolicy.UNLIMITED,
@@ -297,8 +297,8 @@ public final class BrokerSettings {
     }
 
     /**
-     * Of partitions: their followers hear from the leader five times in the shortest election timeout. More often would only cost:
-     * what brokers with thousands of partitions at rest do is mostly this.
+     * Returns the Raft settings for partitions: five heartbeats per minimum election timeout. More would waste CPU,
+     * since heartbeats dominate the load of a broker with thousands of idle partitions.
      */
     RaftSettings raft() {
         return raft(Math.clamp(electionTicks() / 5, 1, 2 * RaftSettings.DEFAULT.heartbeatTicks()));
@@ -325,14 +325,14 @@ public final class BrokerSettings {
     }
 
     /**
-     * A cluster that starts as a whole need not wait for a full election timeout. Only one controller tries early: two split
-     * the vote. Heartbeats tell brokers of the last commit, so they come as often as ever.
+     * Returns the Raft settings for the metadata group. One controller campaigns early to speed up a cluster start; two
+     * would split the vote. Heartbeats keep the default rate because they propagate the commit index.
      *
-     * @param controllerPlace among the first controllers, -1 for none
+     * @param controllerIndex position among the initial controllers, or -1
      */
-    RaftSettings metadataRaft(int controllerPlace) {
+    RaftSettings metadataRaft(int controllerIndex) {
         RaftSettings settings = raft(RaftSettings.DEFAULT.heartbeatTicks());
-        return controllerPlace == 0 ? settings.withFirstElectionTicks(EARLY_ELECTION_TICKS) : settings;
+        return controllerIndex == 0 ? settings.withFirstElectionTicks(EARLY_ELECTION_TICKS) : settings;
     }
 
     HostSettings host(int cores) {
@@ -344,8 +344,8 @@ public final class BrokerSettings {
         return new LogStoreSettings(
                 config.get(BrokerKeys.JOURNAL_FILE_BYTES),
                 config.get(BrokerKeys.JOURNAL_FILES),
-                // Not this broker's segment.bytes: until a committed entry says another size, all replicas roll at the
-                // same one.
+                // Ignores the local segment.bytes: all replicas must roll at the same size until a committed entry
+                // changes it.
                 new SegmentSettings(SegmentSettings.DEFAULT.segmentBytes(), SEGMENT_INDEX_INTERVAL_BYTES));
     }
 

@@ -30,12 +30,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What one broker has on disk.
+ * The open on-disk state of one broker.
  *
- * @param controllers the cluster's first ones
- * @param loaded the image as of the last flush
- * @param logs of all data directories
- * @param metadataLog log of the metadata group
+ * @param controllers the cluster's initial controllers
+ * @param logs the logs of all data directories
+ * @param loaded the metadata image as of the last flush
  */
 record BrokerStorage(
         DataDirectory.Identity identity,
@@ -53,12 +52,12 @@ record BrokerStorage(
         return new ReplicaId(identity.brokerId(), identity.incarnation());
     }
 
-    /** Place among the first controllers, -1 if this broker is none. */
-    int controllerPlace() {
+    /** Returns this broker's position among the initial controllers, or -1. */
+    int controllerIndex() {
         return controllers.stream().map(ControllerVoter::replicaId).toList().indexOf(self());
     }
 
-    /** Locks, checks and recovers everything; each refusal says what to do. What was opened is pushed on {@code opened}. */
+    /** Locks, validates and recovers the data directories. Registers every opened resource with {@code opened}. */
     static BrokerStorage open(BrokerSettings settings, BrokerPorts ports, ResourceStack opened)
             throws IOException, ConfigException {
         DirectorySet directories =
@@ -69,19 +68,19 @@ record BrokerStorage(
         ReplicaId self = new ReplicaId(identity.brokerId(), identity.incarnation());
         checkIdentity(settings, path, identity, controllers, self);
 
-        // Loading the native library and reading the journal take their time; neither needs the other.
+        // Loading the native library and replaying the journal are slow and independent, so they run in parallel.
         FutureTask<StateStore> opening =
                 new FutureTask<>(() -> ports.platform().state(ports.files(), path.resolve("state")));
-        ports.platform().once("balsa-open-state", opening);
+        ports.platform().runDetached("balsa-open-state", opening);
         LogDirectories logs;
         try {
             logs = opened.add("log store", ports.platform().logs(ports.files(), directories.paths(), settings.store()));
         } catch (IOException | RuntimeException e) {
-            closeLate(opening);
+            awaitAndClose(opening);
             throw e;
         }
         StateStore state = opened.add("state store", await(opening));
-        logs.stores().forEach(BrokerStorage::report);
+        logs.stores().forEach(BrokerStorage::logRecovery);
         SnapshotFiles snapshots = new SnapshotFiles(ports.files(), path);
         StoredImage images = new StoredImage(state, snapshots, self);
         MetadataImage loaded = images.load();
@@ -114,7 +113,7 @@ record BrokerStorage(
             throw new ConfigException("cluster.id is " + clusterId.get() + ", but " + path
                     + " was formatted for cluster " + identity.clusterId() + "; correct cluster.id or log.dir");
         }
-        // By id: with an empty disk it is another replica, and gets its seat back when it has caught up.
+        // Compare ids only: after a disk replacement the controller is a new replica, which votes again once caught up.
         boolean isVoter = controllers.stream().anyMatch(controller -> controller.brokerId() == self.brokerId());
         List<ProcessRole> roles = settings.config().get(BrokerKeys.PROCESS_ROLES);
         if (!roles.isEmpty() && roles.contains(ProcessRole.CONTROLLER) != isVoter) {
@@ -133,7 +132,7 @@ record BrokerStorage(
             }
         }
         if (loaded.version() > 0) {
-            // Made anew it would vote as a controller that has never acknowledged anything.
+            // With an empty log this controller would vote as if it had never acknowledged an entry.
             throw new IOException("the metadata log is gone from this data directory although index " + loaded.version()
                     + " of it was applied; restore the directory, or start this broker with an empty one");
         }
@@ -148,16 +147,16 @@ record BrokerStorage(
         return logs.create(List.of(descriptor)).getFirst();
     }
 
-    private static void report(JournaledLogStore store) {
+    private static void logRecovery(JournaledLogStore store) {
         RecoveryReport report = store.recoveryReport();
         LOG.info(
-                "{}: recovered {} groups, {} journal frames, {} entries written to segments again{}",
+                "{}: recovered {} groups, {} journal frames, {} entries replayed into segments{}",
                 store.directory(),
                 report.groups(),
                 report.frames(),
                 report.storedEntries(),
-                report.tornFrame() ? "; the last write before the crash was torn and is cut off" : "");
-        report.orphans().forEach(orphan -> LOG.warn("{} belongs to no partition and was moved there", orphan));
+                report.tornFrame() ? "; truncated a torn write at the end of the journal" : "");
+        report.orphans().forEach(orphan -> LOG.warn("Moved files that belong to no partition to {}", orphan));
     }
 
     private static StateStore await(FutureTask<StateStore> opening) throws IOException {
@@ -167,7 +166,7 @@ record BrokerStorage(
                 try {
                     return opening.get();
                 } catch (InterruptedException e) {
-                    // Leaving now would leave a half-opened database behind.
+                    // Returning now would leak a half-open database.
                     interrupted = true;
                 }
             }
@@ -180,11 +179,11 @@ record BrokerStorage(
         }
     }
 
-    private static void closeLate(FutureTask<StateStore> opening) {
+    private static void awaitAndClose(FutureTask<StateStore> opening) {
         try {
             await(opening).close();
         } catch (IOException e) {
-            LOG.warn("the state store did not open or close either", e);
+            LOG.warn("The state store also failed to open or close", e);
         }
     }
 }

@@ -5,20 +5,20 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The threads of a broker beside loops, journal and network. All are few; those that are rarely needed go when idle.
+ * A broker's executors, apart from event loops, journal and network threads. Idle pool threads time out.
  *
- * @param control runs what is done from time to time
- * @param calls runs handlers of control services; refuses what does not fit
- * @param answers makes answers that hold records; what waits is bounded by the fetches that may wait
- * @param replicas makes and removes replicas, one task after the other; what waits is bounded by their number
- * @param state writes derived state, one task after the other; what waits is bounded by the number of groups
- * @param repairs asks other brokers for what this disk has lost, one range after the other
+ * @param control runs periodic tasks
+ * @param calls runs control RPC handlers; rejects tasks when its queue is full
+ * @param responses builds fetch responses; bounded by the limit on pending fetches
+ * @param replicas creates and deletes replicas serially; bounded by the replica count
+ * @param state writes derived state serially; bounded by the group count
+ * @param repairs fetches corrupt ranges from other brokers serially
  * @param coldReads reads segments
  */
 record BrokerThreads(
         ScheduledExecutorService control,
         ExecutorService calls,
-        ExecutorService answers,
+        ExecutorService responses,
         ExecutorService replicas,
         ExecutorService state,
         ExecutorService repairs,
@@ -33,7 +33,7 @@ record BrokerThreads(
         BrokerThreads threads = new BrokerThreads(
                 platform.timer("balsa-control"),
                 platform.workers("balsa-call-", CALL_THREADS, MAX_QUEUED_CALLS),
-                platform.workers("balsa-answer-", 1, 0),
+                platform.workers("balsa-response-", 1, 0),
                 platform.workers("balsa-replicas-", 1, 0),
                 platform.workers("balsa-state-", 1, 0),
                 platform.workers("balsa-repair-", 1, 0),
@@ -41,19 +41,19 @@ record BrokerThreads(
         opened.onClose("derived state writer", () -> stop(threads.state()));
         opened.onClose("repairs", () -> stop(threads.repairs()));
         opened.onClose("replica worker", () -> stop(threads.replicas()));
-        // Takes no more; the ones under way end by themselves.
+        // Rejects new reads without waiting for those in flight.
         opened.onClose("segment reads", threads.coldReads()::shutdown);
-        opened.onClose("answers", () -> stop(threads.answers()));
+        opened.onClose("responses", () -> stop(threads.responses()));
         opened.onClose("calls", () -> stop(threads.calls()));
         opened.onClose("control", () -> stop(threads.control()));
         return threads;
     }
 
-    /** Lets what was handed over end. Never interrupts: that would close files that others use. */
+    /** Waits for submitted tasks. Never interrupts them, because that would close shared file channels. */
     static void stop(ExecutorService executor) throws InterruptedException {
         executor.shutdown();
         if (!executor.awaitTermination(STOP_SECONDS, TimeUnit.SECONDS)) {
-            throw new IllegalStateException("its tasks did not end within " + STOP_SECONDS + " s");
+            throw new IllegalStateException("tasks did not finish within " + STOP_SECONDS + " s");
         }
     }
 }

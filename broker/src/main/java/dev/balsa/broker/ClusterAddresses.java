@@ -11,22 +11,24 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Where brokers listen for each other: the first controllers as they were formatted, then what brokers registered, then what
- * the configuration says, and above all the address at which a probe reached the broker. Any thread.
+ * Resolves peer addresses. In increasing precedence: the stored initial controllers, broker registrations, the
+ * configuration, and the address at which a probe reached the broker. Thread-safe.
  */
 final class ClusterAddresses implements PeerAddresses {
     private final List<ControllerVoter> controllers;
     private final MetadataSource metadata;
-    private final Map<Integer, Endpoint> moved;
+    private final Map<Integer, Endpoint> configured;
     private final Prober prober;
 
-    /** @param moved the configured addresses */
     ClusterAddresses(
-            List<ControllerVoter> controllers, MetadataSource metadata, Map<Integer, Endpoint> moved, Prober prober) {
+            List<ControllerVoter> controllers,
+            MetadataSource metadata,
+            Map<Integer, Endpoint> configured,
+            Prober prober) {
         this.prober = prober;
         this.controllers = controllers;
         this.metadata = metadata;
-        this.moved = moved;
+        this.configured = configured;
     }
 
     @Override
@@ -36,7 +38,7 @@ final class ClusterAddresses implements PeerAddresses {
             put(addresses, controller.brokerId(), controller.endpoint());
         }
         metadata.image().brokers().forEach((id, broker) -> put(addresses, id, Endpoint.parse(broker.peerEndpoint())));
-        moved.forEach((id, endpoint) -> put(addresses, id, endpoint));
+        configured.forEach((id, endpoint) -> put(addresses, id, endpoint));
         prober.reached().forEach((id, endpoint) -> put(addresses, id, Endpoint.parse(endpoint)));
         return addresses;
     }

@@ -6,7 +6,7 @@ import dev.balsa.broker.cluster.health.BrokerInspector;
 import dev.balsa.broker.cluster.health.HealthChecker;
 import dev.balsa.broker.cluster.recovery.ClusterRecovery;
 import dev.balsa.broker.cluster.recovery.LocalRecovery;
-import dev.balsa.broker.disk.DiskCare;
+import dev.balsa.broker.disk.DiskMonitor;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.peer.BrokerChannels;
@@ -20,7 +20,7 @@ import dev.balsa.broker.peer.RepairService;
 import dev.balsa.broker.peer.ReportClient;
 import dev.balsa.broker.peer.ReportService;
 import dev.balsa.broker.session.BrokerSession;
-import dev.balsa.broker.session.BrokerVitals;
+import dev.balsa.broker.session.BrokerStats;
 import dev.balsa.broker.transport.GrpcPeerTransport;
 import dev.balsa.raft.runtime.MonotonicClock;
 import io.grpc.BindableService;
@@ -37,7 +37,7 @@ final class ControlPlane {
     final BrokerChannels clientChannels;
     final BrokerChannels groupChannels;
     final ControllerClient controller;
-    final DiskCare disk;
+    final DiskMonitor disk;
     final BrokerSession session;
     final HealthChecker health;
     final MaintenanceClient maintenancePeers;
@@ -63,7 +63,7 @@ final class ControlPlane {
         clientChannels = context.openChannels("forwarded requests", leaders::endpoint);
         groupChannels = context.openChannels("forwarded group requests", leaders::endpoint);
 
-        disk = new DiskCare(
+        disk = new DiskMonitor(
                 identity.brokerId(),
                 storage.logs(),
                 metadata,
@@ -72,7 +72,7 @@ final class ControlPlane {
                 clock,
                 storage.state()::failure,
                 context.fatal());
-        Supplier<BrokerVitals> vitals = () -> disk.vitals(machines.replicas.leaders());
+        Supplier<BrokerStats> stats = () -> disk.stats(machines.replicas.leaders());
 
         var handler = new ControllerHandler(identity, machines.controller, machines.liveness, metadata, clock);
         controller = new ControllerClient(identity, handler, leaders, peerChannels, context.initialControllerIds());
@@ -82,7 +82,7 @@ final class ControlPlane {
                 context.settings().session(),
                 controller,
                 metadata,
-                vitals,
+                stats,
                 clock,
                 context.fatal());
 
@@ -95,7 +95,7 @@ final class ControlPlane {
                 replication.host,
                 machines.replicas,
                 storage.logs(),
-                vitals,
+                stats,
                 session::isReady,
                 node::divergences,
                 BrokerSettings.TICK_MS);
@@ -104,7 +104,7 @@ final class ControlPlane {
                 inspector,
                 reports,
                 metadata,
-                () -> machines.targetControllers().wish().replicas(),
+                () -> machines.targetControllers().target().replicas(),
                 threads.control(),
                 clock);
 

@@ -30,9 +30,9 @@ final class Listeners {
         this.context = context;
         settings = context.settings();
         connections = new ClientConnections(context.clock(), layer.memory(), ClientMemory.DEFAULT_BYTES);
-        readiness.show(false);
+        readiness.publish(false);
         peerServer = bindPeerServer(node, replication, control, layer);
-        context.resources().onClose("peer listener", () -> BoundServer.cut(peerServer));
+        context.resources().onClose("peer listener", () -> GrpcServers.shutdownNow(peerServer));
         clientServer = bindClientServer(control, layer.api());
         context.resources().onClose("client listener", () -> drain(replication.host));
     }
@@ -47,7 +47,7 @@ final class Listeners {
     /** Evicts stalled clients and publishes the broker's readiness. Control thread only. */
     void tick(boolean ready) {
         connections.evictSlowClients();
-        readiness.show(ready);
+        readiness.publish(ready);
     }
     /** Drops all connections without draining them. */
     void abort() {
@@ -60,12 +60,12 @@ final class Listeners {
         Endpoint endpoint = settings.peerListener();
         Executor executor = context.threads().calls();
         ServerBuilder<?> builder = context.network().peerListener(endpoint, TransportSettings.DEFAULT, executor);
-        builder.addService(replication.transport.start(context.faults().inFrontOf(replication.host)))
+        builder.addService(replication.transport.start(context.faults().wrap(replication.host)))
                 .addService(node.handOverPeerListener())
                 .addService(new MaintenanceService(layer.api().maintenance(), null))
                 .addService(new PositionService(layer.positions()));
         control.peerServices.forEach(builder::addService);
-        return BoundServer.bind(context.faults().peers(builder), "peer.listener", endpoint);
+        return GrpcServers.bind(context.faults().peers(builder), "peer.listener", endpoint);
     }
 
     private Server bindClientServer(ControlPlane control, BrokerApi api) throws IOException {
@@ -74,20 +74,20 @@ final class Listeners {
         ServerBuilder<?> builder =
                 context.network().clientListener(endpoint, threads.calls(), connections, settings.clientLimits());
         builder.addServices(ClientServices.of(
-                        api, control.clientChannels, control.groupChannels, threads.answers(), context.wallClock()))
+                        api, control.clientChannels, control.groupChannels, threads.responses(), context.wallClock()))
                 .addService(new MaintenanceService(api.maintenance(), control.maintenancePeers))
                 .addService(readiness.service())
                 .addService(ProtoReflectionServiceV1.newInstance());
-        return BoundServer.bind(context.faults().clients(builder, api.identity()), "listener", endpoint);
+        return GrpcServers.bind(context.faults().clients(builder, api.identity()), "listener", endpoint);
     }
 
     private void drain(MultiRaftHost host) throws InterruptedException {
-        readiness.end();
+        readiness.shutdown();
         clientServer.shutdown();
         // Stop the replicas while responses can still be sent, so that uncommitted requests fail promptly.
         host.close();
         if (!clientServer.awaitTermination(settings.shutdownTimeout().toMillis(), TimeUnit.MILLISECONDS)) {
-            BoundServer.cut(clientServer);
+            GrpcServers.shutdownNow(clientServer);
         }
     }
 }

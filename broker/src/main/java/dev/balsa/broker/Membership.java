@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 final class Membership implements RollbackDetector.Host, AutoCloseable {
     private final BrokerSettings settings;
     private final ResourceStack opened = new ResourceStack();
-    private final FaultSeams faults;
+    private final FaultInjection faults;
     private final BrokerStorage storage;
     private final HistoryStore histories;
     private final RollbackDetector detector;
@@ -45,7 +45,7 @@ final class Membership implements RollbackDetector.Host, AutoCloseable {
     Membership(BrokerSettings settings, BrokerPorts ports, Prober prober, boolean fresh)
             throws IOException, ConfigException {
         this.settings = settings;
-        faults = FaultSeams.of(settings, ports, opened);
+        faults = FaultInjection.of(settings, ports, opened);
         try {
             storage = BrokerStorage.open(settings, faults.ports(), opened);
             List<JournaledLogStore> stores = storage.logs().stores();
@@ -96,7 +96,7 @@ final class Membership implements RollbackDetector.Host, AutoCloseable {
         return broker;
     }
 
-    FaultSeams faults() {
+    FaultInjection faults() {
         return faults;
     }
 
@@ -145,7 +145,7 @@ final class Membership implements RollbackDetector.Host, AutoCloseable {
                     .filter(partition -> image.placedReplicas(partition).contains(storage.self()))
                     .forEach(partition -> {
                         sets.add(partition.replicas());
-                        sets.add(image.wantedReplicas(partition));
+                        sets.add(image.targetReplicas(partition));
                     });
         }
         return sets;
@@ -153,7 +153,7 @@ final class Membership implements RollbackDetector.Host, AutoCloseable {
 
     @Override
     public void admissionChanged(int nodeId, boolean admitted) {
-        Objects.requireNonNull(broker).peers().admissionChanged(nodeId, admitted);
+        Objects.requireNonNull(broker).peers().onAdmissionChanged(nodeId, admitted);
     }
 
     @Override

@@ -6,19 +6,19 @@ import dev.balsa.broker.grpc.limits.ClientConnections;
 import dev.balsa.broker.peer.CallChannels;
 import dev.balsa.broker.peer.NettyCallChannels;
 import dev.balsa.broker.transport.EventLoops;
-import dev.balsa.broker.transport.LaneChannels;
-import dev.balsa.broker.transport.NettyLaneChannels;
+import dev.balsa.broker.transport.NettyRaftChannels;
 import dev.balsa.broker.transport.PeerListeners;
+import dev.balsa.broker.transport.RaftChannels;
 import dev.balsa.broker.transport.TransportSettings;
 import io.grpc.ServerBuilder;
 import java.io.IOException;
 import java.util.concurrent.Executor;
 
-/** Sockets, all on a few threads. */
+/** The production network: Netty sockets on one shared event loop group. */
 record NettyNetwork(EventLoops loops) implements BrokerNetwork {
     @Override
-    public LaneChannels lanes(TransportSettings settings) {
-        return new NettyLaneChannels(settings, loops);
+    public RaftChannels raftChannels(TransportSettings settings) {
+        return new NettyRaftChannels(settings, loops);
     }
 
     @Override
@@ -29,7 +29,7 @@ record NettyNetwork(EventLoops loops) implements BrokerNetwork {
     @Override
     public ServerBuilder<?> peerListener(Endpoint endpoint, TransportSettings settings, Executor executor)
             throws IOException {
-        return PeerListeners.builder(BoundServer.address(endpoint), settings, loops, executor);
+        return PeerListeners.builder(GrpcServers.address(endpoint), settings, loops, executor);
     }
 
     @Override
@@ -37,7 +37,12 @@ record NettyNetwork(EventLoops loops) implements BrokerNetwork {
             Endpoint endpoint, Executor executor, ClientConnections connections, ClientLimits limits)
             throws IOException {
         return ClientListeners.builder(
-                BoundServer.address(endpoint), loops, executor, connections, limits.connections(), limits.callsEach());
+                GrpcServers.address(endpoint),
+                loops,
+                executor,
+                connections,
+                limits.connections(),
+                limits.callsPerConnection());
     }
 
     @Override

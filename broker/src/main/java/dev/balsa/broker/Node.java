@@ -266,7 +266,7 @@ public final class Node implements AutoCloseable {
             detector.maintain();
             if (!reached.equals(prober.reached())) {
                 reached = prober.reached();
-                broker.peers().addressesChanged();
+                broker.peers().onAddressesChanged();
             }
         } else if (detector.mayStart()) {
             waitingFor = "";
@@ -315,7 +315,7 @@ public final class Node implements AutoCloseable {
     private void listen() throws IOException {
         if (discoveryListener == null) {
             Endpoint endpoint = settings.peerListener();
-            discoveryListener = BoundServer.bind(
+            discoveryListener = GrpcServers.bind(
                     network.peerListener(endpoint, TransportSettings.DEFAULT, Runnable::run)
                             .addService(service),
                     "peer.listener",
@@ -328,7 +328,7 @@ public final class Node implements AutoCloseable {
         discoveryListener = null;
         if (server != null) {
             try (ResourceStack closing = new ResourceStack()) {
-                closing.onClose("discovery listener", () -> BoundServer.cut(server));
+                closing.onClose("discovery listener", () -> GrpcServers.shutdownNow(server));
             }
         }
     }

@@ -4,26 +4,26 @@ import io.grpc.BindableService;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.protobuf.services.HealthStatusManager;
 
-/** What the health service says of this broker: that it lives, and whether it is ready. */
+/** Publishes the broker's liveness and readiness through the gRPC health service. */
 final class Readiness {
     private final HealthStatusManager health = new HealthStatusManager();
-    private ServingStatus shown = ServingStatus.UNKNOWN;
+    private ServingStatus published = ServingStatus.UNKNOWN;
 
     BindableService service() {
         return health.getHealthService();
     }
 
-    /** On the control thread, after the first call. */
-    void show(boolean ready) {
+    /** Control thread only, except for the first call. */
+    void publish(boolean ready) {
         ServingStatus status = ready ? ServingStatus.SERVING : ServingStatus.NOT_SERVING;
-        if (status != shown) {
-            shown = status;
+        if (status != published) {
+            published = status;
             health.setStatus("readiness", status);
         }
     }
 
-    /** Neither from now on. */
-    void end() {
+    /** Permanently reports the broker as neither live nor ready. */
+    void shutdown() {
         health.enterTerminalState();
     }
 }

@@ -41,9 +41,9 @@ final class Replication {
     void onMetadataChange(MetadataDelta delta) {
         enableFormats(delta.image());
         delta.deleted()
-                .forEach(deleted -> leaderships.forget(deleted.partition().group()));
+                .forEach(deleted -> leaderships.remove(deleted.partition().group()));
         if (delta.brokersChanged()) {
-            context.threads().control().execute(transport::addressesChanged);
+            context.threads().control().execute(transport::onAddressesChanged);
         }
     }
 
@@ -60,7 +60,7 @@ final class Replication {
                 addresses,
                 admission,
                 leaderships,
-                context.network().lanes(TransportSettings.DEFAULT),
+                context.network().raftChannels(TransportSettings.DEFAULT),
                 context.ports().platform().timer("balsa-peers"),
                 TransportSettings.DEFAULT,
                 context.clock(),
@@ -71,7 +71,7 @@ final class Replication {
         long seed = context.ports().seeds().getAsLong();
         HostPorts ports = new HostPorts(
                 context.storage().logs(),
-                context.faults().inFrontOf(transport),
+                context.faults().wrap(transport),
                 context.clock(),
                 group -> new SplittableRandom(seed ^ group.value()),
                 context.threads().coldReads(),

@@ -6,8 +6,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What was opened, closed in the reverse order. Closing goes on when something does not close: what comes after it may hold
- * unwritten data. Not safe for several threads.
+ * Closes resources in reverse order of registration. Continues after a failure, since the remaining resources may hold
+ * unwritten data. Not thread-safe.
  */
 final class ResourceStack implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ResourceStack.class);
@@ -16,13 +16,13 @@ final class ResourceStack implements AutoCloseable {
 
     private final Deque<Resource> resources = new ArrayDeque<>();
 
-    /** @param name for the log */
+    /** @param name identifies the resource in log messages */
     <T extends AutoCloseable> T add(String name, T resource) {
         resources.push(new Resource(name, resource));
         return resource;
     }
 
-    /** Adds something that is ended by other means than by being closed. */
+    /** Registers a cleanup action. */
     void onClose(String name, AutoCloseable closing) {
         resources.push(new Resource(name, closing));
     }
@@ -34,7 +34,7 @@ final class ResourceStack implements AutoCloseable {
             try {
                 resource.closing().close();
             } catch (Exception e) {
-                LOG.error("{} did not close in order", resource.name(), e);
+                LOG.error("Failed to close {}", resource.name(), e);
             }
         }
     }

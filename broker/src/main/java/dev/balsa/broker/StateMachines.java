@@ -14,13 +14,13 @@ import dev.balsa.broker.leadership.LeadershipTable;
 import dev.balsa.broker.lifecycle.LifecyclePorts;
 import dev.balsa.broker.lifecycle.ReplicaLifecycle;
 import dev.balsa.broker.metadata.MetadataPublisher;
-import dev.balsa.broker.movement.ArrivedReplicas;
-import dev.balsa.broker.movement.ControllerSeats;
+import dev.balsa.broker.movement.ControllerVoters;
+import dev.balsa.broker.movement.ReassignmentReporter;
 import dev.balsa.broker.partition.PartitionPorts;
 import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.partition.StoredProducers;
 import dev.balsa.broker.session.ControllerLink;
-import dev.balsa.broker.statemachine.FactEntryFactory;
+import dev.balsa.broker.statemachine.RecordEntryFactory;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
@@ -44,7 +44,7 @@ final class StateMachines {
     private final BrokerStorage storage;
     private final MetadataPublisher metadata;
     private final LeadershipTable leaderships;
-    private final ArrivedReplicas arrivals;
+    private final ReassignmentReporter reassignments;
     private final ReplicaLifecycle lifecycle;
     private volatile boolean caughtUp;
     private volatile List<ReplicaId> controllerVoters = List.of();
@@ -57,7 +57,7 @@ final class StateMachines {
         leaderships = replication.leaderships;
         producers = new StoredProducers(
                 storage.state(), storage.snapshots(), context.threads().state(), context.fatal());
-        arrivals = new ArrivedReplicas(metadata);
+        reassignments = new ReassignmentReporter(metadata);
         replicas = new Replicas(replication.host, partitionPorts());
         topics = new KnownTopics(storage.loaded());
         coordinators = new Coordinators(replication.host, coordinatorPorts());
@@ -73,7 +73,7 @@ final class StateMachines {
     }
     /** Reports completed reassignments and retries pending replica changes. Control thread only. */
     void tick(ControllerLink link, boolean metadataCaughtUp) {
-        arrivals.report(link);
+        reassignments.report(link);
         caughtUp = metadataCaughtUp;
         lifecycle.retry();
     }
@@ -82,8 +82,8 @@ final class StateMachines {
         return controllerVoters;
     }
 
-    ControllerSeats targetControllers() {
-        return new ControllerSeats(
+    ControllerVoters targetControllers() {
+        return new ControllerVoters(
                 storage.controllers().stream().map(ControllerVoter::replicaId).toList(), metadata);
     }
 
@@ -94,7 +94,7 @@ final class StateMachines {
                 producers,
                 leaderships::observe,
                 context.threads().coldReads(),
-                arrivals::of,
+                reassignments::of,
                 settings.retention(context.ports(), metadata));
     }
 
@@ -107,7 +107,7 @@ final class StateMachines {
                 context.wallClock(),
                 context.clock(),
                 leaderships::observe,
-                arrivals::of,
+                reassignments::of,
                 settings.retention(context.ports(), metadata),
                 context.fatal());
     }
@@ -145,8 +145,8 @@ final class StateMachines {
         MetadataGroup[] started = new MetadataGroup[1];
         host.start(
                 storage.metadataLog(),
-                settings.metadataRaft(storage.controllerPlace()),
-                new FactEntryFactory(context.wallClock()),
+                settings.metadataRaft(storage.controllerIndex()),
+                new RecordEntryFactory(context.wallClock()),
                 storage.images().attach((PartitionLog) storage.metadataLog()),
                 group -> {
                     started[0] = new MetadataGroup(group, ports);

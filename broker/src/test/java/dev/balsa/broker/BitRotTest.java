@@ -154,7 +154,7 @@ class BitRotTest {
         brokers.start(rotten);
         Awaitility.await()
                 .atMost(Duration.ofSeconds(10))
-                .until(() -> brokers.broker(rotten).disk().vitals(0).damagedRanges() > 0);
+                .until(() -> brokers.broker(rotten).disk().stats(0).corruptRanges() > 0);
         brokers.start(sound.getFirst());
         brokers.start(sound.getLast());
         BrokerCalls.awaitReady(brokers);

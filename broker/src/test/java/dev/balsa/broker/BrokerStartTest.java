@@ -49,7 +49,7 @@ class BrokerStartTest {
 
     private static void startAndStop(Map<String, String> options) throws Exception {
         try (Node node = Node.start(
-                BrokerSettings.of(new ConfigReader().overrides(options).read()), BrokerPorts.ofMachine(), _ -> {})) {
+                BrokerSettings.of(new ConfigReader().overrides(options).read()), BrokerPorts.system(), _ -> {})) {
             Awaitility.await()
                     .atMost(Duration.ofSeconds(30))
                     .until(() -> node.broker() != null || node.failure() != null);
@@ -96,7 +96,7 @@ class BrokerStartTest {
             assertRefused(with(options, "peer.listener", "0.0.0.0:1"), "advertised.peer.listener");
             assertRefused(
                     with(options, "listener", Objects.requireNonNull(options.get("peer.listener"))),
-                    "a port of its own");
+                    "use different ports");
             assertRefused(with(options, "broker.session.timeout.ms", "600"), "at least twice");
             assertRefused(with(options, "controller.addresses", "x@h:1"), "is not id@host:port");
             assertRefused(with(options, "journal.file.bytes", "4194305"), "not a multiple");

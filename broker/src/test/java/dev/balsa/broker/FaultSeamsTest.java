@@ -18,10 +18,10 @@ class FaultSeamsTest {
     Path directory;
 
     private final ResourceStack opened = new ResourceStack();
-    private final BrokerPorts machine = BrokerPorts.ofMachine();
+    private final BrokerPorts machine = BrokerPorts.system();
 
-    private FaultSeams seams(boolean isEnabled) throws Exception {
-        return FaultSeams.of(
+    private FaultInjection seams(boolean isEnabled) throws Exception {
+        return FaultInjection.of(
                 BrokerSettings.of(new ConfigReader()
                         .overrides(Map.of(
                                 "log.dir", directory.toString(), "fault.injection.enable", Boolean.toString(isEnabled)))
@@ -33,21 +33,21 @@ class FaultSeamsTest {
 
     @Test
     void whereItIsOffNothingStandsBetween() throws Exception {
-        FaultSeams seams = seams(false);
+        FaultInjection seams = seams(false);
         Runnable work = () -> {};
         assertSame(machine, seams.ports());
-        assertSame(NETWORK, seams.inFrontOf(NETWORK));
-        assertSame(HOST, seams.inFrontOf(HOST));
+        assertSame(NETWORK, seams.wrap(NETWORK));
+        assertSame(HOST, seams.wrap(HOST));
         assertSame(work, seams.periodic(work));
     }
 
     @Test
     void whereItIsOnEverythingHasItsFrontAndEndsWithTheBroker() throws Exception {
-        FaultSeams seams = seams(true);
+        FaultInjection seams = seams(true);
         assertNotSame(machine.files(), seams.ports().files());
         assertNotSame(machine.wallClock(), seams.ports().wallClock());
-        assertNotSame(NETWORK, seams.inFrontOf(NETWORK));
-        assertNotSame(HOST, seams.inFrontOf(HOST));
+        assertNotSame(NETWORK, seams.wrap(NETWORK));
+        assertNotSame(HOST, seams.wrap(HOST));
         opened.close();
     }
 
@@ -61,12 +61,12 @@ class FaultSeamsTest {
 
     private static final PeerListener HOST = new PeerListener() {
         @Override
-        public void received(List<GroupMessage> messages) {}
+        public void onMessages(List<GroupMessage> messages) {}
 
         @Override
-        public void unreachable(int brokerId) {}
+        public void onUnreachable(int brokerId) {}
 
         @Override
-        public void refused(int brokerId) {}
+        public void onConnectionRefused(int brokerId) {}
     };
 }

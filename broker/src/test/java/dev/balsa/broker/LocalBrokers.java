@@ -32,7 +32,7 @@ final class LocalBrokers implements AutoCloseable {
     private final Path directory;
     private final int disks;
     private final List<Integer> controllers;
-    private final PortBlock ports = PortBlock.take();
+    private final PortBlock ports = PortBlock.reserve();
     private final Map<String, String> more = new TreeMap<>();
     private final Map<Integer, Node> running = new TreeMap<>();
     private final Map<Integer, ManagedChannel> channels = new ConcurrentHashMap<>();
@@ -143,7 +143,7 @@ final class LocalBrokers implements AutoCloseable {
     Node launch(int id, Map<String, String> options, FileIo files) throws IOException, ConfigException {
         Node node = Node.start(
                 BrokerSettings.of(new ConfigReader().overrides(options).read()),
-                BrokerPorts.ofMachine().withFiles(files),
+                BrokerPorts.system().withFiles(files),
                 reason -> fatal.add("broker " + id + ": " + reason));
         running.put(id, node);
         return node;
@@ -171,7 +171,7 @@ final class LocalBrokers implements AutoCloseable {
 
     /** As a killed process: says nothing to anybody. */
     void kill(int id) {
-        broker(id).vanish();
+        broker(id).abort();
         stop(id);
     }
 

@@ -54,7 +54,7 @@ class OldDataDirectoryTest {
             try (StoreInspection store = StoreInspection.open(new NioFileIo(), data)) {
                 assertTrue(
                         store.replicas().stream()
-                                .anyMatch(replica -> !replica.placed().isEmpty()),
+                                .anyMatch(replica -> !replica.directEntries().isEmpty()),
                         "the fixture needs journal record type 11");
             }
 
@@ -84,7 +84,7 @@ class OldDataDirectoryTest {
     }
 
     private static Node start(LocalBrokers brokers) throws Exception {
-        BrokerPorts machine = BrokerPorts.ofMachine();
+        BrokerPorts machine = BrokerPorts.system();
         return Node.start(
                 BrokerSettings.of(
                         new ConfigReader().overrides(brokers.options(1)).read()),

@@ -59,7 +59,7 @@ final class ScriptedDisk extends ForwardingFileIo {
     }
 
     @Override
-    protected FileHandle inFrontOf(Path path, FileHandle file) {
+    protected FileHandle wrap(Path path, FileHandle file) {
         return new ForwardingFileHandle(file) {
             @Override
             public void write(ByteBuffer source, long position) throws IOException {

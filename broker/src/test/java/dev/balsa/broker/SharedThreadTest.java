@@ -48,7 +48,8 @@ class SharedThreadTest {
         try (EventLoops network = EventLoops.withThreads(networkThreads);
                 MultiRaftHost host = host(network, loops, System::nanoTime)) {
             CompletableFuture<String> name = new CompletableFuture<>();
-            host.received(List.of(), () -> name.complete(Thread.currentThread().getName()));
+            host.onMessages(
+                    List.of(), () -> name.complete(Thread.currentThread().getName()));
             assertTrue(name.get().startsWith(expected), name.get());
         }
     }
@@ -68,7 +69,7 @@ class SharedThreadTest {
             }
             // A loop that has died would be no obstacle.
             CompletableFuture<Void> alive = new CompletableFuture<>();
-            host.received(List.of(), () -> alive.complete(null));
+            host.onMessages(List.of(), () -> alive.complete(null));
             alive.get();
         }
     }
@@ -98,7 +99,7 @@ class SharedThreadTest {
     }
 
     private static void keepBusy(MultiRaftHost host, Runnable event) {
-        host.received(List.of(), () -> {
+        host.onMessages(List.of(), () -> {
             event.run();
             keepBusy(host, event);
         });
@@ -132,7 +133,7 @@ class SharedThreadTest {
                 clock::nanos);
         HostPorts ports =
                 new HostPorts(store, new NoPeers(), clock, _ -> new Random(1), Runnable::run, Assertions::fail);
-        return new MachinePlatform().host(HostSettings.DEFAULT.withLoops(loops), ports, new NettyNetwork(network));
+        return new SystemPlatform().host(HostSettings.DEFAULT.withLoops(loops), ports, new NettyNetwork(network));
     }
 
     private static final class NoPeers implements PeerTransport {

@@ -26,7 +26,7 @@ final class RunbookSite implements AutoCloseable {
 
     private final Path directory;
     private final Duration timeout;
-    private final PortBlock ports = PortBlock.take();
+    private final PortBlock ports = PortBlock.reserve();
     private final Map<String, String> runbooks = new TreeMap<>();
 
     private final List<Process> shells = new ArrayList<>();

@@ -3,10 +3,10 @@ package dev.balsa.client;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call that failed. {@link #reason} is stable and meant for programs, the message for people.
+ * Base class of client errors. {@link #reason} is a stable, machine-readable code; the message is for humans.
  *
- * <p>For writes {@link #definitelyNotWritten} says whether the failure is certain: after {@code false} the records may be in
- * the log now or appear later.
+ * <p>For writes, check {@link #definitelyNotWritten}: if it is {@code false}, the records may be in the log or appear
+ * later.
  */
 public class BalsaException extends RuntimeException {
     private static final long serialVersionUID = 1L;
@@ -16,8 +16,8 @@ public class BalsaException extends RuntimeException {
     private final boolean definitelyNotWritten;
 
     /**
-     * @param reason a value of the wire contract's {@code Reason} without its prefix, or one of this library's own
-     * @param retriable whether the same call may succeed later without changing anything
+     * @param reason a protocol {@code Reason} without its prefix, or a client-side code
+     * @param retriable whether an identical retry may succeed
      */
     public BalsaException(
             String reason, String message, boolean retriable, boolean definitelyNotWritten, @Nullable Throwable cause) {
@@ -27,7 +27,7 @@ public class BalsaException extends RuntimeException {
         this.definitelyNotWritten = definitelyNotWritten;
     }
 
-    /** For example {@code UNKNOWN_TOPIC}. */
+    /** Returns the error code, for example {@code UNKNOWN_TOPIC}. */
     public final String reason() {
         return reason;
     }
@@ -36,7 +36,7 @@ public class BalsaException extends RuntimeException {
         return retriable;
     }
 
-    /** True if nothing was written and nothing will be; false if that is not known. Reads and admin reads answer true. */
+    /** Returns true if nothing was or will be written, false if the outcome is unknown. True for reads. */
     public final boolean definitelyNotWritten() {
         return definitelyNotWritten;
     }

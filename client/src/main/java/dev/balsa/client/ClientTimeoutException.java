@@ -1,6 +1,6 @@
 package dev.balsa.client;
 
-/** The time allowed for a call ran out. For writes see {@link #definitelyNotWritten}. */
+/** A call timed out. For writes, see {@link #definitelyNotWritten}. */
 public class ClientTimeoutException extends BalsaException {
     private static final long serialVersionUID = 1L;
 

@@ -2,7 +2,7 @@ package dev.balsa.client;
 
 import dev.balsa.wire.record.InvalidBatchException;
 
-/** A batch was read whose bytes are damaged or contradict themselves. Seek behind it to go on. */
+/** A fetched batch is corrupt. Seek past it to continue. */
 public final class CorruptRecordException extends BalsaException {
     private static final long serialVersionUID = 1L;
 
@@ -15,7 +15,7 @@ public final class CorruptRecordException extends BalsaException {
         super(
                 "CORRUPT_BATCH",
                 "the batch of " + partition + " at offset " + offset + " cannot be read: " + cause.getMessage()
-                        + "; seek behind it to go on",
+                        + "; seek past it to continue",
                 false,
                 true,
                 cause);

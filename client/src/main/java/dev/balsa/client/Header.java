@@ -5,9 +5,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A named value that travels with a record; names may repeat. The array is not copied.
+ * A record header. Keys need not be unique.
  *
- * @param value null if there is none
+ * @param value may be null; not copied
  */
 public record Header(String key, byte @Nullable [] value) {
     @Override

@@ -2,7 +2,7 @@ package dev.balsa.client;
 
 import org.jspecify.annotations.Nullable;
 
-/** A key or value could not be turned into bytes, or bytes not back into a key or value. */
+/** A key or value could not be serialized or deserialized. */
 public final class SerializationException extends BalsaException {
     private static final long serialVersionUID = 1L;
 

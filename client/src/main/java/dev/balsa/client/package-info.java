@@ -1,9 +1,8 @@
 /**
- * The client library. This package holds what producer, consumer and admin client have in common and show to their callers:
- * the exceptions, partitions and record headers. Start at {@code producer.BalsaProducer}, {@code consumer.BalsaConsumer} or
- * {@code admin.BalsaAdmin}.
+ * The client library. This package holds the public types shared by all clients. Start at {@code
+ * producer.BalsaProducer}, {@code consumer.BalsaConsumer} or {@code admin.BalsaAdmin}.
  *
- * <p>Must know nothing of brokers' insides: everything is said over the wire contract.
+ * <p>The library depends only on the wire protocol, never on broker internals.
  */
 @NullMarked
 package dev.balsa.client;

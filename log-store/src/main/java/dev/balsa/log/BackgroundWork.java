@@ -7,13 +7,16 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 
-/** Everything that is not on the way to an acknowledgement, in turns: storing, checkpoints, journal files, removals. */
+/**
+ * Runs the work that is off the acknowledgement path, one bounded step at a time: segment writes, checkpoints, journal
+ * preallocation, scrubbing and group removal.
+ */
 final class BackgroundWork {
     private static final long SPACE_RETRY_NANOS = 500_000_000L;
 
     /**
-     * Nobody waits for spares while a broker starts, and writing them takes processor and disk from those who do. With files of
-     * 64 MiB the last spare of a new journal is there after 8 seconds.
+     * Throttles preallocation of spare journal files, which competes with broker startup for CPU and disk. With 64 MiB
+     * files, a new journal has all its spares after 8 seconds.
      */
     private static final long SPARE_BYTES_PER_SECOND = 25L << 20;
 
@@ -28,7 +31,7 @@ final class BackgroundWork {
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     private long nextSpareStepNanos;
     private boolean hasPrepared;
-    private boolean fullDisk;
+    private boolean diskFull;
 
     BackgroundWork(
             Journal journal,
@@ -51,7 +54,7 @@ final class BackgroundWork {
         this.nextSpareStepNanos = startedNanos;
     }
 
-    /** Runs something in turn with the rest. Any thread; the caller wakes the thread. */
+    /** Queues a task for the background thread. Thread-safe; the caller must wake the thread. */
     void execute(Runnable task) {
         tasks.add(task);
     }
@@ -60,10 +63,10 @@ final class BackgroundWork {
         return failure.hasFailed();
     }
 
-    /** A bounded piece of work; returns the nanoseconds until the next is due, 0 for at once. */
+    /** Runs one bounded step; returns nanoseconds until the next is due, 0 for immediately. */
     long runOnce(long nowNanos) {
         if (failure.hasFailed()) {
-            abandon();
+            failPendingWork();
             return SegmentWriter.ROUND_NANOS;
         }
         try {
@@ -76,10 +79,10 @@ final class BackgroundWork {
         }
     }
 
-    /** Each on its own: what one finds no room for must not keep the others from making some. */
+    /** Runs the steps independently, so that one that hits a full disk does not block those that free space. */
     private long work(long nowNanos) throws IOException {
-        fullDisk = false;
-        // First: the room that is looked for here is the way out for the rest.
+        diskFull = false;
+        // First, because the other steps depend on the free space that it finds.
         long wait = attempt(() -> reserve.step(nowNanos));
         wait = Math.min(wait, attempt(() -> removal.step() ? 0 : Long.MAX_VALUE));
         wait = Math.min(wait, attempt(() -> store(nowNanos)));
@@ -90,30 +93,30 @@ final class BackgroundWork {
             hasPrepared = false;
             wakeJournal.run();
         }
-        if (fullDisk) {
-            reserve.exhausted(nowNanos);
+        if (diskFull) {
+            reserve.onDiskFull(nowNanos);
             return Math.min(Math.max(wait, SegmentWriter.ROUND_NANOS), SPACE_RETRY_NANOS);
         }
         return wait;
     }
 
-    private interface Piece {
-        /** @return nanoseconds until the next is due */
+    private interface Step {
+        /** @return nanoseconds until the next step is due */
         long run() throws IOException;
     }
 
-    /** Everything that failed for want of space is tried again: writes that found no room have changed nothing. */
-    private long attempt(Piece piece) throws IOException {
+    /** Runs a step and schedules a retry if the disk is full; such writes are safe to repeat. */
+    private long attempt(Step step) throws IOException {
         try {
-            return piece.run();
+            return step.run();
         } catch (IOException e) {
-            DiskFull.required(e);
-            fullDisk = true;
+            DiskFull.rethrowUnlessFull(e);
+            diskFull = true;
             return SPACE_RETRY_NANOS;
         }
     }
 
-    /** The journal may be waiting for memory, and a checkpoint that comes next may take long. */
+    /** Wakes the journal thread right away: it may be waiting for memory, and the checkpoint step can be slow. */
     private long store(long nowNanos) throws IOException {
         long before = segmentWriter.rounds();
         try {
@@ -126,17 +129,17 @@ final class BackgroundWork {
     }
 
     private long prepareFiles(long nowNanos) throws IOException {
-        hasPrepared |= journal.prepareFreed();
+        hasPrepared |= journal.recycleFreed();
         if (reserve.isReadOnly()) {
-            // What becomes free goes to the reserve first: it is what lets the store take data again, a spare is not.
-            hasPrepared |= journal.abandonSpare();
+            // Free space goes to the reserve first, since only the reserve ends read-only mode.
+            hasPrepared |= journal.abortPreallocation();
             return SPACE_RETRY_NANOS;
         }
         if (!journal.lacksSpare()) {
             return Long.MAX_VALUE;
         }
         if (journal.needsSpareSoon() || nowNanos - nextSpareStepNanos >= 0) {
-            long bytes = journal.makeSpare();
+            long bytes = journal.preallocateSpare();
             hasPrepared = true;
             nextSpareStepNanos = nowNanos + bytes * TimeUnit.SECONDS.toNanos(1) / SPARE_BYTES_PER_SECOND;
         }
@@ -144,14 +147,14 @@ final class BackgroundWork {
     }
 
     private long fail(Throwable reason) {
-        failure.fail("segments or journal files cannot be written", reason);
-        abandon();
-        // It may be waiting for a file that will never be free.
+        failure.fail("failed to write segments or journal files", reason);
+        failPendingWork();
+        // The journal thread may be waiting for a file that will never be freed.
         wakeJournal.run();
         return SegmentWriter.ROUND_NANOS;
     }
 
-    private void abandon() {
+    private void failPendingWork() {
         for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
             task.run();
         }

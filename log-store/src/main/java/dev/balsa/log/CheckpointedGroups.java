@@ -1,32 +1,32 @@
 package dev.balsa.log;
 
 import dev.balsa.log.file.FileIo;
-import dev.balsa.log.file.SideBySide;
+import dev.balsa.log.file.ParallelIo;
 import dev.balsa.raft.GroupId;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 
-/** What checkpoints see of a store. */
+/** Gives the {@link Checkpointer} access to the groups of a store. */
 final class CheckpointedGroups implements Checkpointer.Store {
     private final FileIo io;
     private final StoreLayout layout;
-    private final Map<GroupId, GroupStorage> groups;
-    private final Map<GroupId, GroupStorage> droppedGroups;
+    private final Map<GroupId, ReplicaLog> groups;
+    private final Map<GroupId, ReplicaLog> droppedGroups;
     private final GroupCommit commit;
     private final SegmentWriter segmentWriter;
-    private final SideBySide syncs;
+    private final ParallelIo syncs;
 
-    /** @param groups as they are at any moment, like {@code droppedGroups} */
+    /** @param groups a live view, as is {@code droppedGroups} */
     CheckpointedGroups(
             FileIo io,
             StoreLayout layout,
-            Map<GroupId, GroupStorage> groups,
-            Map<GroupId, GroupStorage> droppedGroups,
+            Map<GroupId, ReplicaLog> groups,
+            Map<GroupId, ReplicaLog> droppedGroups,
             GroupCommit commit,
             SegmentWriter segmentWriter,
-            SideBySide syncs) {
+            ParallelIo syncs) {
         this.io = io;
         this.layout = layout;
         this.groups = groups;
@@ -37,12 +37,12 @@ final class CheckpointedGroups implements Checkpointer.Store {
     }
 
     @Override
-    public Collection<GroupStorage> groups() {
+    public Collection<ReplicaLog> groups() {
         return groups.values();
     }
 
     @Override
-    public Collection<GroupStorage> droppedGroups() {
+    public Collection<ReplicaLog> droppedGroups() {
         return droppedGroups.values();
     }
 
@@ -57,7 +57,7 @@ final class CheckpointedGroups implements Checkpointer.Store {
     }
 
     @Override
-    public void makeDirectoryDurable(GroupStorage group) throws IOException {
+    public void makeDirectoryDurable(ReplicaLog group) throws IOException {
         if (!group.directoryDurable) {
             makeNamesDurable(List.of(group));
             forceMeta(group);
@@ -65,33 +65,36 @@ final class CheckpointedGroups implements Checkpointer.Store {
     }
 
     @Override
-    public void forceTogether(List<GroupStorage> some) throws IOException {
-        List<GroupStorage> created =
-                some.stream().filter(group -> !group.directoryDurable).toList();
+    public void forceInParallel(List<ReplicaLog> batch) throws IOException {
+        List<ReplicaLog> created =
+                batch.stream().filter(group -> !group.directoryDurable).toList();
         makeNamesDurable(created);
-        // Apart from the segments: these need no room, so whatever fails here is a failure of the disk.
+        // Separate from the segments: these fsyncs need no disk space, so any error is a disk failure.
         syncs.map(created, this::forceMeta);
-        syncs.map(some, group -> {
+        syncs.map(batch, group -> {
             segmentWriter.force(group);
             return group;
         });
     }
 
-    private GroupStorage forceMeta(GroupStorage group) throws IOException {
+    private ReplicaLog forceMeta(ReplicaLog group) throws IOException {
         MetaFile.force(io, layout.group(group.descriptor()));
         group.directoryDurable = true;
         return group;
     }
 
-    /** With those of all other groups that are there: a new topic brings a thousand, and the journal waits behind every other sync. */
-    private void makeNamesDurable(List<GroupStorage> created) throws IOException {
+    /**
+     * Syncs the parent directories once for all existing groups. A new topic can add a thousand groups, and every extra
+     * fsync delays the journal.
+     */
+    private void makeNamesDurable(List<ReplicaLog> created) throws IOException {
         if (created.stream().allMatch(group -> group.nameDurable)) {
             return;
         }
-        // Taken before the sync, as a group is known only once it has its directory.
-        List<GroupStorage> named = List.copyOf(groups.values());
+        // Copied before the fsync; a group is registered only after its directory exists.
+        List<ReplicaLog> existing = List.copyOf(groups.values());
         io.syncDirectory(layout.topics());
         io.syncDirectory(layout.root());
-        named.forEach(one -> one.nameDurable = true);
+        existing.forEach(group -> group.nameDurable = true);
     }
 }

@@ -3,11 +3,11 @@ package dev.balsa.log;
 import dev.balsa.log.segment.SegmentPosition;
 
 /**
- * What the last durable checkpoint of a group tells of its segments: only what lies before both may be deleted, so that a start
- * from that checkpoint misses nothing, and knows that what is missing was given up.
+ * The deletion bounds set by a group's last durable checkpoint. Only segments below both may be deleted, so that
+ * recovery finds all it needs and knows that missing segments were deleted on purpose.
  *
- * @param baseOffset of the segment in which it lies
- * @param logStartOffset as the entries before it say
+ * @param baseOffset base offset of the segment that contains the checkpoint
+ * @param logStartOffset log start offset as of the checkpoint
  */
 record CheckpointedLog(long baseOffset, long logStartOffset) {
     /** Nothing may be deleted. */
@@ -15,6 +15,6 @@ record CheckpointedLog(long baseOffset, long logStartOffset) {
 
     static CheckpointedLog at(SegmentPosition position) {
         return new CheckpointedLog(
-                position.segmentBaseOffset(), position.anchor().control().logStartOffset());
+                position.segmentBaseOffset(), position.prefix().control().logStartOffset());
     }
 }

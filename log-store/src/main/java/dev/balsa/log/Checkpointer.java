@@ -16,53 +16,54 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Frees journal files. For every group that still needs a file before the current one: store, force its segments, write
- * its state into the journal. When all states are durable, a checkpoint record says where the needed part begins; when that
- * is durable too, and only then, older files may be overwritten. Step by step, so that storing goes on in between.
- * Background thread.
+ * Frees journal files by checkpointing. For each group that still needs an older file, it writes committed entries to
+ * segments, fsyncs them and appends the group's state to the journal. Once all states are durable, a checkpoint record
+ * names the first live LSN. Older files may be reused only after that record is durable.
+ *
+ * <p>Runs incrementally on the background thread, so that segment writes continue.
  */
 final class Checkpointer {
-    /** Begins when so much of the journal is in use. */
+    /** Journal fill ratio at which a checkpoint starts. */
     static final double START_FILL = 0.5;
     /**
-     * All groups are to be done when so much of the room is used up that data had left at the beginning. While that will be so, forces are
-     * spread out: syncs of segments compete with the journal's for the device (as PostgreSQL's checkpoint_completion_target does it).
+     * A checkpoint aims to finish before this fraction of the initially free journal space is used, like PostgreSQL's
+     * checkpoint_completion_target. While on schedule it spreads out segment fsyncs, which compete with the journal's.
      */
-    private static final double ROOM_TO_USE = 0.5;
+    private static final double COMPLETION_TARGET = 0.5;
 
-    /** The part of the groups that may be late. */
-    private static final double GRACE = 0.05;
+    /** Fraction of the groups by which a checkpoint may lag its schedule. */
+    private static final double LAG_TOLERANCE = 0.05;
 
-    /** With the pace, at most a hundred groups a second. */
-    private static final int FORCES_A_STEP = 1;
+    /** With {@link #PACE_NANOS}, at most 100 groups per second. */
+    private static final int FORCES_PER_STEP = 1;
 
     private static final long PACE_NANOS = 10_000_000L;
-    /** So many are synced one after the other before something else has its turn. */
-    private static final int FORCES_IN_A_ROW = 128;
+    /** Maximum sequential fsyncs before yielding to other background work. */
+    private static final int MAX_SEQUENTIAL_FORCES = 128;
     /**
-     * So many are synced together in one step when hurried. What is stored between two steps waits for the file system's own
-     * journal, which the syncs keep busy, and has to be synced in turn: in steps of 256 a thousand groups took twice as long.
+     * Groups synced per step when behind schedule. Segment writes between steps wait for the busy file system journal
+     * and need another fsync: with steps of 256, a thousand groups took twice as long.
      */
     private static final int MAX_IN_FLIGHT = 1024;
 
-    /** The next checkpoint begins with so many times the room that data took during the last one. */
-    private static final int ROOM_AHEAD = 2;
+    /** A checkpoint also starts when free space falls below this multiple of the bytes written during the last one. */
+    private static final int HEADROOM_FACTOR = 2;
 
-    /** What a checkpoint needs to know and to do. */
+    /** The store operations that a checkpoint needs. */
     interface Store {
-        Collection<GroupStorage> groups();
+        Collection<ReplicaLog> groups();
 
-        /** Dropped and not yet forgotten; their drop must stay in the journal. */
-        Collection<GroupStorage> droppedGroups();
+        /** Dropped groups whose files still exist; their drop records must stay in the journal. */
+        Collection<ReplicaLog> droppedGroups();
 
         void enqueue(ControlRequest request);
 
-        void makeDirectoryDurable(GroupStorage group) throws IOException;
+        void makeDirectoryDurable(ReplicaLog group) throws IOException;
 
-        /** Syncs what these groups have on disk, which takes much less time than one after the other. */
-        void forceTogether(List<GroupStorage> some) throws IOException;
+        /** Fsyncs the groups' files in parallel, which is much faster than sequentially. */
+        void forceInParallel(List<ReplicaLog> groups) throws IOException;
 
-        /** Differs from what it was if anything but a checkpoint has happened to the store. */
+        /** A counter that advances with any store activity other than checkpointing. */
         long activity();
     }
 
@@ -70,28 +71,28 @@ final class Checkpointer {
     private final SegmentWriter segmentWriter;
     private final Store store;
 
-    private final Deque<GroupStorage> todo = new ArrayDeque<>();
-    private final Deque<GroupStorage> requested = new ArrayDeque<>();
+    private final Deque<ReplicaLog> remaining = new ArrayDeque<>();
+    private final Deque<ReplicaLog> requested = new ArrayDeque<>();
     private final List<ControlRequest> inFlight = new ArrayList<>();
     private ControlRequest.@Nullable Checkpoint sealing;
     private long boundaryLsn;
     private long activityBefore = -1;
-    /** By the states in flight, by and large. */
+    /** Approximate bytes copied forward by the state records in flight. */
     private long copiedBytes;
 
     private boolean running;
-    private int groupsAtBegin;
-    private long roomAtBegin;
-    private boolean hasBegunWriting;
-    private long bytesDuringLast;
+    private int groupsAtStart;
+    private long freeBytesAtStart;
+    private boolean writebackStarted;
+    private long bytesDuringLastCheckpoint;
     private final AtomicLong completed = new AtomicLong();
 
     Checkpointer(Journal journal, SegmentWriter segmentWriter, Store store) {
         this.journal = journal;
         this.segmentWriter = segmentWriter;
         this.store = store;
-        // A broker that comes back has replicas to bring up to date. Syncs of segments can wait for another full file.
-        this.boundaryLsn = journal.isShort() ? 0 : journal.currentFirstLsn();
+        // A restarted broker is busy catching up, so defer the first checkpoint until another file is full.
+        this.boundaryLsn = journal.isLowOnSpares() ? 0 : journal.currentFirstLsn();
     }
 
     long completed() {
@@ -103,12 +104,12 @@ final class Checkpointer {
     }
 
     /**
-     * One step.
+     * Runs one step.
      *
-     * @return nanoseconds until the next one is worth while; 0 for at once, {@link Long#MAX_VALUE} for when something happens
+     * @return nanoseconds until the next is due; 0 for immediately, {@link Long#MAX_VALUE} to wait for a wake-up
      */
     long step() throws IOException {
-        settle();
+        reapCompleted();
         writeRequested();
         if (!running && !begin()) {
             return Long.MAX_VALUE;
@@ -119,28 +120,28 @@ final class Checkpointer {
         }
         int forces = 0;
         IOException full = null;
-        int most = FORCES_A_STEP;
-        Set<GroupStorage> forced = Set.of();
-        if (isHurried()) {
-            beginWriting();
+        int maxForces = FORCES_PER_STEP;
+        Set<ReplicaLog> forced = Set.of();
+        if (isBehindSchedule()) {
+            startWriteback();
             forced = forceNext();
-            most = Math.max(FORCES_IN_A_ROW, forced.size());
+            maxForces = Math.max(MAX_SEQUENTIAL_FORCES, forced.size());
         }
-        for (int left = todo.size(); left > 0 && forces < most && inFlight.size() < MAX_IN_FLIGHT; left--) {
-            GroupStorage group = todo.removeFirst();
+        for (int left = remaining.size(); left > 0 && forces < maxForces && inFlight.size() < MAX_IN_FLIGHT; left--) {
+            ReplicaLog group = remaining.removeFirst();
             try {
-                forces += state(group, forced.contains(group));
+                forces += checkpointGroup(group, forced.contains(group));
             } catch (IOException failed) {
-                // The files that it needs stay; those that only others need become free all the same.
-                full = DiskFull.required(failed);
+                // This group keeps its journal files; files that only other groups need are still freed.
+                full = DiskFull.rethrowUnlessFull(failed);
             }
         }
         if (full != null) {
             throw full;
         }
-        if (!todo.isEmpty()) {
+        if (!remaining.isEmpty()) {
             boolean waits = forces == 0 || inFlight.size() >= MAX_IN_FLIGHT;
-            return waits ? Long.MAX_VALUE : !isHurried() ? PACE_NANOS : 0;
+            return waits ? Long.MAX_VALUE : !isBehindSchedule() ? PACE_NANOS : 0;
         }
         if (inFlight.isEmpty()) {
             seal();
@@ -149,54 +150,54 @@ final class Checkpointer {
     }
 
     /**
-     * Each sync of a file that has grown waits for a commit of the file system's own journal. One commit is enough for all that have
-     * reached the disk before it, so it is told of all of them before the first one is waited for.
+     * Starts writeback of all segments before the first fsync. Each fsync of a grown file waits for a file system
+     * journal commit, and one commit covers all data that has reached the disk.
      */
-    private void beginWriting() {
-        if (!hasBegunWriting) {
-            hasBegunWriting = true;
-            todo.stream()
+    private void startWriteback() {
+        if (!writebackStarted) {
+            writebackStarted = true;
+            remaining.stream()
                     .filter(group -> group.neededLsn() < boundaryLsn && !group.isDropped())
-                    .forEach(group -> group.segments().beginForce());
+                    .forEach(group -> group.segments().startWriteback());
         }
     }
 
     /**
-     * Stores what the next groups have in memory and syncs them side by side. A journal that fills up faster than a thousand groups are
-     * synced one after the other makes everybody wait.
+     * Writes the next groups' entries to segments and fsyncs them in parallel. With a thousand sequential fsyncs the
+     * journal could fill up and stall all writers.
      *
-     * @return the groups whose segments are ready for their state; what finds no room is tried again there
+     * @return the groups ready for their state record; after a disk-full error, {@link #writeState} retries
      */
-    private Set<GroupStorage> forceNext() throws IOException {
-        // A store whose disk is full syncs what it stores at once, one group after the other.
-        int most = (segmentWriter.isReadOnly() ? FORCES_IN_A_ROW : MAX_IN_FLIGHT) - inFlight.size();
-        List<GroupStorage> next = todo.stream()
+    private Set<ReplicaLog> forceNext() throws IOException {
+        // On a full disk every segment write is synced immediately, so groups are synced sequentially.
+        int maxForces = (segmentWriter.isReadOnly() ? MAX_SEQUENTIAL_FORCES : MAX_IN_FLIGHT) - inFlight.size();
+        List<ReplicaLog> next = remaining.stream()
                 .filter(group -> group.neededLsn() < boundaryLsn && !group.isDropped() && !group.statePending)
-                .limit(Math.max(0, most))
+                .limit(Math.max(0, maxForces))
                 .toList();
         try {
             storeAndForce(next);
-            // Followers hear late that an entry is committed. What stands in a file to be freed and in no segment
-            // is copied forward with everything behind it, and that is a lot after so many syncs.
+            // Followers learn the commit index late. An entry left in a file to be freed is copied forward with all
+            // later entries, and many have arrived during the fsyncs.
             storeAndForce(next.stream()
                     .filter(group -> group.tail().firstLsn() > 0 && group.tail().firstLsn() < boundaryLsn)
                     .toList());
             return Set.copyOf(next);
         } catch (IOException failed) {
-            DiskFull.required(failed);
+            DiskFull.rethrowUnlessFull(failed);
             return Set.of();
         }
     }
 
-    private void storeAndForce(List<GroupStorage> some) throws IOException {
-        for (GroupStorage group : some) {
+    private void storeAndForce(List<ReplicaLog> groups) throws IOException {
+        for (ReplicaLog group : groups) {
             storeWhatFits(group);
         }
-        store.forceTogether(some);
+        store.forceInParallel(groups);
     }
 
-    /** Has the state of one group written soon, whether files have to be freed or not. */
-    void request(GroupStorage group) {
+    /** Schedules a state record for one group, even if no journal file needs freeing. */
+    void request(ReplicaLog group) {
         if (!group.stateRequested) {
             group.stateRequested = true;
             requested.add(group);
@@ -204,17 +205,17 @@ final class Checkpointer {
     }
 
     private void writeRequested() throws IOException {
-        for (GroupStorage group = requested.peek();
-                group != null && !group.statePending && inFlight.size() < FORCES_IN_A_ROW;
+        for (ReplicaLog group = requested.peek();
+                group != null && !group.statePending && inFlight.size() < MAX_SEQUENTIAL_FORCES;
                 group = requested.peek()) {
             if (!group.isDropped()) {
                 try {
                     writeState(group, 0, false);
                 } catch (IOException failed) {
-                    // Whoever asked is served once there is room; others need not wait for that.
+                    // Retry when there is space; move to the back so that other groups are not blocked.
                     requested.add(group);
                     requested.remove();
-                    throw DiskFull.required(failed);
+                    throw DiskFull.rethrowUnlessFull(failed);
                 }
             }
             group.stateRequested = false;
@@ -222,22 +223,22 @@ final class Checkpointer {
         }
     }
 
-    private boolean isHurried() {
-        double done = 1 - (double) todo.size() / groupsAtBegin;
-        return journal.dataRoomBytes() <= roomAtBegin * (1 - ROOM_TO_USE * (done + GRACE));
+    private boolean isBehindSchedule() {
+        double done = 1 - (double) remaining.size() / groupsAtStart;
+        return journal.freeDataBytes() <= freeBytesAtStart * (1 - COMPLETION_TARGET * (done + LAG_TOLERANCE));
     }
 
     private boolean begin() {
-        boolean wanted = journal.fill() >= START_FILL
-                || journal.isShort()
-                || journal.dataRoomBytes() < ROOM_AHEAD * bytesDuringLast;
+        boolean isDue = journal.fill() >= START_FILL
+                || journal.isLowOnSpares()
+                || journal.freeDataBytes() < HEADROOM_FACTOR * bytesDuringLastCheckpoint;
         long current = journal.currentFirstLsn();
         // Without a new file since the last checkpoint there is nothing more to free.
-        if (!wanted || journal.liveFileCount() < 2 || current == boundaryLsn) {
+        if (!isDue || journal.liveFileCount() < 2 || current == boundaryLsn) {
             return false;
         }
-        // What cannot be stored is copied forward. If that is most of the journal, checkpoints alone would chase each
-        // other.
+        // Entries that cannot go to segments are copied forward. If they fill most of the journal, each checkpoint
+        // would trigger the next.
         long activity = store.activity();
         if (activity == activityBefore) {
             return false;
@@ -245,16 +246,16 @@ final class Checkpointer {
         activityBefore = activity;
         boundaryLsn = current;
         running = true;
-        hasBegunWriting = false;
-        todo.addAll(store.groups());
-        todo.addAll(store.droppedGroups());
-        groupsAtBegin = todo.size();
-        roomAtBegin = journal.dataRoomBytes();
+        writebackStarted = false;
+        remaining.addAll(store.groups());
+        remaining.addAll(store.droppedGroups());
+        groupsAtStart = remaining.size();
+        freeBytesAtStart = journal.freeDataBytes();
         return true;
     }
 
-    /** Takes note of states that have become durable. */
-    private void settle() {
+    /** Removes completed requests and resumes segment writes for their groups. */
+    private void reapCompleted() {
         for (Iterator<ControlRequest> each = inFlight.iterator(); each.hasNext(); ) {
             ControlRequest request = each.next();
             if (request.done().isDone()) {
@@ -267,8 +268,8 @@ final class Checkpointer {
         }
     }
 
-    /** Writes one group's state if it is needed; returns how many syncs that took. */
-    private int state(GroupStorage group, boolean isForced) throws IOException {
+    /** Writes one group's state if needed; returns the number of fsyncs. */
+    private int checkpointGroup(ReplicaLog group, boolean isForced) throws IOException {
         if (group.neededLsn() >= boundaryLsn) {
             return 0;
         }
@@ -277,51 +278,54 @@ final class Checkpointer {
             return 0;
         }
         if (group.statePending) {
-            // One that was asked for is under way; it copied nothing forward, so another has to follow.
-            todo.addLast(group);
+            // A requested state record is in flight. It copies nothing forward, so another must follow.
+            remaining.addLast(group);
             return 0;
         }
         writeState(group, boundaryLsn, isForced);
         return 1;
     }
 
-    private void writeState(GroupStorage group, long copiedBeforeLsn, boolean isForced) throws IOException {
-        // Before looking at the segments: if the log begins anew after this, what is written here is void.
-        int restarts = group.restarts();
-        // What has come in since its segments were synced stays in the journal; to store it would take another sync.
-        if (!isForced || group.restartAt() != null) {
+    private void writeState(ReplicaLog group, long copiedBeforeLsn, boolean isForced) throws IOException {
+        // Read before the segments: a later log reset makes this state record obsolete.
+        int resetCount = group.resetCount();
+        // Entries that arrived since the fsync stay in the journal; storing them would need another fsync.
+        if (!isForced || group.pendingReset() != null) {
             storeWhatFits(group);
         }
-        if (copiedBeforeLsn > 0 && !hasRoomToCopy(group)) {
+        if (copiedBeforeLsn > 0 && !hasSpaceToCopy(group)) {
             return;
         }
         store.makeDirectoryDurable(group);
         segmentWriter.force(group);
         SegmentPosition position = group.segments().end();
-        // Nothing may be stored until the state is durable: an entry that left memory now would stand only in frames
-        // that the state makes void.
+        // Pause segment writes until the state is durable: an entry that left memory now would be durable only in
+        // frames that the state supersedes.
         group.statePending = true;
-        group.placedBytes = 0;
-        submit(new ControlRequest.State(group, position, copiedBeforeLsn, restarts));
+        group.directBytes = 0;
+        submit(new ControlRequest.State(group, position, copiedBeforeLsn, resetCount));
     }
 
-    /** What does not fit is copied forward, unless the log begins anew: then its segments are not those of its tail. */
-    private void storeWhatFits(GroupStorage group) throws IOException {
+    /**
+     * On a full disk the remaining entries are copied forward, unless a log reset is pending: the tail then does not
+     * continue the segments.
+     */
+    private void storeWhatFits(ReplicaLog group) throws IOException {
         try {
             segmentWriter.store(group);
         } catch (IOException failed) {
-            DiskFull.required(failed);
+            DiskFull.rethrowUnlessFull(failed);
             segmentWriter.add(group);
-            if (group.restartAt() != null) {
+            if (group.pendingReset() != null) {
                 throw failed;
             }
         }
     }
 
-    /** A full disk has no room for another file of the journal, so what is copied has to fit into those that are there. */
-    private boolean hasRoomToCopy(GroupStorage group) {
+    /** On a full disk the journal cannot grow, so copied entries must fit into its existing files. */
+    private boolean hasSpaceToCopy(ReplicaLog group) {
         copiedBytes = (inFlight.isEmpty() ? 0 : copiedBytes) + group.tail().bytes();
-        return !segmentWriter.isReadOnly() || copiedBytes <= journal.roomBytes() / 2;
+        return !segmentWriter.isReadOnly() || copiedBytes <= journal.freeBytes() / 2;
     }
 
     private void submit(ControlRequest request) {
@@ -332,11 +336,11 @@ final class Checkpointer {
     private void seal() {
         long liveLsn = boundaryLsn;
         int count = 0;
-        for (GroupStorage group : store.groups()) {
+        for (ReplicaLog group : store.groups()) {
             liveLsn = Math.min(liveLsn, group.neededLsn());
             count++;
         }
-        for (GroupStorage group : store.droppedGroups()) {
+        for (ReplicaLog group : store.droppedGroups()) {
             liveLsn = Math.min(liveLsn, group.neededLsn());
         }
         sealing = new ControlRequest.Checkpoint(liveLsn, count, new CompletableFuture<>());
@@ -349,7 +353,7 @@ final class Checkpointer {
         }
         sealing = null;
         running = false;
-        bytesDuringLast = Math.max(0, roomAtBegin - journal.dataRoomBytes());
+        bytesDuringLastCheckpoint = Math.max(0, freeBytesAtStart - journal.freeDataBytes());
         if (!seal.done().isCompletedExceptionally()) {
             completed.incrementAndGet();
             journal.release(seal.liveLsn());

@@ -7,20 +7,20 @@ import dev.balsa.raft.log.Entry;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Something other than a group's own write that has to become durable in the journal. */
+/** A journal write issued by the store itself rather than by a Raft group. */
 sealed interface ControlRequest {
     /** Completed once durable; completed exceptionally if the store fails. */
     CompletableFuture<Void> done();
 
     /**
-     * Adds to a frame whose body may have {@code limit} bytes.
+     * Adds this request to a frame whose body is limited to {@code limit} bytes.
      *
-     * @return whether all of it is in; if not, the rest belongs into the next frame
+     * @return whether it was added completely; if not, the rest goes into the next frame
      */
     boolean addTo(FramePlan plan, long lsn, int limit);
 
-    /** Whether it only says again what the journal has said before. */
-    default boolean isOfCheckpoint() {
+    /** Whether the request only restates existing journal content. */
+    default boolean isCheckpointWork() {
         return switch (this) {
             case Create ignored -> false;
             case Drop ignored -> false;
@@ -29,8 +29,7 @@ sealed interface ControlRequest {
         };
     }
 
-    /** Whether it says something about this group. */
-    default boolean isAbout(GroupStorage group) {
+    default boolean affects(ReplicaLog group) {
         return switch (this) {
             case Create create -> create.group() == group;
             case Drop drop -> drop.group() == group;
@@ -39,25 +38,25 @@ sealed interface ControlRequest {
         };
     }
 
-    /** All of it is durable, the last of it in frame {@code lsn}. */
-    default void durable(long lsn) {
+    /** Called when the whole request is durable; {@code lsn} is its last frame. */
+    default void onDurable(long lsn) {
         done().complete(null);
     }
 
-    record Create(GroupStorage group, CompletableFuture<Void> done) implements ControlRequest {
+    record Create(ReplicaLog group, CompletableFuture<Void> done) implements ControlRequest {
         @Override
         public boolean addTo(FramePlan plan, long lsn, int limit) {
             return addRecord(plan, group, new JournalRecord.GroupCreated(group.descriptor()), limit);
         }
 
         @Override
-        public void durable(long lsn) {
-            group.neededFrom(lsn);
+        public void onDurable(long lsn) {
+            group.setNeededLsn(lsn);
             done.complete(null);
         }
     }
 
-    record Drop(GroupStorage group, CompletableFuture<Void> done) implements ControlRequest {
+    record Drop(ReplicaLog group, CompletableFuture<Void> done) implements ControlRequest {
         @Override
         public boolean addTo(FramePlan plan, long lsn, int limit) {
             return addRecord(
@@ -68,8 +67,8 @@ sealed interface ControlRequest {
         }
 
         @Override
-        public void durable(long lsn) {
-            group.neededFrom(lsn);
+        public void onDurable(long lsn) {
+            group.setNeededLsn(lsn);
             done.complete(null);
         }
     }
@@ -87,32 +86,31 @@ sealed interface ControlRequest {
     }
 
     /**
-     * Copy-forward: the group's state as of the frame, so that frames before need not be kept for it. Entries of the tail
-     * that stand in frames before {@code boundaryLsn} are written again, and with them all later ones, so that what replay
-     * meets is contiguous.
+     * Copies a group's state forward, so that it no longer needs older frames. Tail entries in frames before {@code
+     * boundaryLsn} are rewritten together with all later ones, so that replay sees a contiguous log.
      */
     final class State implements ControlRequest {
-        private final GroupStorage group;
+        private final ReplicaLog group;
         private final SegmentPosition position;
         private final long boundaryLsn;
         private final CompletableFuture<Void> done = new CompletableFuture<>();
-        private final int restarts;
-        private boolean isVoid;
+        private final int resetCount;
+        private boolean isObsolete;
         private long sinceLsn;
         private long nextCopied = Long.MAX_VALUE;
 
         /**
-         * @param position forced end of the segments; nothing may be appended to them until this is durable
-         * @param restarts how often the log had begun anew when these segments were looked at
+         * @param position fsynced end of the segments; nothing may be appended until this request is durable
+         * @param resetCount the log's reset count when {@code position} was read
          */
-        State(GroupStorage group, SegmentPosition position, long boundaryLsn, int restarts) {
+        State(ReplicaLog group, SegmentPosition position, long boundaryLsn, int resetCount) {
             this.group = group;
             this.position = position;
             this.boundaryLsn = boundaryLsn;
-            this.restarts = restarts;
+            this.resetCount = resetCount;
         }
 
-        GroupStorage group() {
+        ReplicaLog group() {
             return group;
         }
 
@@ -124,9 +122,9 @@ sealed interface ControlRequest {
         @Override
         public boolean addTo(FramePlan plan, long lsn, int limit) {
             EntryTail tail = group.tail();
-            isVoid = restarts != group.restarts();
-            if (isVoid) {
-                // It speaks of segments that the log has given up since.
+            isObsolete = resetCount != group.resetCount();
+            if (isObsolete) {
+                // The position refers to segments that a log reset has since discarded.
                 return true;
             }
             if (sinceLsn == 0) {
@@ -142,9 +140,10 @@ sealed interface ControlRequest {
             var id = group.descriptor().group();
             int overhead = Journal.sizeOf(new JournalRecord.Entries(id, List.of()));
             while (nextCopied <= tail.lastIndex()) {
-                int room = limit - plan.bytesWith(group, overhead);
-                // An entry that no frame of normal size can hold gets one of its own.
-                List<Entry> entries = plan.isEmpty() ? tail.range(nextCopied, room) : tail.from(nextCopied, room);
+                int availableBytes = limit - plan.bytesWith(group, overhead);
+                // An oversized entry gets a frame of its own.
+                List<Entry> entries =
+                        plan.isEmpty() ? tail.range(nextCopied, availableBytes) : tail.from(nextCopied, availableBytes);
                 if (entries.isEmpty()) {
                     return false;
                 }
@@ -168,15 +167,15 @@ sealed interface ControlRequest {
         }
 
         @Override
-        public void durable(long lsn) {
-            if (!isVoid) {
-                group.stated(sinceLsn, CheckpointedLog.at(position));
+        public void onDurable(long lsn) {
+            if (!isObsolete) {
+                group.onStateDurable(sinceLsn, CheckpointedLog.at(position));
             }
             done.complete(null);
         }
     }
 
-    private static boolean addRecord(FramePlan plan, GroupStorage group, JournalRecord record, int limit) {
+    private static boolean addRecord(FramePlan plan, ReplicaLog group, JournalRecord record, int limit) {
         if (!plan.isEmpty() && plan.bytesWith(group, Journal.sizeOf(record)) > limit) {
             return false;
         }

@@ -11,12 +11,12 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 
-/** A formatted data directory: whose it is, and that nobody else uses it. Holds the lock until closed. */
+/** A formatted data directory and its identity. Holds an exclusive lock until closed. */
 public final class DataDirectory implements AutoCloseable {
     private static final String UNFINISHED = "balsa.properties.unfinished";
 
-    /** What may be in a directory that is formatted: a file system's own, and what a crash during formatting left. */
-    static final Set<String> HARMLESS = Set.of(
+    /** Names tolerated when formatting: the file system's own, and remains of an interrupted format. */
+    static final Set<String> IGNORED_FILES = Set.of(
             "lost+found",
             UNFINISHED,
             "balsa.lock",
@@ -35,12 +35,12 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /**
-     * What formatting fixes for good.
+     * The immutable identity written by formatting.
      *
-     * @param incarnation made when the broker's directories are formatted, part of the identity of every replica in them
-     * @param initialControllers voters of the metadata group when the cluster was formatted, as {@code id@host:port:incarnation}
-     * @param directory id of this directory; that of a broker's first one is the incarnation
-     * @param directories ids of all data directories of the broker, this one among them
+     * @param incarnation generated when the broker is formatted; part of the id of each of its replicas
+     * @param initialControllers initial voters of the metadata group, as {@code id@host:port:incarnation}
+     * @param directory id of this directory; equals the incarnation for the broker's first directory
+     * @param directories ids of all the broker's data directories, including this one
      */
     public record Identity(
             String clusterId,
@@ -58,29 +58,29 @@ public final class DataDirectory implements AutoCloseable {
             }
         }
 
-        /** Of a broker with one data directory. */
+        /** Creates the identity of a broker with one data directory. */
         public Identity(String clusterId, int brokerId, UUID incarnation, List<String> initialControllers) {
             this(clusterId, brokerId, incarnation, initialControllers, incarnation, List.of(incarnation));
         }
 
-        /** The same broker's, of one of several directories. */
+        /** Returns the identity of another directory of the same broker. */
         Identity directory(UUID id, List<UUID> all) {
             return new Identity(clusterId, brokerId, incarnation, initialControllers, id, all);
         }
 
-        boolean isOfSameBroker(Identity other) {
+        boolean isSameBroker(Identity other) {
             return brokerId == other.brokerId
                     && clusterId.equals(other.clusterId)
                     && incarnation.equals(other.incarnation);
         }
 
-        /** What stands in every block of the directory's journal, so that blocks of another one are never taken for its own. */
+        /** The owner id in every journal block, which exposes blocks from another directory. */
         long journalOwner() {
             return directory.getMostSignificantBits() ^ directory.getLeastSignificantBits();
         }
     }
 
-    /** Writes the identity durably. Refuses a directory that is formatted already or holds anything else. */
+    /** Writes the identity durably. Rejects a directory that is already formatted or not empty. */
     public static void format(FileIo io, Path directory, Identity identity) throws IOException {
         byte[] bytes = IdentityFile.encode(identity);
         StoreLayout layout = new StoreLayout(directory);
@@ -100,21 +100,21 @@ public final class DataDirectory implements AutoCloseable {
                 io.syncDirectory(parent);
             }
         } catch (AccessDeniedException e) {
-            throw denied(directory, e);
+            throw accessDenied(directory, e);
         }
     }
 
-    /** Refuses a directory that is formatted already or holds anything else. */
+    /** Rejects a directory that is already formatted or not empty. */
     static void requireFormattable(FileIo io, Path directory) throws IOException {
         if (io.exists(new StoreLayout(directory).identity())) {
             throw new IOException(
                     directory + " is formatted already. Start the broker with it, or choose another directory;"
                             + " Balsa never formats over data.");
         }
-        refuseForeign(io, directory, "Choose an empty directory");
+        requireNoForeignFiles(io, directory, "Choose an empty directory");
     }
 
-    /** Locks and reads a formatted directory; every refusal says what to do. */
+    /** Locks a formatted directory and reads its identity. Error messages include a remedy. */
     public static DataDirectory open(FileIo io, Path directory) throws IOException {
         try {
             Identity identity = readIdentity(io, directory);
@@ -126,16 +126,16 @@ public final class DataDirectory implements AutoCloseable {
             }
             return new DataDirectory(directory, identity, lock);
         } catch (AccessDeniedException e) {
-            throw denied(directory, e);
+            throw accessDenied(directory, e);
         }
     }
 
-    /** As {@link #readIdentity}, and says what to do about permissions. */
+    /** Like {@link #readIdentity}, but adds a remedy to permission errors. */
     static Identity identityOf(FileIo io, Path directory) throws IOException {
         try {
             return readIdentity(io, directory);
         } catch (AccessDeniedException e) {
-            throw denied(directory, e);
+            throw accessDenied(directory, e);
         }
     }
 
@@ -146,7 +146,7 @@ public final class DataDirectory implements AutoCloseable {
             if (!io.exists(directory)) {
                 throw new IOException(directory + " does not exist. Mount its disk, or correct the path.");
             }
-            refuseForeign(io, directory, "Correct the path");
+            requireNoForeignFiles(io, directory, "Correct the path");
             throw new IOException(directory + " is not formatted. Mount its disk, or correct the path.");
         }
         try (FileHandle handle = io.open(file)) {
@@ -157,9 +157,9 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    private static void refuseForeign(FileIo io, Path directory, String advice) throws IOException {
+    private static void requireNoForeignFiles(FileIo io, Path directory, String advice) throws IOException {
         List<String> foreign = io.list(directory).stream()
-                .filter(name -> !HARMLESS.contains(name))
+                .filter(name -> !IGNORED_FILES.contains(name))
                 .limit(3)
                 .toList();
         if (!foreign.isEmpty()) {
@@ -168,8 +168,7 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    /** Says what to do about permissions. */
-    static IOException denied(Path directory, AccessDeniedException cause) {
+    static IOException accessDenied(Path directory, AccessDeniedException cause) {
         return new IOException(
                 directory + " cannot be read and written by this user (" + cause.getFile()
                         + "). Correct its owner and permissions, or run the broker as its owner.",

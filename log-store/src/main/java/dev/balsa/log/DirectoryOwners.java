@@ -7,27 +7,27 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Which group owns which directory: two of one name would write over each other's segments. */
+/** Maps directory names to groups, since two groups with one name would overwrite each other's segments. */
 final class DirectoryOwners {
-    private final Map<String, GroupStorage> byDirectory = new HashMap<>();
+    private final Map<String, ReplicaLog> byDirectory = new HashMap<>();
 
-    DirectoryOwners(Collection<GroupStorage> groups) {
-        for (GroupStorage group : groups) {
+    DirectoryOwners(Collection<ReplicaLog> groups) {
+        for (ReplicaLog group : groups) {
             byDirectory.put(directory(group.descriptor()), group);
         }
     }
 
     /**
-     * @param same the group of that id, if there is one
-     * @throws IOException if it is another one, or its directory belongs to another one
+     * @param existing the group with the same id, if any
+     * @throws IOException if its descriptor differs, or another group owns the directory
      */
-    void requireFree(GroupDescriptor descriptor, @Nullable GroupStorage same) throws IOException {
-        if (same != null && !same.descriptor().equals(descriptor)) {
+    void requireFree(GroupDescriptor descriptor, @Nullable ReplicaLog existing) throws IOException {
+        if (existing != null && !existing.descriptor().equals(descriptor)) {
             throw new IOException(
-                    descriptor.group() + " exists here already as " + same.descriptor() + ", not as " + descriptor);
+                    descriptor.group() + " already exists as " + existing.descriptor() + ", not as " + descriptor);
         }
-        GroupStorage owner = byDirectory.get(directory(descriptor));
-        if (owner != null && owner != same) {
+        ReplicaLog owner = byDirectory.get(directory(descriptor));
+        if (owner != null && owner != existing) {
             throw new IOException("the directory " + directory(descriptor) + " belongs to "
                     + owner.descriptor().group() + "; drop that group before " + descriptor.group() + " is created");
         }

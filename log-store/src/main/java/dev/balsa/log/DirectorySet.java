@@ -12,12 +12,12 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * The data directories of one broker, all of them, locked. Which ones belong together is fixed when they are formatted and stands in
- * each: a broker that started without one of them would take the replicas there for new ones, and a vote for forgotten.
+ * All data directories of one broker, locked. The set is fixed at format time and recorded in each directory: a broker
+ * that started without one would recreate its replicas empty and lose their votes.
  */
 public final class DirectorySet implements AutoCloseable {
-    private static final String ANEW =
-            " If it is lost, so is what its replicas have promised: empty all directories of log.dirs and let the broker join as a new replica.";
+    private static final String REFORMAT_ADVICE =
+            " If it is lost, so are its replicas' votes and entries: empty all directories of log.dirs and let the broker join as a new replica.";
 
     private final List<DataDirectory> directories;
 
@@ -27,7 +27,7 @@ public final class DirectorySet implements AutoCloseable {
 
     private record Found(Path path, Identity identity) {}
 
-    /** Checks and locks; every refusal says what to do, and changes nothing. */
+    /** Validates and locks the directories. A failure changes nothing, and its message includes a remedy. */
     public static DirectorySet open(FileIo io, List<Path> paths) throws IOException {
         List<Found> found = read(io, paths);
         requireOneBroker(found);
@@ -41,7 +41,7 @@ public final class DirectorySet implements AutoCloseable {
             closeAll(opened);
             throw e;
         }
-        // As they were formatted: the configuration may name them in any order.
+        // Restore the format order; the configuration may list them in any order.
         opened.sort(Comparator.comparingInt(directory ->
                 directory.identity().directories().indexOf(directory.identity().directory())));
         return new DirectorySet(List.copyOf(opened));
@@ -65,53 +65,54 @@ public final class DirectorySet implements AutoCloseable {
         }
         throw new IOException(
                 failure.getMessage() + " Other directories of log.dirs are formatted (" + names(found)
-                        + "), and which ones belong together was fixed with that: put back the one that is missing, or take this one"
-                        + " out of log.dirs if it never belonged to them." + ANEW,
+                        + "), and the set is fixed at format time: put back the one that is missing, or remove this"
+                        + " one from log.dirs if it was never part of the set." + REFORMAT_ADVICE,
                 failure);
     }
 
     private static String names(List<Found> found) {
         return String.join(
-                ", ", found.stream().map(one -> one.path().toString()).toList());
+                ", ",
+                found.stream().map(candidate -> candidate.path().toString()).toList());
     }
 
     private static void requireOneBroker(List<Found> found) throws IOException {
         Found first = found.getFirst();
-        Map<UUID, Path> places = new HashMap<>();
-        for (Found one : found) {
-            Path same = places.put(one.identity().directory(), one.path());
-            if (!one.identity().isOfSameBroker(first.identity())) {
+        Map<UUID, Path> pathsById = new HashMap<>();
+        for (Found candidate : found) {
+            Path duplicate = pathsById.put(candidate.identity().directory(), candidate.path());
+            if (!candidate.identity().isSameBroker(first.identity())) {
                 throw new IOException(
-                        one.path() + " was formatted for " + owner(one.identity()) + ", but " + first.path()
+                        candidate.path() + " was formatted for " + owner(candidate.identity()) + ", but " + first.path()
                                 + " for " + owner(first.identity())
-                                + ". Name only directories in log.dirs that were formatted together.");
+                                + ". List only directories in log.dirs that were formatted together.");
             }
-            if (same != null) {
-                throw new IOException(
-                        same + " and " + one.path()
-                                + " are the same data directory, or one is a copy of the other. Name it once; a copy must never be used.");
+            if (duplicate != null) {
+                throw new IOException(duplicate + " and " + candidate.path()
+                        + " are the same data directory, or one is a copy of the other. List it once; a copy must "
+                        + "never be used.");
             }
         }
     }
 
     private static void requireComplete(List<Found> found) throws IOException {
         Found first = found.getFirst();
-        List<UUID> wanted = first.identity().directories();
-        List<UUID> missing = new ArrayList<>(wanted);
-        for (Found one : found) {
-            missing.remove(one.identity().directory());
-            if (!one.identity().directories().equals(wanted)) {
+        List<UUID> expected = first.identity().directories();
+        List<UUID> missing = new ArrayList<>(expected);
+        for (Found candidate : found) {
+            missing.remove(candidate.identity().directory());
+            if (!candidate.identity().directories().equals(expected)) {
                 throw new IOException(
-                        one.path() + " and " + first.path()
-                                + " were not formatted together. Name only directories in log.dirs that were formatted together.");
+                        candidate.path() + " and " + first.path()
+                                + " were not formatted together. List only directories in log.dirs that were formatted together.");
             }
         }
         if (!missing.isEmpty()) {
-            throw new IOException("This broker has " + wanted.size() + " data directories, and "
-                    + (wanted.size() - missing.size()) + " of them are named (" + names(found)
-                    + "): missing is the one with directory.id=" + missing.getFirst()
-                    + " in its balsa.properties. Add it to log.dirs, or mount its disk: without it its replicas would have forgotten"
-                    + " their votes." + ANEW);
+            throw new IOException("This broker has " + expected.size() + " data directories, and "
+                    + (expected.size() - missing.size()) + " of them are configured (" + names(found)
+                    + "). The missing one has directory.id=" + missing.getFirst()
+                    + " in its balsa.properties. Add it to log.dirs, or mount its disk: starting without it "
+                    + "would lose its replicas' votes." + REFORMAT_ADVICE);
         }
     }
 
@@ -120,12 +121,12 @@ public final class DirectorySet implements AutoCloseable {
                 + identity.incarnation();
     }
 
-    /** That of the first directory; the others tell the same of broker and cluster. */
+    /** The first directory's identity; all directories share its broker and cluster ids. */
     public Identity identity() {
         return directories.getFirst().identity();
     }
 
-    /** In the order in which they were formatted: the first has the metadata group, wherever the configuration names it. */
+    /** The paths in format order, regardless of configuration order. The first holds the metadata group. */
     public List<Path> paths() {
         return directories.stream().map(DataDirectory::path).toList();
     }

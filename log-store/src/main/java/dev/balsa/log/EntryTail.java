@@ -13,23 +13,23 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Predicate;
 
 /**
- * The durable entries of one group that its segments do not count yet, each with the journal frame that tells of it. The journal
- * adds and truncates at the end, the segment writer takes from the front; loops never wait here.
+ * A group's durable entries that are not yet part of its segments, each with its journal LSN. The journal thread
+ * appends and truncates at the end, and the segment writer removes from the front. Event loops never take the lock.
  */
 final class EntryTail {
-    /** @param isPlaced whether it stands where its segment will have it */
-    private record Slot(Entry entry, long lsn, boolean isPlaced) {}
+    /** @param isDirect whether the entry was written directly to its segment */
+    private record Slot(Entry entry, long lsn, boolean isDirect) {}
 
     /**
-     * Entries that are to go to segments.
+     * The next entries to move to segments.
      *
-     * @param arePlaced whether all of them stand there already; otherwise none does
+     * @param areDirect whether all were written directly to the segment; otherwise none was
      */
-    record Front(List<Entry> entries, boolean arePlaced) {
+    record Front(List<Entry> entries, boolean areDirect) {
         static final Front NONE = new Front(List.of(), false);
 
         void moveTo(SegmentedLog segments) throws IOException {
-            if (arePlaced) {
+            if (areDirect) {
                 segments.adopt(entries);
             } else {
                 segments.append(entries);
@@ -38,7 +38,7 @@ final class EntryTail {
     }
 
     private final Deque<Slot> slots = new ArrayDeque<>();
-    /** Two threads count here for every write; they must not wait for each other's processor caches. */
+    /** A LongAdder avoids cache-line contention between the two threads that update it on every write. */
     private final LongAdder total;
     /** Set with the lock, read without it. */
     private final AtomicLong bytes = new AtomicLong();
@@ -48,33 +48,32 @@ final class EntryTail {
         this.total = total;
     }
 
-    /** @param arePlaced whether they stand where their segment will have them */
-    synchronized void append(List<Entry> entries, long lsn, boolean arePlaced) {
+    /** @param areDirect whether the entries were written directly to their segment */
+    synchronized void append(List<Entry> entries, long lsn, boolean areDirect) {
         long added = 0;
         for (Entry entry : entries) {
             Slot last = slots.peekLast();
             if (last != null && entry.index() != last.entry().index() + 1) {
                 throw new IllegalStateException("entry " + entry + " cannot follow " + last.entry());
             }
-            slots.addLast(new Slot(entry, lsn, arePlaced));
+            slots.addLast(new Slot(entry, lsn, areDirect));
             added += entry.sizeBytes();
         }
-        count(added);
+        addBytes(added);
     }
 
     synchronized void truncate(long fromIndex) {
         for (Slot last = slots.peekLast(); last != null && last.entry().index() >= fromIndex; last = slots.peekLast()) {
             slots.removeLast();
-            count(-last.entry().sizeBytes());
+            addBytes(-last.entry().sizeBytes());
         }
     }
 
-    private void count(long more) {
-        bytes.setRelease(bytes.getPlain() + more);
-        total.add(more);
+    private void addBytes(long delta) {
+        bytes.setRelease(bytes.getPlain() + delta);
+        total.add(delta);
     }
 
-    /** Gives up everything; the group is dropped. */
     synchronized void clear() {
         truncate(0);
     }
@@ -85,7 +84,7 @@ final class EntryTail {
         if (first == null) {
             return Front.NONE;
         }
-        return new Front(select(0, toIndex, maxBytes, slot -> slot.isPlaced() == first.isPlaced()), first.isPlaced());
+        return new Front(select(0, toIndex, maxBytes, slot -> slot.isDirect() == first.isDirect()), first.isDirect());
     }
 
     /** Entries from {@code fromIndex} on, up to {@code maxBytes} but at least one if there is one. */
@@ -99,7 +98,7 @@ final class EntryTail {
         return !entries.isEmpty() && entries.getFirst().sizeBytes() > maxBytes ? List.of() : entries;
     }
 
-    private List<Entry> select(long fromIndex, long toIndex, long maxBytes, Predicate<Slot> goesAlong) {
+    private List<Entry> select(long fromIndex, long toIndex, long maxBytes, Predicate<Slot> filter) {
         List<Entry> entries = new ArrayList<>();
         long size = 0;
         for (Slot slot : slots) {
@@ -108,7 +107,7 @@ final class EntryTail {
                 continue;
             }
             size += entry.sizeBytes();
-            if (entry.index() > toIndex || !goesAlong.test(slot) || (size > maxBytes && !entries.isEmpty())) {
+            if (entry.index() > toIndex || !filter.test(slot) || (size > maxBytes && !entries.isEmpty())) {
                 break;
             }
             entries.add(entry);
@@ -124,10 +123,10 @@ final class EntryTail {
             slots.removeFirst();
             removed += first.entry().sizeBytes();
         }
-        count(-removed);
+        addBytes(-removed);
     }
 
-    /** Notes that every entry that stood in a frame before {@code lsn} was written again in or after that frame. */
+    /** Records that all entries of frames before {@code lsn} were copied forward to that frame or a later one. */
     synchronized void moveTo(long lsn) {
         List<Slot> moved = new ArrayList<>();
         for (Iterator<Slot> each = slots.iterator(); each.hasNext(); ) {
@@ -136,32 +135,32 @@ final class EntryTail {
                 break;
             }
             each.remove();
-            moved.add(new Slot(slot.entry(), lsn, slot.isPlaced()));
+            moved.add(new Slot(slot.entry(), lsn, slot.isDirect()));
         }
         for (int i = moved.size() - 1; i >= 0; i--) {
             slots.addFirst(moved.get(i));
         }
     }
 
-    /** Frame of the first entry, 0 if there is none. */
+    /** LSN of the first entry, or 0 if empty. */
     synchronized long firstLsn() {
         Slot first = slots.peekFirst();
         return first == null ? 0 : first.lsn();
     }
 
-    /** 0 if there is none. */
+    /** Returns 0 if empty. */
     synchronized long firstIndex() {
         Slot first = slots.peekFirst();
         return first == null ? 0 : first.entry().index();
     }
 
-    /** 0 if there is none. */
+    /** Returns 0 if empty. */
     synchronized long lastIndex() {
         Slot last = slots.peekLast();
         return last == null ? 0 : last.entry().index();
     }
 
-    /** Does not wait. */
+    /** Lock-free. */
     long bytes() {
         return bytes.get();
     }

@@ -7,11 +7,11 @@ import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 
-/** What the next frame will hold. Journal thread. */
+/** Collects the records of the next journal frame. Journal thread only. */
 final class FramePlan {
     private final Journal journal;
 
-    /** Records about what the journal has already come before those that add to it: a hint speaks of the log before them. */
+    /** Records about existing state precede new writes: a commit hint refers to the log before those writes. */
     private final List<JournalRecord> before = new ArrayList<>();
 
     private final List<JournalRecord> writes = new ArrayList<>();
@@ -32,7 +32,7 @@ final class FramePlan {
         number++;
     }
 
-    /** Tells this frame from others; what a group carries as {@link GroupStorage#plannedIn} if the frame is about it. */
+    /** Identifies this frame; the groups in it store the number in {@link ReplicaLog#plannedIn}. */
     long number() {
         return number;
     }
@@ -41,7 +41,6 @@ final class FramePlan {
         return before.isEmpty() && writes.isEmpty();
     }
 
-    /** How many groups it is about. */
     int groupCount() {
         return groupCount;
     }
@@ -51,9 +50,9 @@ final class FramePlan {
         return journal.groupsSize(groupCount) + recordBytes;
     }
 
-    /** Bytes of the body if {@code more} were added for this group. */
-    int bytesWith(GroupStorage group, int more) {
-        return journal.groupsSize(groupCount + (group.plannedIn == number ? 0 : 1)) + recordBytes + more;
+    /** Body size after adding {@code extraBytes} for this group. */
+    int bytesWith(ReplicaLog group, int extraBytes) {
+        return journal.groupsSize(groupCount + (group.plannedIn == number ? 0 : 1)) + recordBytes + extraBytes;
     }
 
     void addBefore(JournalRecord record) {
@@ -61,31 +60,31 @@ final class FramePlan {
         recordBytes += Journal.sizeOf(record);
     }
 
-    void addBefore(GroupStorage group, JournalRecord record) {
-        name(group);
+    void addBefore(ReplicaLog group, JournalRecord record) {
+        registerGroup(group);
         addBefore(record);
     }
 
-    void addWrite(GroupStorage group, List<JournalRecord> records, int sizeBytes) {
-        name(group);
+    void addWrite(ReplicaLog group, List<JournalRecord> records, int sizeBytes) {
+        registerGroup(group);
         writes.addAll(records);
         recordBytes += sizeBytes;
     }
 
-    /** The entries of a group stand elsewhere, all of them. */
-    void replaceEntries(JournalRecord.EntriesInPlace by) {
+    /** Replaces all of a group's entries by a reference to their segment. */
+    void replaceEntries(JournalRecord.DirectEntries reference) {
         for (Iterator<JournalRecord> each = writes.iterator(); each.hasNext(); ) {
             JournalRecord record = each.next();
-            if (record instanceof JournalRecord.Entries && record.group().equals(by.group())) {
+            if (record instanceof JournalRecord.Entries && record.group().equals(reference.group())) {
                 recordBytes -= Journal.sizeOf(record);
                 each.remove();
             }
         }
-        writes.add(by);
-        recordBytes += Journal.sizeOf(by);
+        writes.add(reference);
+        recordBytes += Journal.sizeOf(reference);
     }
 
-    private void name(GroupStorage group) {
+    private void registerGroup(ReplicaLog group) {
         if (group.plannedIn != number) {
             group.plannedIn = number;
             if (groupCount == groups.length) {

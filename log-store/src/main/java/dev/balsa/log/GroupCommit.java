@@ -1,9 +1,9 @@
 package dev.balsa.log;
 
+import dev.balsa.log.journal.FramePriority;
 import dev.balsa.log.journal.Journal;
 import dev.balsa.log.journal.JournalRecord;
-import dev.balsa.log.journal.JournalUse;
-import dev.balsa.log.segment.SegmentAnchor;
+import dev.balsa.log.segment.LogPrefix;
 import dev.balsa.raft.core.Persist;
 import dev.balsa.raft.log.Entry;
 import java.io.IOException;
@@ -19,36 +19,36 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns whatever has been handed in into one frame and one sync, and tells the loops. Nobody waits for company: a batch is
- * what came in while the previous sync was under way. {@link #runOnce} belongs to the journal thread, the rest to anybody.
+ * Batches all queued writes into one journal frame and one fsync, then notifies the event loops. There is no linger: a
+ * batch is whatever arrived during the previous fsync. {@link #runOnce} runs on the journal thread; writes may be
+ * enqueued from any thread.
  */
 final class GroupCommit {
-    /** A frame takes no further write once it has so many bytes. */
+    /** A frame accepts no more writes once it reaches this size. */
     private static final int SOFT_FRAME_BYTES = 1 << 20;
-    /** Where segments are synced instead, it takes hardly longer with three times as much. */
-    private static final int PLACED_FRAME_BYTES = 3 * SOFT_FRAME_BYTES;
-    /** No frame gets larger, except for a single entry that is. */
+    /** Soft limit with direct-to-segment writes, whose fsync takes barely longer for three times the data. */
+    private static final int DIRECT_FRAME_BYTES = 3 * SOFT_FRAME_BYTES;
+    /** Maximum frame size, except for a single larger entry. */
     private static final int HARD_FRAME_BYTES = 4 << 20;
 
     private static final int MAX_HINTS = 4096;
     /**
-     * Commit indexes are written down once for so many bytes. They keep what recovery has to hold in memory small, and to write them with
-     * every frame costs many groups more than it saves.
+     * Journal bytes between commit hints. Hints bound recovery's memory use, but with many groups writing them in every
+     * frame costs more than it saves.
      */
     private static final int HINT_BYTES = 1 << 20;
 
-    /** What the journal thread needs from the rest of the store. */
+    /** The journal thread's view of the background thread. */
     interface Background {
-        /** Entries can be stored at this moment; they are on their way out of memory. */
-        boolean isBehind();
+        /** Whether segment writes are pending, which will free memory. */
+        boolean hasBacklog();
 
-        /** Files are not made and segments do not grow, possibly for long. */
+        /** Whether files can be neither created nor extended, possibly for a long time. */
         boolean isDiskFull();
 
-        /** The journal waits until entries have left memory. */
-        void hurry();
+        /** Requests immediate segment writes, because the journal is stalled. */
+        void expedite();
 
-        /** Something happened that the background thread waits for. */
         void wake();
     }
 
@@ -62,40 +62,40 @@ final class GroupCommit {
 
     private final Queue<PendingWrite> writes = new ConcurrentLinkedQueue<>();
     private final Queue<ControlRequest> control = new ConcurrentLinkedQueue<>();
-    private final Queue<GroupStorage> hints = new ConcurrentLinkedQueue<>();
+    private final Queue<ReplicaLog> hints = new ConcurrentLinkedQueue<>();
     private final Queue<CompletableFuture<Void>> drained = new ConcurrentLinkedQueue<>();
     private final AtomicReference<@Nullable CompletableFuture<Void>> syncProbe = new AtomicReference<>();
     private final AtomicLong queuedBytes = new AtomicLong();
-    /** Writes without data that wait: votes must not wait for the room that a batch before them does not find. */
+    /** Number of queued writes without data. A vote must not be blocked by an earlier batch that lacks space. */
     private final AtomicLong waitingControl = new AtomicLong();
 
     private final LongAdder tailBytes;
 
     // Journal thread.
     private final FramePlan plan;
-    private final InPlaceWrites inPlace;
+    private final DirectSegmentWrites directWrites;
     private final List<PendingWrite.Part> parts = new ArrayList<>();
-    /** Loops may go on with their next writes while these are taken over. */
+    /** If set, event loops can be notified before the writes are applied. */
     private boolean onlyAppends;
 
     private final List<ControlRequest> controlInPlan = new ArrayList<>();
-    /** Counted while writes are planned, since loops wait once these are durable. */
-    private final List<StoreWriter> toTell = new ArrayList<>();
+    /** Collected during planning, to keep the work between fsync and notification short. */
+    private final List<StoreWriter> writersToNotify = new ArrayList<>();
 
     private long bytesInPlan;
     private long bytesSinceHints;
 
     private long waits;
 
-    private volatile long waitsSeen;
-    private volatile boolean isStuck;
+    private volatile long publishedWaits;
+    private volatile boolean isStalled;
     private final AtomicLong partsDone = new AtomicLong();
 
     GroupCommit(
             Journal journal,
             LogStoreSettings settings,
             SyncGauge syncs,
-            InPlaceWrites inPlace,
+            DirectSegmentWrites directWrites,
             StoreFailure failure,
             Background background,
             LongAdder tailBytes,
@@ -109,18 +109,18 @@ final class GroupCommit {
         this.queueBytes = settings.queueBytes();
         this.memoryBytes = settings.memoryBytes();
         this.plan = new FramePlan(journal);
-        this.inPlace = inPlace;
+        this.directWrites = directWrites;
     }
 
     // ---- any thread -------------------------------------------------------------------------------------------------
 
-    /** Refuses what no frame could ever hold. */
-    void checkSize(GroupStorage group, Persist write) {
-        int most = journal.maxEntryBytes();
+    /** Rejects entries too large for any frame. */
+    void checkSize(ReplicaLog group, Persist write) {
+        int maxBytes = journal.maxEntryBytes();
         for (Entry entry : write.entries()) {
-            if (entry.sizeBytes() > most) {
+            if (entry.sizeBytes() > maxBytes) {
                 throw new IllegalArgumentException(group + ": entry " + entry + " of " + entry.sizeBytes()
-                        + " bytes does not fit into a journal file, which takes " + most);
+                        + " bytes exceeds the journal's maximum entry size of " + maxBytes);
             }
         }
     }
@@ -132,8 +132,8 @@ final class GroupCommit {
         long queued = queuedBytes.addAndGet(write.sizeBytes());
         if (queued > queueBytes) {
             failure.fail(
-                    "too much was handed in to the journal",
-                    new IllegalStateException(queued + " bytes wait, " + queueBytes + " are allowed"));
+                    "the journal write queue overflowed",
+                    new IllegalStateException(queued + " bytes are queued, at most " + queueBytes + " are allowed"));
             return;
         }
         if (!write.holdsData()) {
@@ -152,8 +152,8 @@ final class GroupCommit {
         wakeJournal.run();
     }
 
-    /** Has the commit index of a group written down with one of the next frames. */
-    void hintLater(GroupStorage group) {
+    /** Schedules the group's commit index for an upcoming frame. */
+    void scheduleHint(ReplicaLog group) {
         if (!group.awaitsHint.get() && group.awaitsHint.compareAndSet(false, true)) {
             hints.add(group);
         }
@@ -163,14 +163,14 @@ final class GroupCommit {
         return queuedBytes.get();
     }
 
-    /** So much waits that whoever can wait should: half of what is the end, or anything at all that finds no room. */
+    /** Whether callers should apply backpressure: the queue is half full, or a write is stalled. */
     boolean isCongested() {
-        return isStuck || queuedBytes.get() > queueBytes / 2;
+        return isStalled || queuedBytes.get() > queueBytes / 2;
     }
 
-    /** How often writes had to wait for a free file or for memory. */
+    /** Number of times writes had to wait for a free file or for memory. */
     long waits() {
-        return waitsSeen;
+        return publishedWaits;
     }
 
     /** Parts of writes, creations and drops that have become durable. */
@@ -186,7 +186,7 @@ final class GroupCommit {
         return pending == null ? created : pending;
     }
 
-    /** Completed once everything handed in before is durable, or never will be. */
+    /** Completes {@code done} once all earlier writes are durable or the store has failed. */
     void whenDrained(CompletableFuture<Void> done) {
         drained.add(done);
         wakeJournal.run();
@@ -196,9 +196,9 @@ final class GroupCommit {
     // -------------------------------------------------------------------------------------------------
 
     /**
-     * At most one frame and one sync.
+     * Writes and fsyncs at most one frame.
      *
-     * @return whether it did something; if not, nothing was handed in or the journal waits for the background thread
+     * @return false if the queues are empty or the journal is waiting for the background thread
      */
     boolean runOnce() {
         if (failure.hasFailed()) {
@@ -213,7 +213,7 @@ final class GroupCommit {
             }
             return drain();
         } catch (IOException | RuntimeException | Error e) {
-            // Never tried again: after a failed sync the kernel may call pages clean that never reached the disk.
+            // Never retry: after a failed fsync the kernel may mark unwritten pages clean.
             failure.fail("the journal cannot be written", e);
             failControl();
             return false;
@@ -222,16 +222,16 @@ final class GroupCommit {
 
     private boolean drain() throws IOException {
         clearPlan();
-        boolean more = planControl(Math.min(HARD_FRAME_BYTES, journal.capacity(JournalUse.CHECKPOINT)));
+        boolean more = planControl(Math.min(HARD_FRAME_BYTES, journal.capacity(FramePriority.CHECKPOINT)));
         if (!more) {
             planWrites();
         }
         if (plan.isEmpty()) {
-            return tellOfNothing();
+            return completeEmptyFrame();
         }
         bytesSinceHints += plan.bytes();
         if (!more && bytesSinceHints >= HINT_BYTES) {
-            planHints(Math.min(HARD_FRAME_BYTES, journal.capacity(JournalUse.DATA)));
+            planHints(Math.min(HARD_FRAME_BYTES, journal.capacity(FramePriority.DATA)));
         }
         write();
         return true;
@@ -240,13 +240,13 @@ final class GroupCommit {
     private void clearPlan() {
         plan.clear();
         parts.clear();
-        inPlace.clear();
+        directWrites.clear();
         onlyAppends = true;
         controlInPlan.clear();
         bytesInPlan = 0;
     }
 
-    /** True if a request is only partly in, so that nothing else may come between its parts. */
+    /** Returns true if a request fit only partly; nothing may be written between its parts. */
     private boolean planControl(int limit) {
         for (ControlRequest next = control.peek(); next != null; next = control.peek()) {
             if (!next.addTo(plan, journal.nextLsn(), limit)) {
@@ -259,33 +259,33 @@ final class GroupCommit {
     }
 
     private void planWrites() {
-        // Where uncommitted entries fill the journal only commits make room, and a store that closes hears of none.
-        boolean isLast = !drained.isEmpty() && !background.isDiskFull();
-        int dataCapacity = journal.capacity(isLast ? JournalUse.CHECKPOINT : JournalUse.DATA);
-        int controlCapacity = journal.capacity(isLast ? JournalUse.CHECKPOINT : JournalUse.CONTROL);
-        boolean memoryFull = tailBytes.sum() > memoryBytes && background.isBehind();
+        // A journal full of uncommitted entries is freed only by commits, and a closing store receives none.
+        boolean isClosing = !drained.isEmpty() && !background.isDiskFull();
+        int dataCapacity = journal.capacity(isClosing ? FramePriority.CHECKPOINT : FramePriority.DATA);
+        int controlCapacity = journal.capacity(isClosing ? FramePriority.CHECKPOINT : FramePriority.CONTROL);
+        boolean memoryFull = tailBytes.sum() > memoryBytes && background.hasBacklog();
         for (PendingWrite next = writes.peek(); next != null && !isFull(); next = writes.peek()) {
-            if (next.restart() != null && next.group().plannedIn == plan.number()) {
-                // It is the first word about its group in a frame: recovery reads what stands before it in another way.
+            if (next.reset() != null && next.group().plannedIn == plan.number()) {
+                // A reset must be its group's first record in a frame, since recovery treats earlier records
+                // differently.
                 return;
             }
-            // Writes become durable in the order in which they came. Where data may wait for as long as the disk is
-            // full,
-            // it goes as far as what waits behind it.
-            boolean isPressed = background.isDiskFull() && waitingControl.get() > 0;
-            boolean isData = next.holdsData() && !isPressed;
+            // Writes become durable in order. On a full disk data could wait indefinitely, so it may use the capacity
+            // of the control writes queued after it.
+            boolean blocksControlWrite = background.isDiskFull() && waitingControl.get() > 0;
+            boolean isData = next.holdsData() && !blocksControlWrite;
             PendingWrite.Part part =
-                    isData && memoryFull ? null : fitting(next, isData ? dataCapacity : controlCapacity);
+                    isData && memoryFull ? null : addIfFits(next, isData ? dataCapacity : controlCapacity);
             if (part == null) {
                 if (plan.isEmpty()) {
-                    waitsSeen = ++waits;
-                    isStuck = true;
-                    background.hurry();
+                    publishedWaits = ++waits;
+                    isStalled = true;
+                    background.expedite();
                 }
                 return;
             }
-            if (isStuck) {
-                isStuck = false;
+            if (isStalled) {
+                isStalled = false;
             }
             next.take(part);
             parts.add(part);
@@ -302,19 +302,20 @@ final class GroupCommit {
     }
 
     private boolean isFull() {
-        return plan.bytes() >= SOFT_FRAME_BYTES && (plan.bytes() >= PLACED_FRAME_BYTES || !inPlace.isWorthwhile(plan));
+        return plan.bytes() >= SOFT_FRAME_BYTES
+                && (plan.bytes() >= DIRECT_FRAME_BYTES || !directWrites.isWorthwhile(plan));
     }
 
-    private PendingWrite.@Nullable Part fitting(PendingWrite next, int capacity) {
+    private PendingWrite.@Nullable Part addIfFits(PendingWrite next, int capacity) {
         int limit = Math.min(HARD_FRAME_BYTES, capacity);
-        PendingWrite.Part part = next.rest();
+        PendingWrite.Part part = next.remaining();
         List<JournalRecord> records = PendingWrite.records(part);
         if (records.isEmpty()) {
             return part;
         }
         int size = PendingWrite.sizeOf(records);
         if (plan.bytesWith(next.group(), size) > limit) {
-            // Only what no frame of normal size can hold is cut into pieces, and only from the start of a frame.
+            // Split only writes that exceed a whole frame, and only at the start of a frame.
             if (!plan.isEmpty()) {
                 return null;
             }
@@ -329,15 +330,15 @@ final class GroupCommit {
         return part;
     }
 
-    /** Writes that change nothing are done as soon as those before them are. */
-    private boolean tellOfNothing() throws IOException {
-        // What turned out to have nothing to say is as durable as all before it.
+    /** Completes writes that produced no records. */
+    private boolean completeEmptyFrame() throws IOException {
+        // An empty write is durable as soon as its predecessors are.
         boolean any = !parts.isEmpty() || !controlInPlan.isEmpty();
         for (ControlRequest request : controlInPlan) {
-            request.durable(journal.nextLsn() - 1);
+            request.onDurable(journal.nextLsn() - 1);
         }
         apply(journal.nextLsn() - 1);
-        tell();
+        notifyWriters();
         if (writes.isEmpty() && control.isEmpty()) {
             completeDrained();
         }
@@ -345,9 +346,9 @@ final class GroupCommit {
     }
 
     private void planHints(int limit) {
-        List<GroupStorage> again = new ArrayList<>();
+        List<ReplicaLog> requeue = new ArrayList<>();
         for (int i = 0; i < MAX_HINTS; i++) {
-            GroupStorage group = hints.peek();
+            ReplicaLog group = hints.peek();
             if (group == null) {
                 break;
             }
@@ -360,28 +361,28 @@ final class GroupCommit {
             bytesSinceHints = 0;
             group.awaitsHint.set(false);
             if (group.isDropped()) {
-                // Its last commit index is never written down, so it would come round again for ever.
+                // Its last commit index is never written, so it would be requeued forever.
                 continue;
             }
             if (hint.commitIndex() > group.hintedIndex()) {
                 plan.addBefore(hint);
-                group.hinted(hint.commitIndex());
+                group.onHintWritten(hint.commitIndex());
             }
             if (group.hasMoreToHint()) {
-                again.add(group);
+                requeue.add(group);
             }
         }
-        again.forEach(this::hintLater);
+        requeue.forEach(this::scheduleHint);
     }
 
-    /** Writes down the last commit indexes, for a store that is about to close. */
+    /** Writes the final commit hints before the store closes. */
     void writeHints() {
         if (failure.hasFailed()) {
             return;
         }
         try {
             clearPlan();
-            planHints(Math.min(HARD_FRAME_BYTES, journal.capacity(JournalUse.DATA)));
+            planHints(Math.min(HARD_FRAME_BYTES, journal.capacity(FramePriority.DATA)));
             if (!plan.isEmpty()) {
                 write();
             }
@@ -393,59 +394,59 @@ final class GroupCommit {
     private void write() throws IOException {
         syncs.begin();
         if (!background.isDiskFull()) {
-            inPlace.takeFrom(plan, parts, controlInPlan);
+            directWrites.divertEntries(plan, parts, controlInPlan);
         }
         long lsn = journal.append(plan.groups(), plan.records(), plan.bytes());
         syncs.end();
         for (ControlRequest request : controlInPlan) {
-            request.durable(lsn);
-            partsDone.addAndGet(request.isOfCheckpoint() ? 0 : 1);
+            request.onDurable(lsn);
+            partsDone.addAndGet(request.isCheckpointWork() ? 0 : 1);
         }
         if (onlyAppends) {
-            tell();
+            notifyWriters();
         }
         apply(lsn);
         if (!onlyAppends) {
-            tell();
+            notifyWriters();
         }
-        if (!controlInPlan.isEmpty() || journal.fill() >= Checkpointer.START_FILL || journal.isShort()) {
+        if (!controlInPlan.isEmpty() || journal.fill() >= Checkpointer.START_FILL || journal.isLowOnSpares()) {
             background.wake();
         }
     }
 
     private void apply(long lsn) {
         for (PendingWrite.Part part : parts) {
-            PendingWrite of = part.of();
-            if (!of.group().isDropped()) {
-                SegmentAnchor restart = part.head() ? of.restart() : null;
-                if (restart != null) {
-                    of.group().restarted(restart, lsn);
+            PendingWrite pending = part.pending();
+            if (!pending.group().isDropped()) {
+                LogPrefix reset = part.head() ? pending.reset() : null;
+                if (reset != null) {
+                    pending.group().onResetDurable(reset, lsn);
                 }
-                of.group().applied(part, inPlace.hold(of.group()), lsn);
+                pending.group().onWriteDurable(part, directWrites.contains(pending.group()), lsn);
             }
         }
     }
 
-    /** All of it is in the plan, and whoever handed it in hears of it once that is durable. */
+    /** Marks a write as fully planned, so that its writer is notified once the frame is durable. */
     private void complete(PendingWrite write) {
         bytesInPlan += write.sizeBytes();
         StoreWriter writer = write.writer();
         if (writer.completedTicket == 0) {
-            toTell.add(writer);
+            writersToNotify.add(writer);
         }
         writer.completedTicket = write.ticket();
     }
 
-    /** Counts first: whoever hears that all is done may look how much is left. */
-    private void tell() {
+    /** Updates the counters first, since a notified listener may read them. */
+    private void notifyWriters() {
         partsDone.addAndGet(parts.size());
         queuedBytes.addAndGet(-bytesInPlan);
-        for (StoreWriter writer : toTell) {
+        for (StoreWriter writer : writersToNotify) {
             long ticket = writer.completedTicket;
             writer.completedTicket = 0;
-            writer.listener().durable(ticket);
+            writer.listener().onDurable(ticket);
         }
-        toTell.clear();
+        writersToNotify.clear();
     }
 
     private void completeDrained() {

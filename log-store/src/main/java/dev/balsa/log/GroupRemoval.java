@@ -10,34 +10,34 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * Removes the files of groups whose drop is durable in the journal, and of no others: deleting is never inferred from what
- * seems to be missing. The directory is first renamed to where recovery goes on deleting. Background thread.
+ * Deletes a group's files once its drop record is durable; deletion is never inferred from missing records. The
+ * directory is first moved to {@code dropped/}, where recovery resumes an interrupted deletion. Background thread only.
  */
 final class GroupRemoval {
-    private record Removal(GroupStorage group, CompletableFuture<Void> durable, CompletableFuture<Void> done) {}
+    private record Removal(ReplicaLog group, CompletableFuture<Void> durable, CompletableFuture<Void> done) {}
 
     private final FileIo io;
     private final StoreLayout layout;
     private final Consumer<ControlRequest> journal;
-    private final Consumer<GroupStorage> forget;
+    private final Consumer<ReplicaLog> onRemoved;
     private final Deque<Removal> removals = new ArrayDeque<>();
 
-    /** @param forget called when nothing of the group is left on disk */
-    GroupRemoval(FileIo io, StoreLayout layout, Consumer<ControlRequest> journal, Consumer<GroupStorage> forget) {
+    /** @param onRemoved called when nothing of the group is left on disk */
+    GroupRemoval(FileIo io, StoreLayout layout, Consumer<ControlRequest> journal, Consumer<ReplicaLog> onRemoved) {
         this.io = io;
         this.layout = layout;
         this.journal = journal;
-        this.forget = forget;
+        this.onRemoved = onRemoved;
     }
 
-    void begin(GroupStorage group, CompletableFuture<Void> done) {
+    void begin(ReplicaLog group, CompletableFuture<Void> done) {
         group.drop();
         ControlRequest.Drop request = new ControlRequest.Drop(group, new CompletableFuture<>());
         removals.add(new Removal(group, request.done(), done));
         journal.accept(request);
     }
 
-    /** Goes on with what has become durable; true if it did something. */
+    /** Performs the next removal if its drop record is durable; returns whether it did. */
     boolean step() throws IOException {
         Removal next = removals.peek();
         if (next == null || !next.durable().isDone()) {
@@ -46,13 +46,13 @@ final class GroupRemoval {
         if (next.durable().isCompletedExceptionally()) {
             return false;
         }
-        GroupStorage group = next.group();
+        ReplicaLog group = next.group();
         GroupId id = group.descriptor().group();
         group.segments().close();
         group.tail().clear();
         removeDirectory(io, layout, layout.group(group.descriptor()), id);
-        forget.accept(group);
-        // Not before it is done: what stays in the queue is told if the store fails in between.
+        onRemoved.accept(group);
+        // Dequeue last, so that a store failure during the deletion still fails the future.
         removals.remove();
         next.done().complete(null);
         return true;
@@ -64,20 +64,20 @@ final class GroupRemoval {
         }
     }
 
-    /** Takes a dropped group's directory out of the way durably, then deletes it. */
+    /** Durably moves a dropped group's directory aside, then deletes it. */
     static void removeDirectory(FileIo io, StoreLayout layout, Path directory, GroupId group) throws IOException {
-        Path aside = layout.droppedGroup(group);
+        Path trash = layout.droppedGroup(group);
         io.createDirectories(layout.dropped());
         if (io.exists(directory)) {
-            if (io.exists(aside)) {
-                deleteDirectory(io, aside);
+            if (io.exists(trash)) {
+                deleteDirectory(io, trash);
             }
-            io.rename(directory, aside);
+            io.rename(directory, trash);
             io.syncDirectory(layout.dropped());
             io.syncDirectory(layout.topics());
         }
-        if (io.exists(aside)) {
-            deleteDirectory(io, aside);
+        if (io.exists(trash)) {
+            deleteDirectory(io, trash);
             io.syncDirectory(layout.dropped());
         }
     }

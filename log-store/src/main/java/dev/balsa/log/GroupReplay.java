@@ -3,9 +3,9 @@ package dev.balsa.log;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.journal.JournalRecord;
 import dev.balsa.log.journal.JournalRecovery;
-import dev.balsa.log.segment.DamagedRange;
-import dev.balsa.log.segment.EntryPlaces;
-import dev.balsa.log.segment.SegmentAnchor;
+import dev.balsa.log.segment.CorruptRange;
+import dev.balsa.log.segment.EntryRefs;
+import dev.balsa.log.segment.LogPrefix;
 import dev.balsa.log.segment.SegmentPool;
 import dev.balsa.log.segment.SegmentPosition;
 import dev.balsa.log.segment.SegmentedLog;
@@ -23,15 +23,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rebuilds one group from its records: entries up to the commit hint go back to segments, only what may be uncommitted
- * stays in memory.
+ * Rebuilds one group from its journal records. Entries up to the commit hint go to segments; only possibly uncommitted
+ * entries stay in memory.
  */
 final class GroupReplay {
     private static final long BATCH_BYTES = 1 << 20;
 
     private final GroupDescriptor descriptor;
     private final long sinceLsn;
-    private final @Nullable SegmentAnchor restart;
+    private final @Nullable LogPrefix reset;
     private @Nullable SegmentedLog segments;
     private final SegmentPosition checkpoint;
     private final CheckpointedLog checkpointed;
@@ -41,27 +41,27 @@ final class GroupReplay {
     private long commitHint;
     private long lastIndex;
     private long storedEntries;
-    /** The next entry was not where the journal says that it is. */
-    private boolean isCutShort;
+    /** The next entry was not found at the segment position that the journal references. */
+    private boolean isDirectEntryMissing;
 
     /**
-     * @param restart where the log begins anew, null if it has segments to go on with. What the journal says of it may itself
-     *     not be durable yet, so the old segments are left alone until {@link #begin}
+     * @param reset the point to which the log was reset, or null if it continues its segments. The reset record may not
+     *     be durable yet, so the old segments are kept until {@link #applyReset}
      */
     GroupReplay(
             JournalRecord.GroupState state,
             @Nullable SegmentedLog segments,
-            @Nullable SegmentAnchor restart,
+            @Nullable LogPrefix reset,
             EntryTail tail,
             JournalRecovery journal) {
         this.descriptor = state.descriptor();
         this.sinceLsn = state.sinceLsn();
         this.segments = segments;
-        this.restart = restart;
+        this.reset = reset;
         this.checkpoint = state.position();
         this.checkpointed = segments == null ? CheckpointedLog.NONE : CheckpointedLog.at(checkpoint);
         this.hardState = state.hardState();
-        // Not the state's hint: it speaks of the log at the state's place, and replay begins before it.
+        // Not the state's hint: it applies at the state record's position, and replay starts earlier.
         this.commitHint = checkpoint.lastIndex();
         this.tail = tail;
         this.journal = journal;
@@ -75,13 +75,13 @@ final class GroupReplay {
         switch (record) {
             case JournalRecord.HardStateSet set -> keepHigher(set.state());
             case JournalRecord.Entries entries -> append(lsn, entries.entries(), false);
-            case JournalRecord.EntriesInPlace entries -> appendPlaced(lsn, entries.places());
+            case JournalRecord.DirectEntries entries -> appendDirect(lsn, entries.refs());
             case JournalRecord.Truncated truncated -> truncate(truncated.fromIndex());
             case JournalRecord.CommitHint hint -> commitHint = Math.max(commitHint, hint.commitIndex());
             case JournalRecord.GroupState state -> commitHint = Math.max(commitHint, state.commitHint());
             case JournalRecord.GroupCreated ignored -> {}
             case JournalRecord.GroupDropped ignored -> {}
-            case JournalRecord.Restarted ignored -> {}
+            case JournalRecord.LogReset ignored -> {}
             case JournalRecord.Checkpoint ignored -> {}
         }
     }
@@ -94,51 +94,51 @@ final class GroupReplay {
     }
 
     /**
-     * Entries that are not in their place any more were truncated, and the journal will say so: others are written there only after it has. Until
-     * then nothing can follow them.
+     * Replays direct-to-segment entries. They are overwritten only after their truncation is journaled, so a truncation
+     * record must follow a missing one. Until then nothing can be appended.
      */
-    private void appendPlaced(long lsn, EntryPlaces places) throws IOException {
+    private void appendDirect(long lsn, EntryRefs refs) throws IOException {
         SegmentedLog log = segments;
-        append(lsn, log == null ? List.of() : log.read(places, lastIndex + 1), true);
-        isCutShort |= lastIndex < places.lastIndex();
+        append(lsn, log == null ? List.of() : log.read(refs, lastIndex + 1), true);
+        isDirectEntryMissing |= lastIndex < refs.lastIndex();
         if (tail.bytes() >= BATCH_BYTES) {
-            // The journal says little about much: what it tells at a time may be more than memory can hold.
+            // References are small, so one chunk of the journal can refer to more entries than fit in memory.
             store();
         }
     }
 
-    private void append(long lsn, List<Entry> entries, boolean arePlaced) throws IOException {
+    private void append(long lsn, List<Entry> entries, boolean areDirect) throws IOException {
         List<Entry> fresh = new ArrayList<>();
         for (Entry entry : entries) {
             if (entry.index() <= lastIndex) {
-                // In the checkpointed segments already, or copied forward: the same entry as before.
+                // A duplicate: already in the checkpointed segments, or copied forward.
                 continue;
             }
-            if (entry.index() > lastIndex + 1 && (lsn == sinceLsn || isCutShort)) {
-                // What it followed stood in frames that are void, so a truncation in this frame has voided it as well:
-                // the frame is the first one because the oldest entry that counts stands in it.
-                // Or it followed one that has lost its place to others, and a later frame says that it was truncated.
+            if (entry.index() > lastIndex + 1 && (lsn == sinceLsn || isDirectEntryMissing)) {
+                // Either its predecessor was in a superseded frame, so a truncation in this frame (which holds the
+                // oldest live entry) removes it too; or it follows an overwritten direct entry, and a later frame
+                // truncates it.
                 continue;
             }
             if (entry.index() != lastIndex + 1) {
-                throw journal.contradiction("frame " + lsn + ": entry " + entry + " of " + descriptor.group()
+                throw journal.inconsistency("frame " + lsn + ": entry " + entry + " of " + descriptor.group()
                         + " follows index " + lastIndex);
             }
             fresh.add(entry);
             lastIndex = entry.index();
-            isCutShort = false;
+            isDirectEntryMissing = false;
         }
-        tail.append(fresh, lsn, arePlaced);
+        tail.append(fresh, lsn, areDirect);
     }
 
     private void truncate(long fromIndex) throws IOException {
         long stored = storedIndex();
         if (fromIndex <= stored && stored > checkpoint.lastIndex()) {
-            throw journal.contradiction(
+            throw journal.inconsistency(
                     descriptor.group() + " was truncated from " + fromIndex + " after " + stored + " was committed");
         }
         tail.truncate(fromIndex);
-        isCutShort &= fromIndex > lastIndex + 1;
+        isDirectEntryMissing &= fromIndex > lastIndex + 1;
         lastIndex = Math.min(lastIndex, Math.max(fromIndex - 1, checkpoint.lastIndex()));
     }
 
@@ -146,7 +146,7 @@ final class GroupReplay {
         return segments == null ? checkpoint.lastIndex() : segments.end().lastIndex();
     }
 
-    /** Moves what is known to be committed from memory to segments; returns how many entries that have been so far. */
+    /** Moves committed entries from memory to segments; returns the total moved so far. */
     long store() throws IOException {
         SegmentedLog into = segments;
         if (into == null) {
@@ -162,19 +162,19 @@ final class GroupReplay {
         return storedEntries;
     }
 
-    /** Ends the replay; what it returns is what the core starts from. */
+    /** Ends the replay and returns the Raft core's initial log state. */
     RecoveredLog finish() throws IOException {
         store();
-        if (isCutShort) {
-            throw journal.contradiction("the entries of " + descriptor.group() + " from " + (lastIndex + 1)
-                    + " on are damaged; they stood only in its segments, and the journal needs them");
+        if (isDirectEntryMissing) {
+            throw journal.inconsistency("the entries of " + descriptor.group() + " from " + (lastIndex + 1)
+                    + " on are corrupt; they were written directly to a segment, so the journal has no copy");
         }
         SegmentedLog log = segments;
         if (log != null) {
             log.endReplay();
         }
-        SegmentAnchor anchor = log == null ? anchorOfRestart() : log.anchor();
-        long baseIndex = anchor.previous().index();
+        LogPrefix prefix = log == null ? resetPrefix() : log.prefix();
+        long baseIndex = prefix.previous().index();
         List<Entry> unstored = tail.all();
         List<EntryId> terms = log == null ? new ArrayList<>() : new ArrayList<>(log.terms());
         List<ConfigurationAt> configurations = log == null ? new ArrayList<>() : new ArrayList<>(log.configurations());
@@ -187,23 +187,22 @@ final class GroupReplay {
                 configurations.add(new ConfigurationAt(entry.index(), configuration));
             }
         }
-        // The newest stored entry goes along: the core must have the last one in memory even if it cuts all of the
-        // tail.
+        // Include the newest stored entry: the core needs its last entry in memory even if it truncates the whole tail.
         List<Entry> last = new ArrayList<>();
         @Nullable UnreadableEntry unreadable = null;
         long storedIndex = storedIndex();
         if (log != null && storedIndex > baseIndex) {
             try {
                 last.addAll(log.readFromIndex(storedIndex, 1));
-            } catch (CorruptEntryException amongDamage) {
-                // The entry, or what has to be read to get there. Others repair it: rot must not keep a broker down.
-                unreadable = log.end().anchor().toUnreadableEntry();
+            } catch (CorruptEntryException corrupt) {
+                // The entry, or one on the way to it, is corrupt. Peers will repair it, so do not fail the startup.
+                unreadable = log.end().prefix().toUnreadableEntry();
             }
         }
         last.addAll(unstored);
         return new RecoveredLog(
                 hardState,
-                anchor.toAnchor(descriptor.initialConfiguration()),
+                prefix.toSnapshotMetadata(descriptor.initialConfiguration()),
                 List.copyOf(terms),
                 List.copyOf(configurations),
                 List.copyOf(last),
@@ -217,31 +216,31 @@ final class GroupReplay {
         return descriptor;
     }
 
-    private SegmentAnchor anchorOfRestart() {
-        SegmentAnchor anchor = restart;
-        if (anchor == null) {
-            throw new IllegalStateException(descriptor.group() + " has neither segments nor a place to begin");
+    private LogPrefix resetPrefix() {
+        LogPrefix prefix = reset;
+        if (prefix == null) {
+            throw new IllegalStateException(descriptor.group() + " has neither segments nor a reset point");
         }
-        return anchor;
+        return prefix;
     }
 
-    /** The journal is resumed: if the log begins anew, its segments do now, in the place of the old ones. */
-    void begin(SegmentPool pool, Path directory) throws IOException {
+    /** Replaces the old segments if the log was reset. Call only after the journal is resumed. */
+    void applyReset(SegmentPool pool, Path directory) throws IOException {
         if (segments == null) {
-            segments = SegmentedLog.beginAt(pool, descriptor.group(), directory, anchorOfRestart());
+            segments = SegmentedLog.resetTo(pool, descriptor.group(), directory, resetPrefix());
         }
     }
 
-    boolean isRestart() {
-        return restart != null;
+    boolean isReset() {
+        return reset != null;
     }
 
     CheckpointedLog checkpointed() {
         return checkpointed;
     }
 
-    List<DamagedRange> damage() {
-        return segments == null ? List.of() : segments.damage();
+    List<CorruptRange> corruption() {
+        return segments == null ? List.of() : segments.corruption();
     }
 
     void close() throws IOException {
@@ -253,7 +252,7 @@ final class GroupReplay {
     SegmentedLog segments() {
         SegmentedLog log = segments;
         if (log == null) {
-            throw new IllegalStateException("the segments of " + descriptor.group() + " have not begun yet");
+            throw new IllegalStateException("the segments of " + descriptor.group() + " have not been created yet");
         }
         return log;
     }

@@ -8,19 +8,19 @@ import java.util.List;
 import java.util.UUID;
 import java.util.zip.CRC32C;
 
-/** The text of {@code balsa.properties}: key=value lines for people, a checksum in the last line for us. */
+/** Encodes {@code balsa.properties}: human-readable key=value lines, followed by a checksum line. */
 final class IdentityFile {
     /**
-     * Of everything in the directory. Raised with every change that another version would read wrongly; pieces inside carry numbers
-     * of their own, so that a file that was copied here is not taken for one of this version.
+     * Format version of the whole directory, raised with every incompatible change. Files also carry their own
+     * versions, so that one copied from another version is detected.
      */
     static final int VERSION = 4;
 
     /**
-     * Of a directory that is one of several: whoever does not know of the others would start without them. Apart from the lines that
-     * name them it is as {@link #VERSION}.
+     * Like {@link #VERSION}, plus the list of the broker's directories. A separate version, because a reader that
+     * ignored the list would start without the other directories.
      */
-    static final int VERSION_OF_SEVERAL = 5;
+    static final int MULTI_DIRECTORY_VERSION = 5;
 
     static final int MAX_BYTES = 1 << 20;
 
@@ -32,15 +32,15 @@ final class IdentityFile {
 
     static byte[] encode(Identity identity) {
         StringBuilder text = new StringBuilder(HEAD);
-        boolean isAlone = identity.directories().size() == 1;
-        line(text, "version", Integer.toString(isAlone ? VERSION : VERSION_OF_SEVERAL));
+        boolean isSingleDirectory = identity.directories().size() == 1;
+        line(text, "version", Integer.toString(isSingleDirectory ? VERSION : MULTI_DIRECTORY_VERSION));
         line(text, "cluster.id", identity.clusterId());
         line(text, "broker.id", Integer.toString(identity.brokerId()));
         line(text, "incarnation", identity.incarnation().toString());
         for (String controller : identity.initialControllers()) {
             line(text, "initial.controller", controller);
         }
-        if (!isAlone) {
+        if (!isSingleDirectory) {
             line(text, "directory.id", identity.directory().toString());
             identity.directories().forEach(id -> line(text, "directory", id.toString()));
         }
@@ -49,12 +49,12 @@ final class IdentityFile {
         return text.toString().getBytes(StandardCharsets.UTF_8);
     }
 
-    /** @param where the file's path, for messages */
-    static Identity decode(byte[] bytes, String where) throws IOException {
+    /** @param path the file's path, for messages */
+    static Identity decode(byte[] bytes, String path) throws IOException {
         String text = new String(bytes, StandardCharsets.UTF_8);
         int at = text.lastIndexOf(CHECKSUM);
         if (at < 0 || !text.substring(at).equals(CHECKSUM + checksum(text.substring(0, at)) + "\n")) {
-            throw damaged(where, "its checksum does not match");
+            throw corrupt(path, "its checksum does not match");
         }
         String clusterId = null;
         UUID incarnation = null;
@@ -79,11 +79,11 @@ final class IdentityFile {
                 }
             }
         } catch (IllegalArgumentException e) {
-            throw damaged(where, String.valueOf(e.getMessage()));
+            throw corrupt(path, String.valueOf(e.getMessage()));
         }
-        requireReadable(version, where);
+        requireReadable(version, path);
         if (clusterId == null || incarnation == null || brokerId < 0) {
-            throw damaged(where, "a line is missing");
+            throw corrupt(path, "a line is missing");
         }
         if (version == VERSION) {
             return new Identity(clusterId, brokerId, incarnation, controllers);
@@ -91,16 +91,16 @@ final class IdentityFile {
         if (directory == null
                 || !directories.contains(directory)
                 || !directories.getFirst().equals(incarnation)) {
-            throw damaged(where, "it does not say which of the broker's directories it is");
+            throw corrupt(path, "its directory.id is missing or does not match the directory list");
         }
         return new Identity(clusterId, brokerId, incarnation, controllers, directory, directories);
     }
 
-    private static void requireReadable(int version, String where) throws IOException {
-        if (version != VERSION && version != VERSION_OF_SEVERAL) {
-            throw new IOException(where + " has the format version " + version + ", this version of Balsa reads "
-                    + VERSION + " and " + VERSION_OF_SEVERAL + " and nothing else. "
-                    + (version > VERSION_OF_SEVERAL
+    private static void requireReadable(int version, String path) throws IOException {
+        if (version != VERSION && version != MULTI_DIRECTORY_VERSION) {
+            throw new IOException(path + " has the format version " + version + ", this version of Balsa reads "
+                    + VERSION + " and " + MULTI_DIRECTORY_VERSION + " only. "
+                    + (version > MULTI_DIRECTORY_VERSION
                             ? "A newer Balsa wrote it: start that one."
                             : "An older Balsa wrote it, and no version upgrades it in place: start that one, or start with an empty"
                                     + " directory and let the broker join as a new replica.")
@@ -108,9 +108,9 @@ final class IdentityFile {
         }
     }
 
-    private static IOException damaged(String where, String what) {
-        return new IOException(where + " is damaged: " + what
-                + ". Put back the original file if there is a copy of it; otherwise start with an empty directory and let the broker join"
+    private static IOException corrupt(String path, String reason) {
+        return new IOException(path + " is corrupt: " + reason
+                + ". Restore the file from a backup; otherwise start with an empty directory and let the broker join"
                 + " as a new replica.");
     }
 

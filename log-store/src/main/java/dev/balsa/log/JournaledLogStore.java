@@ -1,12 +1,12 @@
 package dev.balsa.log;
 
 import dev.balsa.log.file.FileIo;
-import dev.balsa.log.file.SideBySide;
+import dev.balsa.log.file.ParallelIo;
 import dev.balsa.log.journal.Journal;
 import dev.balsa.log.journal.JournalCounters;
 import dev.balsa.log.journal.JournalFormat;
-import dev.balsa.log.segment.DamagedRange;
-import dev.balsa.log.segment.SegmentAnchor;
+import dev.balsa.log.segment.CorruptRange;
+import dev.balsa.log.segment.LogPrefix;
 import dev.balsa.log.segment.SegmentPool;
 import dev.balsa.log.segment.SegmentPosition;
 import dev.balsa.log.segment.SegmentedLog;
@@ -37,21 +37,23 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log store of one data directory: shared journal before, segments behind.
+ * The log store of one data directory: a write-ahead journal shared by all Raft groups, and segments per group.
  *
- * <p>Two threads do all the work: one writes the journal and acknowledges, the other stores, checkpoints and removes.
- * Opened with {@link #openManual} there are none and whoever owns the store calls {@link #turnJournal} and {@link
- * #turnBackground}, so that a test decides what happens when.
+ * <p>The journal thread writes and acknowledges. The background thread moves ("stores") committed entries to segments,
+ * checkpoints and deletes. {@link #openManual} starts no threads: the owner calls {@link #stepJournal} and {@link
+ * #stepBackground}, so that tests control the schedule.
  */
 public final class JournaledLogStore implements LogJournal, AutoCloseable {
-    /** A store that is driven by hand is stuck if so many turns change nothing. */
-    private static final int MAX_IDLE_TURNS = 1000;
+    /** A manually stepped store is considered stuck after this many steps without progress. */
+    private static final int MAX_IDLE_STEPS = 1000;
 
-    /** As it is if it goes around in circles. */
-    private static final int MAX_TURNS = 100_000;
+    /** Total step limit, which detects livelock. */
+    private static final int MAX_STEPS = 100_000;
 
-    /** Whatever waits for the disk: files that a start reads, syncs of a checkpoint, of which the file system makes one commit. */
-    private static final int WAITING_AT_A_TIME = 8;
+    /**
+     * Threads for disk-bound work: startup reads, and checkpoint fsyncs, which the file system merges into one commit.
+     */
+    private static final int IO_PARALLELISM = 8;
 
     private final FileIo io;
     private final StoreLayout layout;
@@ -61,9 +63,9 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
     private final RecoveryReport report;
 
     private final StoreFailure failure = new StoreFailure();
-    private final Map<GroupId, GroupStorage> groups = new ConcurrentSkipListMap<>();
-    private final Map<GroupId, GroupStorage> droppedGroups = new ConcurrentSkipListMap<>();
-    private final List<GroupLog> found;
+    private final Map<GroupId, ReplicaLog> groups = new ConcurrentSkipListMap<>();
+    private final Map<GroupId, ReplicaLog> droppedGroups = new ConcurrentSkipListMap<>();
+    private final List<GroupLog> recoveredGroups;
     private final Set<List<ReplicaId>> recoveredVoters = new LinkedHashSet<>();
     private final LongAdder tailBytes;
     private final GroupCommit commit;
@@ -75,7 +77,7 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
     private final Scrubber scrubber;
     private final GroupHost host = new GroupHost();
     private final BackgroundWork background;
-    private final Object administration = new Object();
+    private final Object adminLock = new Object();
 
     private @Nullable StorageThread journalThread;
     private @Nullable StorageThread backgroundThread;
@@ -86,9 +88,9 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
             FileIo io,
             LogStoreSettings settings,
             MonotonicClock clock,
-            StoreOpening opened,
-            SideBySide checkpoints,
-            SideBySide places) {
+            RecoveredStore opened,
+            ParallelIo checkpoints,
+            ParallelIo directSyncs) {
         this.io = io;
         this.clock = clock;
         this.layout = opened.layout();
@@ -97,18 +99,18 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
         this.report = opened.report();
         this.tailBytes = opened.tailBytes();
         this.reserve = new SpaceReserve(io, layout.root(), settings.reserveBytes() / 2);
-        this.segmentWriter = new SegmentWriter(new SegmentUpkeep(), reserve::isReadOnly, settings);
+        this.segmentWriter = new SegmentWriter(new SegmentCallbacks(), reserve::isReadOnly, settings);
         this.syncs = new SyncGauge(clock);
         this.commit = new GroupCommit(
                 journal,
                 settings,
                 syncs,
-                new InPlaceWrites(settings, new PlacedSyncs(places, clock)),
+                new DirectSegmentWrites(settings, new DirectWriteSyncer(directSyncs, clock)),
                 failure,
                 new GroupCommit.Background() {
                     @Override
-                    public boolean isBehind() {
-                        return segmentWriter.isBehind();
+                    public boolean hasBacklog() {
+                        return segmentWriter.hasBacklog();
                     }
 
                     @Override
@@ -117,8 +119,8 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
                     }
 
                     @Override
-                    public void hurry() {
-                        segmentWriter.hurry();
+                    public void expedite() {
+                        segmentWriter.expedite();
                         wakeBackground();
                     }
 
@@ -133,7 +135,7 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
                 journal,
                 segmentWriter,
                 new CheckpointedGroups(io, layout, groups, droppedGroups, commit, segmentWriter, checkpoints));
-        this.removal = new GroupRemoval(io, layout, commit::enqueue, this::forget);
+        this.removal = new GroupRemoval(io, layout, commit::enqueue, this::onGroupRemoved);
         this.scrubber = new Scrubber(groups::values, clock.nanos());
         this.background = new BackgroundWork(
                 journal,
@@ -145,77 +147,85 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
                 failure,
                 this::wakeJournal,
                 clock.nanos());
-        for (StoreOpening.Group one : opened.groups()) {
-            GroupReplay replay = one.replay();
-            var changes = one.log().configurations();
+        for (RecoveredStore.Group recovered : opened.groups()) {
+            GroupReplay replay = recovered.replay();
+            var changes = recovered.log().configurations();
             // The last change may be uncommitted, so the configuration before it counts too.
             if (changes.size() < 2) {
-                recoveredVoters.add(one.log().baseConfiguration().voters());
+                recoveredVoters.add(recovered.log().baseConfiguration().voters());
             }
             changes.reversed().stream()
                     .limit(2)
                     .forEach(
                             change -> recoveredVoters.add(change.configuration().voters()));
-            GroupStorage group = new GroupStorage(
+            ReplicaLog group = new ReplicaLog(
                     replay.descriptor(),
                     replay.segments(),
                     replay.tail(),
-                    one.log(),
+                    recovered.log(),
                     replay.sinceLsn(),
                     replay.checkpointed(),
                     host);
             groups.put(replay.descriptor().group(), group);
-            if (replay.isRestart()) {
+            if (replay.isReset()) {
                 checkpointer.request(group);
             }
         }
-        this.found = List.copyOf(groups.values());
+        this.recoveredGroups = List.copyOf(groups.values());
     }
 
-    private void forget(GroupStorage group) {
+    private void onGroupRemoved(ReplicaLog group) {
         droppedGroups.remove(group.descriptor().group());
-        segmentWriter.removed(group);
+        segmentWriter.onRemoved(group);
     }
 
-    /** What storing leads to. Background thread. */
-    private final class SegmentUpkeep implements SegmentWriter.Upkeep {
+    /** Background thread only. */
+    private final class SegmentCallbacks implements SegmentWriter.Callbacks {
         @Override
-        public void begin(GroupStorage group, SegmentAnchor anchor) throws IOException {
+        public void resetSegments(ReplicaLog group, LogPrefix prefix) throws IOException {
             group.segments().close();
             GroupDescriptor descriptor = group.descriptor();
-            group.began(anchor, SegmentedLog.beginAt(pool, descriptor.group(), layout.group(descriptor), anchor));
+            group.onSegmentsReset(
+                    prefix, SegmentedLog.resetTo(pool, descriptor.group(), layout.group(descriptor), prefix));
             checkpointer.request(group);
         }
 
         @Override
-        public void checkpoint(GroupStorage group) {
+        public void requestCheckpoint(ReplicaLog group) {
             checkpointer.request(group);
         }
     }
 
     /**
-     * Recovers everything in the directory and starts the journal and segment threads. The caller holds the directory's
-     * lock ({@link DataDirectory}).
+     * Recovers the directory and starts the journal and background threads. The caller holds the directory's lock
+     * ({@link DataDirectory}).
      *
-     * @throws dev.balsa.log.journal.JournalDamagedException if something is missing that may have been acknowledged
-     * @throws IOException if the directory is not formatted, cannot be read or written, or contradicts the journal; says
-     *     what to do
+     * @throws dev.balsa.log.journal.CorruptJournalException if possibly acknowledged data is missing
+     * @throws IOException if the directory is unformatted, inaccessible or inconsistent with the journal
      */
     public static JournaledLogStore open(FileIo io, Path directory, LogStoreSettings settings) throws IOException {
-        SideBySide waiting = new SideBySide(WAITING_AT_A_TIME);
-        StoreOpening opened = StoreOpening.of(io, directory, settings, SideBySide.ofMachine(), waiting);
+        ParallelIo ioThreads = new ParallelIo(IO_PARALLELISM);
+        RecoveredStore opened = RecoveredStore.open(io, directory, settings, ParallelIo.perProcessor(), ioThreads);
         JournaledLogStore store = new JournaledLogStore(
-                io, settings, System::nanoTime, opened, waiting, new SideBySide(PlacedSyncs.AT_A_TIME));
+                io, settings, System::nanoTime, opened, ioThreads, new ParallelIo(DirectWriteSyncer.PARALLELISM));
         store.startThreads(directory);
         return store;
     }
 
-    /** Without threads; nothing happens but in {@link #turnJournal}, {@link #turnBackground} and calls that wait. */
+    /**
+     * Opens the store without threads; work runs only in {@link #stepJournal}, {@link #stepBackground} and blocking
+     * calls.
+     */
     static JournaledLogStore openManual(FileIo io, Path directory, LogStoreSettings settings, MonotonicClock clock)
             throws IOException {
-        SideBySide inOrder = SideBySide.inOrder();
+        ParallelIo sequential = ParallelIo.sequential();
         return new JournaledLogStore(
-                io, settings, clock, StoreOpening.of(io, directory, settings, inOrder, inOrder), inOrder, inOrder);
+                io,
+                settings,
+                clock,
+                RecoveredStore.open(io, directory, settings, sequential, sequential),
+                sequential,
+                sequential);
     }
 
     private void startThreads(Path directory) {
@@ -243,19 +253,18 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
         }
     }
 
-    /** What groups ask of the store. */
-    private final class GroupHost implements GroupStorage.Host {
+    private final class GroupHost implements ReplicaLog.Host {
         @Override
-        public void committedMore(GroupStorage group) {
-            commit.hintLater(group);
+        public void onCommitAdvanced(ReplicaLog group) {
+            commit.scheduleHint(group);
             if (segmentWriter.add(group)) {
                 wakeBackground();
             }
         }
 
         @Override
-        public void suspect(GroupStorage group) {
-            scrubber.suspect(group);
+        public void requestScrub(ReplicaLog group) {
+            scrubber.requestScrub(group);
             wakeBackground();
         }
 
@@ -266,18 +275,20 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
 
         @Override
         public DiskState disk() {
-            DiskState.Room room = switch (health()) {
-                case OPEN -> DiskState.Room.OPEN;
-                case CONGESTED -> DiskState.Room.CONGESTED;
-                case READ_ONLY, FAILED -> DiskState.Room.FULL;
+            DiskState.Capacity capacity = switch (health()) {
+                case OPEN -> DiskState.Capacity.AVAILABLE;
+                case CONGESTED -> DiskState.Capacity.CONGESTED;
+                case READ_ONLY, FAILED -> DiskState.Capacity.FULL;
             };
             boolean isSlow = syncs.isSlow();
-            return room == DiskState.Room.OPEN && !isSlow ? DiskState.HEALTHY : new DiskState(room, false, isSlow);
+            return capacity == DiskState.Capacity.AVAILABLE && !isSlow
+                    ? DiskState.HEALTHY
+                    : new DiskState(capacity, false, isSlow);
         }
 
         @Override
-        public List<DamagedRange> repair(GroupStorage group, List<Entry> entries) throws IOException {
-            CompletableFuture<List<DamagedRange>> done = new CompletableFuture<>();
+        public List<CorruptRange> repair(ReplicaLog group, List<Entry> entries) throws IOException {
+            CompletableFuture<List<CorruptRange>> done = new CompletableFuture<>();
             background.execute(() -> {
                 try {
                     done.complete(group.segments().repair(entries));
@@ -290,24 +301,24 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
         }
     }
 
-    /** Groups found at start, metadata group first. */
+    /** Groups recovered at startup, metadata group first. */
     public List<GroupLog> groups() {
-        return found;
+        return recoveredGroups;
     }
 
-    /** How many there are by now. Any thread. */
+    /** The current number of groups. Thread-safe. */
     public int groupCount() {
         return groups.size();
     }
 
-    /** Any thread. */
+    /** Thread-safe. */
     public Path directory() {
         return layout.root();
     }
 
     /** Creates replicas durably. Blocks. Creating a group that exists with the same descriptor returns it. */
     public List<GroupLog> create(List<GroupDescriptor> descriptors) throws IOException {
-        synchronized (administration) {
+        synchronized (adminLock) {
             DirectoryOwners owners = new DirectoryOwners(groups.values());
             for (GroupDescriptor descriptor : descriptors) {
                 owners.requireFree(descriptor, groups.get(descriptor.group()));
@@ -316,9 +327,9 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
             CompletableFuture<Void> last = CompletableFuture.completedFuture(null);
             try {
                 for (GroupDescriptor descriptor : descriptors) {
-                    GroupStorage existing = groups.get(descriptor.group());
+                    ReplicaLog existing = groups.get(descriptor.group());
                     if (existing == null) {
-                        existing = make(descriptor);
+                        existing = createLog(descriptor);
                         groups.put(descriptor.group(), existing);
                         last = new CompletableFuture<>();
                         commit.enqueue(new ControlRequest.Create(existing, last));
@@ -334,8 +345,11 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
         }
     }
 
-    /** Files first, so that a failure leaves nothing in the journal; after a crash in between the directory is nobody's. */
-    private GroupStorage make(GroupDescriptor descriptor) throws IOException {
+    /**
+     * Creates the files before the journal record, so that a failure leaves no record; a crash in between leaves an
+     * orphan directory.
+     */
+    private ReplicaLog createLog(GroupDescriptor descriptor) throws IOException {
         Path directory = layout.group(descriptor);
         if (io.exists(directory)) {
             StoreLayout.moveAside(io, directory, layout.orphans());
@@ -343,7 +357,7 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
         io.createDirectories(directory);
         MetaFile.write(io, directory, descriptor);
         SegmentedLog segments = SegmentedLog.open(pool, descriptor.group(), directory, SegmentPosition.EMPTY);
-        return new GroupStorage(
+        return new ReplicaLog(
                 descriptor,
                 segments,
                 new EntryTail(tailBytes),
@@ -353,15 +367,15 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
                 host);
     }
 
-    /** Forgets a group durably and removes its files. Blocks. The group must not be written any more. */
+    /** Drops a group durably and deletes its files. Blocks. The group must receive no further writes. */
     public void drop(GroupId group) throws IOException {
-        synchronized (administration) {
-            GroupStorage storage = groups.get(group);
+        synchronized (adminLock) {
+            ReplicaLog storage = groups.get(group);
             if (storage == null) {
                 return;
             }
             CompletableFuture<Void> done = new CompletableFuture<>();
-            // In turn with checkpoints: the drop must come behind any state of the group that one is writing.
+            // Serialized with checkpoints: the drop record must follow any state record of the group.
             background.execute(() -> {
                 droppedGroups.put(group, storage);
                 groups.remove(group);
@@ -389,12 +403,11 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
         return Collections.unmodifiableSet(recoveredVoters);
     }
 
-    /** What opening has found and done. */
     public RecoveryReport recoveryReport() {
         return report;
     }
 
-    /** Any thread. */
+    /** Thread-safe. */
     public StoreStats stats() {
         JournalCounters counters = journal.counters();
         return new StoreStats(
@@ -411,7 +424,7 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
                 scrubber.passes());
     }
 
-    /** What may be handed in at this moment. Any thread; cheap enough to be asked before every write. */
+    /** Indicates which writes the store currently accepts. Thread-safe and cheap enough to call before every write. */
     public StoreHealth health() {
         if (failure.hasFailed()) {
             return StoreHealth.FAILED;
@@ -423,8 +436,8 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
     }
 
     /**
-     * How long a sync of the journal takes, smoothed, or has been taking by now. A broker whose disk is slow by this measure
-     * does better to lead nothing. Any thread.
+     * The smoothed journal fsync latency, or the age of the fsync in flight if greater. A broker with a slow disk
+     * should shed leadership. Thread-safe.
      */
     public long syncNanos() {
         return syncs.nanos();
@@ -439,52 +452,52 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
         return commit.probeSync();
     }
 
-    /** Null if there is no such group. Any thread. */
+    /** Returns null if there is no such group. Thread-safe. */
     public @Nullable PartitionLog log(GroupId group) {
         return groups.get(group);
     }
 
-    /** Logs with a range that is known to be unreadable. Any thread. */
-    public List<PartitionLog> damagedLogs() {
+    /** Logs with known corrupt ranges. Thread-safe. */
+    public List<PartitionLog> corruptLogs() {
         return groups.values().stream()
-                .filter(group -> !group.damage().isEmpty())
+                .filter(group -> !group.corruption().isEmpty())
                 .map(PartitionLog.class::cast)
                 .toList();
     }
 
-    /** Why the data directory failed, null while it is healthy. */
+    /** The cause of the directory's failure, or null while it is healthy. */
     public @Nullable String failure() {
         return failure.cause();
     }
 
-    // ---- by hand ---------------------------------------------------------------------------------------------------
+    // ---- manual stepping ----
 
-    /** At most one frame; whether something was done. For a store without threads only. */
-    public boolean turnJournal() {
+    /** Writes at most one frame; returns whether it made progress. Only for a store without threads. */
+    public boolean stepJournal() {
         return !filesClosed && commit.runOnce();
     }
 
-    /** A bounded piece of background work; nanoseconds until the next is due, 0 for at once. For a store without threads only. */
-    public long turnBackground() {
+    /** Runs one background step; returns nanoseconds until the next is due. Only for a store without threads. */
+    public long stepBackground() {
         return filesClosed ? StorageThread.UNTIL_WOKEN : background.runOnce(clock.nanos());
     }
 
     private <T> T await(CompletableFuture<T> done) throws IOException {
-        int turns = 0;
+        int steps = 0;
         for (int idle = 0; journalThread == null && !done.isDone(); idle++) {
-            boolean wrote = turnJournal();
-            if (turnBackground() == 0 || wrote) {
+            boolean wrote = stepJournal();
+            if (stepBackground() == 0 || wrote) {
                 idle = 0;
             }
-            if (idle > MAX_IDLE_TURNS || ++turns > MAX_TURNS) {
+            if (idle > MAX_IDLE_STEPS || ++steps > MAX_STEPS) {
                 throw new IllegalStateException("the store is stuck: " + stats() + ", failure " + failure.cause());
             }
         }
         try {
             return done.join();
         } catch (CompletionException e) {
-            if (e.getCause() instanceof IllegalArgumentException refused) {
-                throw refused;
+            if (e.getCause() instanceof IllegalArgumentException rejected) {
+                throw rejected;
             }
             throw e.getCause() instanceof IOException cause
                     ? new IOException(cause.getMessage(), cause)
@@ -492,16 +505,15 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
         }
     }
 
-    /** Waits for what was handed in, syncs and stops the threads. */
+    /** Waits until all submitted writes are durable and stops the threads. */
     @Override
     public void close() throws IOException {
-        synchronized (administration) {
+        synchronized (adminLock) {
             if (closed) {
                 return;
             }
             closed = true;
-            // Behind everything that was handed in before; the background thread goes on, in case the journal waits for
-            // it.
+            // Drain first, with the background thread still running, since the journal may be waiting for it.
             CompletableFuture<Void> drained = new CompletableFuture<>();
             commit.whenDrained(drained);
             await(drained);
@@ -529,7 +541,7 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
         reserve.close();
         try (pool;
                 journal) {
-            for (GroupStorage group : groups.values()) {
+            for (ReplicaLog group : groups.values()) {
                 group.segments().close();
             }
         }

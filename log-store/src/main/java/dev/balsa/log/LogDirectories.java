@@ -22,13 +22,12 @@ import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The logs of a broker over all of its data directories. A replica belongs to the directory it was made in, for good; a new one goes
- * to the directory with the fewest, as in Kafka. Directories share nothing but the bounds of memory and open files: each has its
- * journal, its syncs and its threads.
+ * A broker's logs across all its data directories. A new replica goes to the directory with the fewest, as in Kafka,
+ * and stays there. Each directory has its own journal and threads; they share only the memory and open-file limits.
  */
 public final class LogDirectories implements LogStore {
     private final List<JournaledLogStore> stores;
-    private final Object placement = new Object();
+    private final Object placementLock = new Object();
 
     /** @param stores the one with the metadata group first */
     LogDirectories(List<JournaledLogStore> stores) throws IOException {
@@ -37,22 +36,22 @@ public final class LogDirectories implements LogStore {
     }
 
     /**
-     * Recovers all directories, side by side. The caller holds their locks ({@link DirectorySet}).
+     * Recovers all directories in parallel. The caller holds their locks ({@link DirectorySet}).
      *
      * @param directories the one with the metadata group first
-     * @param settings of one directory; memory and open files are bounds of all together
-     * @throws dev.balsa.log.journal.JournalDamagedException if something is missing that may have been acknowledged
-     * @throws IOException if a directory cannot be used; says what to do
+     * @param settings per directory, except that memory and open-file limits are totals
+     * @throws dev.balsa.log.journal.CorruptJournalException if possibly acknowledged data is missing
+     * @throws IOException if a directory cannot be used
      */
     public static LogDirectories open(FileIo io, List<Path> directories, LogStoreSettings settings) throws IOException {
         LogStoreSettings share = settings.shareOf(directories.size());
-        StoreOpening.requireDescriptors(io, share, directories.size());
+        RecoveredStore.requireFileDescriptors(io, share, directories.size());
         List<JournaledLogStore> stores = new ArrayList<>();
         List<Throwable> failures = recover(io, directories, share, stores);
         try {
             if (!failures.isEmpty()) {
-                throw failures.getFirst() instanceof IOException refused
-                        ? refused
+                throw failures.getFirst() instanceof IOException ioFailure
+                        ? ioFailure
                         : new IOException(failures.getFirst());
             }
             return new LogDirectories(stores);
@@ -63,8 +62,9 @@ public final class LogDirectories implements LogStore {
     }
 
     /**
-     * As {@link #open}, but without threads, on the caller's time: nothing happens but in {@link JournaledLogStore#turnJournal},
-     * {@link JournaledLogStore#turnBackground} and calls that wait. Lets a whole cluster run in one thread.
+     * Like {@link #open}, but without threads and on the caller's clock, so that a whole cluster can run in one thread.
+     * Work runs only in {@link JournaledLogStore#stepJournal}, {@link JournaledLogStore#stepBackground} and blocking
+     * calls.
      */
     public static LogDirectories stepped(
             FileIo io, List<Path> directories, LogStoreSettings settings, MonotonicClock clock) throws IOException {
@@ -84,11 +84,11 @@ public final class LogDirectories implements LogStore {
         }
     }
 
-    /** @return what went wrong, in the order of the directories */
+    /** @return the failures, in directory order */
     private static List<Throwable> recover(
             FileIo io, List<Path> directories, LogStoreSettings settings, List<JournaledLogStore> opened) {
         List<Future<JournaledLogStore>> recoveries;
-        // Closing waits for all of them: none may go on with a directory whose lock is given back.
+        // Closing the executor waits for all recoveries, so none outlives its directory lock.
         try (ExecutorService threads = Executors.newThreadPerTaskExecutor(
                 Thread.ofPlatform().name("balsa-recover-", 0).factory())) {
             recoveries = directories.stream()
@@ -100,25 +100,25 @@ public final class LogDirectories implements LogStore {
             switch (recovery.state()) {
                 case SUCCESS -> opened.add(recovery.resultNow());
                 case FAILED -> failures.add(recovery.exceptionNow());
-                case CANCELLED, RUNNING -> failures.add(new IOException("the start was interrupted"));
+                case CANCELLED, RUNNING -> failures.add(new IOException("startup was interrupted"));
             }
         }
         return failures;
     }
 
-    /** A copy of a replica has forgotten what the other has promised since, and nothing tells which is which. */
+    /** Rejects duplicate replicas: the stale copy lacks later votes and entries, and cannot be identified. */
     private static void requireDistinct(List<JournaledLogStore> stores) throws IOException {
-        Map<GroupId, JournaledLogStore> homes = new TreeMap<>();
+        Map<GroupId, JournaledLogStore> owners = new TreeMap<>();
         for (JournaledLogStore store : stores) {
             for (GroupLog log : store.groups()) {
                 GroupDescriptor descriptor = log.descriptor();
-                JournaledLogStore other = homes.put(descriptor.group(), store);
+                JournaledLogStore other = owners.put(descriptor.group(), store);
                 if (other != null) {
                     throw new IOException(
                             "the replica of " + descriptor.topic() + "-" + descriptor.partition() + " ("
-                                    + descriptor.group() + ") stands in " + other.directory() + " and in "
+                                    + descriptor.group() + ") exists both in " + other.directory() + " and in "
                                     + store.directory()
-                                    + ": one of them is a copy that has forgotten what the other promised. Put back the files as the"
+                                    + ": one is a stale copy that may lack votes and acknowledged entries. Restore the files as the"
                                     + " broker left them; otherwise start with empty directories and let it join as a new replica.");
                 }
             }
@@ -140,43 +140,43 @@ public final class LogDirectories implements LogStore {
 
     @Override
     public List<GroupLog> create(List<GroupDescriptor> descriptors) throws IOException {
-        synchronized (placement) {
-            Map<JournaledLogStore, List<GroupDescriptor>> placed = new LinkedHashMap<>();
-            stores.forEach(store -> placed.put(store, new ArrayList<>()));
+        synchronized (placementLock) {
+            Map<JournaledLogStore, List<GroupDescriptor>> assignments = new LinkedHashMap<>();
+            stores.forEach(store -> assignments.put(store, new ArrayList<>()));
             for (GroupDescriptor descriptor : descriptors) {
-                // Whoever tries again after a failure finds what was made before it, never a second place for it.
-                JournaledLogStore existing = home(descriptor.group());
-                JournaledLogStore store = existing == null ? placeOf(descriptor, placed) : existing;
-                Objects.requireNonNull(placed.get(store)).add(descriptor);
+                // A retry after a partial failure must reuse the existing replica, not create a second one.
+                JournaledLogStore existing = storeOf(descriptor.group());
+                JournaledLogStore store = existing == null ? chooseStore(descriptor, assignments) : existing;
+                Objects.requireNonNull(assignments.get(store)).add(descriptor);
             }
-            Map<GroupId, GroupLog> made = new TreeMap<>();
-            for (Map.Entry<JournaledLogStore, List<GroupDescriptor>> entry : placed.entrySet()) {
+            Map<GroupId, GroupLog> created = new TreeMap<>();
+            for (Map.Entry<JournaledLogStore, List<GroupDescriptor>> entry : assignments.entrySet()) {
                 for (GroupLog log : entry.getKey().create(entry.getValue())) {
-                    made.put(log.descriptor().group(), log);
+                    created.put(log.descriptor().group(), log);
                 }
             }
             return descriptors.stream()
-                    .map(descriptor -> Objects.requireNonNull(made.get(descriptor.group())))
+                    .map(descriptor -> Objects.requireNonNull(created.get(descriptor.group())))
                     .toList();
         }
     }
 
-    private JournaledLogStore placeOf(
-            GroupDescriptor descriptor, Map<JournaledLogStore, List<GroupDescriptor>> placed) {
+    private JournaledLogStore chooseStore(
+            GroupDescriptor descriptor, Map<JournaledLogStore, List<GroupDescriptor>> assignments) {
         if (descriptor.group().equals(GroupId.METADATA)) {
             return stores.getFirst();
         }
-        List<JournaledLogStore> roomy = stores.stream()
+        List<JournaledLogStore> writable = stores.stream()
                 .filter(store -> store.health().compareTo(StoreHealth.READ_ONLY) < 0)
                 .toList();
-        return (roomy.isEmpty() ? stores : roomy)
+        return (writable.isEmpty() ? stores : writable)
                 .stream()
                         .min(Comparator.comparingInt(store -> store.groupCount()
-                                + Objects.requireNonNull(placed.get(store)).size()))
+                                + Objects.requireNonNull(assignments.get(store)).size()))
                         .orElseThrow();
     }
 
-    private @Nullable JournaledLogStore home(GroupId group) {
+    private @Nullable JournaledLogStore storeOf(GroupId group) {
         for (JournaledLogStore store : stores) {
             if (store.log(group) != null) {
                 return store;
@@ -187,7 +187,7 @@ public final class LogDirectories implements LogStore {
 
     @Override
     public void drop(GroupId group) throws IOException {
-        JournaledLogStore store = home(group);
+        JournaledLogStore store = storeOf(group);
         if (store != null) {
             store.drop(group);
         }
@@ -200,24 +200,24 @@ public final class LogDirectories implements LogStore {
 
     @Override
     public LogJournal journalOf(GroupLog log) {
-        if (!(log instanceof GroupStorage group)) {
+        if (!(log instanceof ReplicaLog group)) {
             throw new IllegalArgumentException("not a log of this store: " + log);
         }
         return group.journal();
     }
 
-    /** Null if there is no such group. Any thread. */
+    /** Returns null if there is no such group. Thread-safe. */
     public @Nullable PartitionLog log(GroupId group) {
-        JournaledLogStore store = home(group);
+        JournaledLogStore store = storeOf(group);
         return store == null ? null : store.log(group);
     }
 
-    /** Logs with a range that is known to be unreadable. Any thread. */
-    public List<PartitionLog> damagedLogs() {
-        return stores.stream().flatMap(store -> store.damagedLogs().stream()).toList();
+    /** Logs with known corrupt ranges. Thread-safe. */
+    public List<PartitionLog> corruptLogs() {
+        return stores.stream().flatMap(store -> store.corruptLogs().stream()).toList();
     }
 
-    /** That of the directory that is worst off. Any thread. */
+    /** The worst health of any directory. Thread-safe. */
     public StoreHealth health() {
         return stores.stream()
                 .map(JournaledLogStore::health)
@@ -225,7 +225,7 @@ public final class LogDirectories implements LogStore {
                 .orElseThrow();
     }
 
-    /** Why a data directory failed, null while all are healthy. One that has failed ends the broker. */
+    /** The cause of a directory failure, or null while all are healthy. One failed directory stops the broker. */
     public @Nullable String failure() {
         for (JournaledLogStore store : stores) {
             String cause = store.failure();
@@ -236,7 +236,7 @@ public final class LogDirectories implements LogStore {
         return null;
     }
 
-    /** Closes all, also if one cannot be. */
+    /** Closes all stores, even if one fails to close. */
     @Override
     public void close() throws IOException {
         closeAll(stores);

@@ -3,13 +3,15 @@ package dev.balsa.log;
 import dev.balsa.log.segment.SegmentSettings;
 
 /**
- * @param journalFileBytes size of one journal file, whole blocks of 4 KiB; also the bound of one entry
- * @param journalFiles how many are kept, at least 3; the journal's bound is the product
- * @param segments how segments roll and are indexed
- * @param queueBytes writes that may wait for the journal; a host that hands in more has lost its bounds, and the store fails
- * @param memoryBytes entries kept in memory until they stand in segments; beyond it the journal waits for the segment writer
- * @param reserveBytes kept free on the disk: half of it in a file that is given away when a write has found no room, and as much
- *     beside it, below which the store is read-only; 0 for a store that learns of a full disk when it is full
+ * Settings of a log store.
+ *
+ * @param journalFileBytes size of one journal file, a multiple of 4 KiB; also limits the entry size
+ * @param journalFiles number of journal files, at least 3
+ * @param segments segment rolling and indexing
+ * @param queueBytes limit on queued writes; exceeding it means that backpressure is broken, and fails the store
+ * @param memoryBytes limit on entries not yet in segments; above it the journal waits for the segment writer
+ * @param reserveBytes reserved disk space: half is a file that is deleted when the disk fills up, half is the
+ *     free-space threshold for read-only mode; 0 disables both
  */
 public record LogStoreSettings(
         int journalFileBytes,
@@ -19,9 +21,9 @@ public record LogStoreSettings(
         long memoryBytes,
         long reserveBytes) {
     private static final long DEFAULT_RESERVE_BYTES = 64L << 20;
-    private static final int UNWRITTEN_SHARE = 8;
-    private static final int IN_PLACE_FRAME_SHARE = 64;
-    private static final int IN_PLACE_GROUP_SHARE = 8;
+    private static final int DIRTY_BYTES_DIVISOR = 8;
+    private static final int DIRECT_FRAME_DIVISOR = 64;
+    private static final int DIRECT_GROUP_DIVISOR = 8;
 
     /** 4 files of 64 MiB. */
     public static final LogStoreSettings DEFAULT = new LogStoreSettings(64 << 20, 4, SegmentSettings.DEFAULT);
@@ -38,29 +40,29 @@ public record LogStoreSettings(
         this(journalFileBytes, journalFiles, segments, 256L << 20, 128L << 20, DEFAULT_RESERVE_BYTES);
     }
 
-    /** What of segments the system may have in its memory alone: little beside the journal, which waits while a checkpoint has it written. */
-    long unwrittenBytes() {
-        return (long) journalFiles * journalFileBytes / UNWRITTEN_SHARE;
+    /** Limit on dirty segment data; small relative to the journal, which is delayed while a checkpoint flushes it. */
+    long maxDirtyBytes() {
+        return (long) journalFiles * journalFileBytes / DIRTY_BYTES_DIVISOR;
     }
 
-    /** A frame with so many bytes is large enough to spare the journal most of them. */
-    long inPlaceFrameBytes() {
-        return journalFileBytes / IN_PLACE_FRAME_SHARE;
+    /** Minimum frame size for direct-to-segment writes. */
+    long minDirectFrameBytes() {
+        return journalFileBytes / DIRECT_FRAME_DIVISOR;
     }
 
-    /** What a group has to bring to such a frame, or a sync of its own would cost more than it saves. */
-    long inPlaceGroupBytes() {
-        return inPlaceFrameBytes() / IN_PLACE_GROUP_SHARE;
+    /** Minimum bytes of one group in such a frame; below that, the extra fsync costs more than it saves. */
+    long minDirectGroupBytes() {
+        return minDirectFrameBytes() / DIRECT_GROUP_DIVISOR;
     }
 
-    /** Of one group's entries that stand in no checkpoint and no journal file: as much as fills one, since the next start reads them. */
-    long maxPlacedBytes() {
+    /** Limit on a group's direct-to-segment bytes since its last checkpoint, which recovery has to read. */
+    long maxDirectBytes() {
         return journalFileBytes;
     }
 
-    /** What one of so many directories gets of the bounds that hold for all of them. */
+    /** Divides the broker-wide limits among the directories. */
     LogStoreSettings shareOf(int directories) {
-        // Not of the queue: one directory may be handed all that a host has, and to have too much there is the end.
+        // The queue limit is not divided: one directory may receive all writes, and an overflow is fatal.
         return new LogStoreSettings(
                 journalFileBytes,
                 journalFiles,

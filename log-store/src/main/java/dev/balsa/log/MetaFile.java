@@ -13,9 +13,9 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file {@code meta} of a group's directory, which says whose segments stand there: magic u32 "BMT1", length u32 of the
- * file, group u64, descriptor as in the journal, CRC32C u32 over all before it. Big-endian. The journal is what decides
- * which groups exist; this file only keeps a directory from being taken for another one's.
+ * The {@code meta} file that names the group owning a directory. Big-endian: magic u32 "BMT1", file length u32, group
+ * u64, descriptor as in the journal, CRC32C u32 of all preceding bytes. The journal decides which groups exist; this
+ * file only detects a directory of another group.
  */
 final class MetaFile {
     private static final String NAME = "meta";
@@ -25,7 +25,7 @@ final class MetaFile {
 
     private MetaFile() {}
 
-    /** Writes it anew. Not durable before {@link #force}. */
+    /** Replaces the file. Not durable before {@link #force}. */
     static void write(FileIo io, Path directory, GroupDescriptor descriptor) throws IOException {
         int size = FIXED_BYTES + DescriptorCodec.descriptorSize(descriptor);
         ByteBuffer out = ByteBuffer.allocate(size);
@@ -39,7 +39,7 @@ final class MetaFile {
         }
     }
 
-    /** Makes file and name durable. */
+    /** Fsyncs the file and its directory. */
     static void force(FileIo io, Path directory) throws IOException {
         try (FileHandle file = io.open(directory.resolve(NAME))) {
             file.force();
@@ -47,7 +47,7 @@ final class MetaFile {
         io.syncDirectory(directory);
     }
 
-    /** What it says; null if there is none or it is not intact. */
+    /** Returns the descriptor, or null if the file is missing or corrupt. */
     static @Nullable GroupDescriptor read(FileIo io, Path directory) throws IOException {
         Path path = directory.resolve(NAME);
         if (!io.exists(path)) {
@@ -72,7 +72,7 @@ final class MetaFile {
         }
         try {
             in.position(8).limit(size - 4);
-            return DescriptorCodec.takeDescriptor(new GroupId(in.getLong()), in);
+            return DescriptorCodec.readDescriptor(new GroupId(in.getLong()), in);
         } catch (IllegalArgumentException | BufferUnderflowException e) {
             return null;
         }

@@ -4,32 +4,31 @@ import dev.balsa.log.entry.StoredEntries;
 import dev.balsa.raft.runtime.GroupLog;
 import java.io.IOException;
 
-/** A group's log with what only the log store and its readers know: offsets and timestamps. */
+/** A Raft log that can also be read by offset and timestamp. */
 public interface PartitionLog extends GroupLog {
-    /** Offset of the oldest record that has not been given up. Any thread. */
+    /** The log start offset. Thread-safe. */
     long startOffset();
 
-    /** Entries up to here stand in segments. Any thread. */
+    /** Index of the last entry in segments. Thread-safe. */
     long storedIndex();
 
-    /** Offset after the last record in segments. Any thread. */
+    /** Offset after the last record in segments. Thread-safe. */
     long storedOffset();
 
     /**
-     * Reads from segments (possibly also what was given up, as long as it is there): entries from the one that holds {@code offset} on, control entries included, up to {@code maxBytes} but
-     * at least one. Empty when {@code offset} is at or beyond {@link #storedOffset}. Close them when their bytes are used: later reads take
-     * their memory. Blocks; any thread.
+     * Reads from segments, starting with the entry that contains {@code offset}: up to {@code maxBytes} but at least
+     * one entry, including control entries. Data below the log start stays readable until deleted. The result is empty
+     * at or beyond {@link #storedOffset}; close it to recycle its buffers. Blocks; thread-safe.
      *
-     * @throws IOException if the range cannot be read or is corrupt
+     * @throws IOException if the range is unreadable or corrupt
      */
     StoredEntries readFromOffset(long offset, int maxBytes) throws IOException;
 
     /**
-     * Base offset of the first stored batch that ends behind {@code fromOffset} and has a record of at least this timestamp, -1 if
-     * there is none. Blocks; any thread.
+     * Base offset of the first stored batch that ends after {@code fromOffset} and has a record with at least this
+     * timestamp, or -1. Blocks; thread-safe.
      */
     long offsetForTimestamp(long timestampMs, long fromOffset) throws IOException;
 
-    /** Retention and the start of the log. */
-    LogUpkeep upkeep();
+    LogMaintenance maintenance();
 }

@@ -2,7 +2,7 @@ package dev.balsa.log;
 
 import dev.balsa.log.journal.Journal;
 import dev.balsa.log.journal.JournalRecord;
-import dev.balsa.log.segment.SegmentAnchor;
+import dev.balsa.log.segment.LogPrefix;
 import dev.balsa.raft.core.Persist;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryKind;
@@ -11,31 +11,36 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A write on its way into the journal, possibly in several frames if it is larger than one should be. */
+/** A write queued for the journal. A large write is split across several frames. */
 final class PendingWrite {
-    /** What of a write one frame takes: everything before the entries or nothing of it, and a range of the entries. */
-    record Part(PendingWrite of, boolean head, List<Entry> entries, boolean last) {
-        /** Entries that follow those before them, and nothing else. */
+    /**
+     * The portion of a write in one frame: a range of entries and, if {@code head}, the reset, hard state and
+     * truncation.
+     */
+    record Part(PendingWrite pending, boolean head, List<Entry> entries, boolean last) {
         boolean onlyAppends() {
-            return !head || (of.restart == null && of.write.truncateFrom() == 0 && of.write.hardState() == null);
+            return !head
+                    || (pending.reset == null
+                            && pending.write.truncateFrom() == 0
+                            && pending.write.hardState() == null);
         }
     }
 
     private static final int RECORD_OVERHEAD = 64;
 
-    private final GroupStorage group;
+    private final ReplicaLog group;
     private final Persist write;
     private final StoreWriter writer;
     private final long ticket;
     private final long sizeBytes;
     private final boolean holdsData;
-    private final @Nullable SegmentAnchor restart;
+    private final @Nullable LogPrefix reset;
     private int takenEntries;
     private boolean headTaken;
 
-    /** @param restart where the log begins anew before anything else of the write, null if it does not */
-    PendingWrite(GroupStorage group, Persist write, StoreWriter writer, long ticket, @Nullable SegmentAnchor restart) {
-        this.restart = restart;
+    /** @param reset the point to which the log is reset before the rest of the write, or null */
+    PendingWrite(ReplicaLog group, Persist write, StoreWriter writer, long ticket, @Nullable LogPrefix reset) {
+        this.reset = reset;
         this.group = group;
         this.write = write;
         this.writer = writer;
@@ -50,18 +55,20 @@ final class PendingWrite {
         this.holdsData = data;
     }
 
-    /** Where the log begins anew, null if it goes on. */
+    /** The point to which the log is reset, or null. */
     @Nullable
-    SegmentAnchor restart() {
-        return restart;
+    LogPrefix reset() {
+        return reset;
     }
 
-    /** Whether any entry brings records; the others are the business of Raft, and go on when data must not. */
+    /**
+     * Whether the write has data entries. Other writes are Raft control traffic, which continues when data is blocked.
+     */
     boolean holdsData() {
         return holdsData;
     }
 
-    GroupStorage group() {
+    ReplicaLog group() {
         return group;
     }
 
@@ -81,8 +88,7 @@ final class PendingWrite {
         return sizeBytes;
     }
 
-    /** What has not been taken yet. */
-    Part rest() {
+    Part remaining() {
         List<Entry> all = write.entries();
         return new Part(this, !headTaken, takenEntries == 0 ? all : all.subList(takenEntries, all.size()), true);
     }
@@ -107,12 +113,12 @@ final class PendingWrite {
         takenEntries += part.entries().size();
     }
 
-    /** Truncation, hard state, entries: the order in which they become durable within one write. */
+    /** Returns the part's records in replay order: reset or hard state, truncation, entries. */
     static List<JournalRecord> records(Part part) {
-        var group = part.of().group.descriptor().group();
-        Persist write = part.of().write;
-        if (part.of().group.isDropped()) {
-            // They would be void; the loop still hears of its ticket.
+        var group = part.pending().group.descriptor().group();
+        Persist write = part.pending().write;
+        if (part.pending().group.isDropped()) {
+            // The records would be ignored, but the ticket is still acknowledged.
             return List.of();
         }
         if (part.onlyAppends()) {
@@ -121,12 +127,12 @@ final class PendingWrite {
         List<JournalRecord> records = new ArrayList<>(3);
         if (part.head()) {
             HardState state = write.hardState();
-            SegmentAnchor restart = part.of().restart;
-            if (restart != null) {
-                // All earlier writes of the group are in earlier frames, so what it has durably is what it has.
-                GroupStorage of = part.of().group;
+            LogPrefix reset = part.pending().reset;
+            if (reset != null) {
+                // All earlier writes of the group are in earlier frames, so its durable hard state is current.
+                ReplicaLog log = part.pending().group;
                 records.add(
-                        new JournalRecord.Restarted(of.descriptor(), state == null ? of.hardState() : state, restart));
+                        new JournalRecord.LogReset(log.descriptor(), state == null ? log.hardState() : state, reset));
             } else if (state != null) {
                 records.add(new JournalRecord.HardStateSet(group, state));
             }

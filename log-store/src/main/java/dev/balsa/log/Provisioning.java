@@ -140,7 +140,7 @@ public final class Provisioning {
             }
             io.syncDirectory(path);
             Identity present = isFormatted(path) ? DataDirectory.readIdentity(io, path) : null;
-            if (present != null && present.isOfSameBroker(next)) {
+            if (present != null && present.isSameBroker(next)) {
                 unused.remove(present.directory());
             } else {
                 remaining.add(path);
@@ -159,7 +159,7 @@ public final class Provisioning {
 
     private void moveContents(Path from, Path to) throws IOException {
         for (String name : io.list(from)) {
-            if (!DataDirectory.HARMLESS.contains(name)) {
+            if (!DataDirectory.IGNORED_FILES.contains(name)) {
                 io.rename(from.resolve(name), to.resolve(name));
             }
         }
@@ -180,7 +180,7 @@ public final class Provisioning {
             try {
                 DataDirectory.requireFormattable(io, path);
             } catch (AccessDeniedException e) {
-                throw DataDirectory.denied(path, e);
+                throw DataDirectory.accessDenied(path, e);
             }
         }
     }
@@ -246,7 +246,7 @@ public final class Provisioning {
                 lockFrom(index + 1, change);
             }
         } catch (AccessDeniedException e) {
-            throw DataDirectory.denied(path, e);
+            throw DataDirectory.accessDenied(path, e);
         }
     }
 

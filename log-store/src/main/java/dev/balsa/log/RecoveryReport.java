@@ -1,20 +1,20 @@
 package dev.balsa.log;
 
-import dev.balsa.log.journal.JournalDamage;
-import dev.balsa.log.segment.DamagedRange;
+import dev.balsa.log.journal.JournalCorruption;
+import dev.balsa.log.segment.CorruptRange;
 import java.nio.file.Path;
 import java.util.List;
 
 /**
- * What opening a store has found and done; for the log of the broker.
+ * Summary of a store's recovery, for the broker's log.
  *
- * @param groups that exist
- * @param frames of the journal that were replayed
- * @param tornFrame whether the last write before a crash was cut; it was never acknowledged
- * @param storedEntries written to segments again from the journal
- * @param orphans directories of no group, moved there; Balsa never deletes them
- * @param journalDamage frames that are lost and that no group needs; they are over with the next checkpoints
- * @param segmentDamage ranges of committed entries that cannot be read; reads that reach them fail
+ * @param groups number of groups recovered
+ * @param frames number of journal frames replayed
+ * @param tornFrame whether a torn, unacknowledged last write was discarded
+ * @param storedEntries entries restored from the journal to segments
+ * @param orphans new paths of directories that belong to no group; Balsa never deletes them
+ * @param journalCorruption lost frames that no group needs; later checkpoints discard them
+ * @param segmentCorruption unreadable ranges of committed entries; reads that reach them fail
  */
 public record RecoveryReport(
         int groups,
@@ -22,11 +22,11 @@ public record RecoveryReport(
         boolean tornFrame,
         long storedEntries,
         List<Path> orphans,
-        List<JournalDamage> journalDamage,
-        List<DamagedRange> segmentDamage) {
+        List<JournalCorruption> journalCorruption,
+        List<CorruptRange> segmentCorruption) {
     public RecoveryReport {
-        segmentDamage = List.copyOf(segmentDamage);
+        segmentCorruption = List.copyOf(segmentCorruption);
         orphans = List.copyOf(orphans);
-        journalDamage = List.copyOf(journalDamage);
+        journalCorruption = List.copyOf(journalCorruption);
     }
 }

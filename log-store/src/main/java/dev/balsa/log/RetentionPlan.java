@@ -4,11 +4,11 @@ import dev.balsa.log.segment.SegmentExtent;
 import java.util.List;
 
 /**
- * What the leader of a partition should propose for its retention. Only a committed entry does anything, so that all replicas
- * do the same; whoever proposes twice does no harm.
+ * The retention entries that a partition leader should propose. They take effect on commit, so all replicas act alike,
+ * and duplicates are harmless.
  *
- * @param rollSegmentBytes payload of an entry of kind ROLL; 0 for a plain one, -1 for none
- * @param logStartOffset payload of an entry of kind LOG_START, -1 for none
+ * @param rollSegmentBytes payload of a ROLL entry; 0 for a plain roll, -1 for none
+ * @param logStartOffset payload of a LOG_START entry, -1 for none
  */
 public record RetentionPlan(long rollSegmentBytes, long logStartOffset) {
     public static final long NONE = -1;
@@ -24,14 +24,14 @@ public record RetentionPlan(long rollSegmentBytes, long logStartOffset) {
     }
 
     /**
-     * @param extents of all segments, oldest first, the active one last
-     * @param segmentBytesInForce what segments end at now
+     * @param extents all segments, oldest first, the active one last
+     * @param effectiveSegmentBytes the current roll size
      */
     static RetentionPlan of(
             List<SegmentExtent> extents,
             RetentionPolicy policy,
             long logStartOffset,
-            long segmentBytesInForce,
+            long effectiveSegmentBytes,
             long nowMs) {
         if (extents.isEmpty()) {
             return NOTHING;
@@ -39,18 +39,18 @@ public record RetentionPlan(long rollSegmentBytes, long logStartOffset) {
         SegmentExtent active = extents.getLast();
         boolean isAged = active.holdsRecord()
                 && (nowMs - active.firstAppendTimeMs() >= policy.segmentMs() || isExpired(active, policy, nowMs));
-        long roll = policy.segmentBytes() != segmentBytesInForce ? policy.segmentBytes() : isAged ? 0 : NONE;
+        long roll = policy.segmentBytes() != effectiveSegmentBytes ? policy.segmentBytes() : isAged ? 0 : NONE;
         long start = start(extents, policy, nowMs);
         return new RetentionPlan(roll, start > logStartOffset ? start : NONE);
     }
 
-    /** The active segment never goes: the newest record of a log tells more than none. It rolls first when it has expired. */
+    /** Computes the new log start offset. The active segment is never deleted; once expired, it is rolled first. */
     private static long start(List<SegmentExtent> extents, RetentionPolicy policy, long nowMs) {
         long total = extents.stream().mapToLong(SegmentExtent::sizeBytes).sum();
         long start = extents.getFirst().baseOffset();
         for (SegmentExtent extent : extents.subList(0, extents.size() - 1)) {
-            boolean isTooMuch = policy.retentionBytes() >= 0 && total - extent.sizeBytes() >= policy.retentionBytes();
-            if (!isTooMuch && !isExpired(extent, policy, nowMs)) {
+            boolean exceedsSize = policy.retentionBytes() >= 0 && total - extent.sizeBytes() >= policy.retentionBytes();
+            if (!exceedsSize && !isExpired(extent, policy, nowMs)) {
                 break;
             }
             total -= extent.sizeBytes();

@@ -1,12 +1,12 @@
 package dev.balsa.log;
 
 /**
- * How long a partition's records are kept and when its segments end, as its topic says.
+ * A topic's retention and segment rolling settings.
  *
- * @param retentionMs records older than this may go, by append time; -1 for never
- * @param retentionBytes the oldest segments may go while the others hold so much; -1 for never
- * @param segmentBytes a segment ends before it would get larger
- * @param segmentMs a segment ends when its first entry is so old
+ * @param retentionMs records older than this, by append time, may be deleted; -1 for unlimited
+ * @param retentionBytes the oldest segments may be deleted while at least this many bytes remain; -1 for unlimited
+ * @param segmentBytes a segment rolls before it would exceed this size
+ * @param segmentMs a segment rolls when its first entry reaches this age
  */
 public record RetentionPolicy(long retentionMs, long retentionBytes, long segmentBytes, long segmentMs) {
     public static final long UNLIMITED = -1;

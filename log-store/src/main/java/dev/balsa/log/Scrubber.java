@@ -13,58 +13,59 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
- * Reads all segments again, slowly, so that rot is found while the other replicas are still well. Begins when the store is opened,
- * so that what happened while it was closed is found soon. Background thread, except for {@link #suspect}.
+ * Verifies all segments at a throttled rate, to find corruption while other replicas can still repair it. The first
+ * pass starts when the store opens, to catch offline corruption early. Background thread only, except for {@link
+ * #requestScrub}.
  */
 final class Scrubber {
     private static final int STEP_BYTES = 256 << 10;
     private static final long BYTES_PER_SECOND = 5 << 20;
-    /** Somebody waits for it to be repaired. */
+    /** Rate for logs with a failed read, where a reader is waiting for the repair. */
     private static final long URGENT_BYTES_PER_SECOND = 64 << 20;
 
     private static final long PASS_NANOS = TimeUnit.HOURS.toNanos(1);
 
-    private final Supplier<Collection<GroupStorage>> groups;
-    private final Queue<GroupStorage> suspects = new ConcurrentLinkedQueue<>();
-    private final Deque<GroupStorage> pass = new ArrayDeque<>();
-    /** Those of the pass in which something could not be read. */
-    private final Set<GroupStorage> urgent = new HashSet<>();
+    private final Supplier<Collection<ReplicaLog>> groups;
+    private final Queue<ReplicaLog> suspects = new ConcurrentLinkedQueue<>();
+    private final Deque<ReplicaLog> pass = new ArrayDeque<>();
+    /** Groups in this pass that had a failed read. */
+    private final Set<ReplicaLog> urgent = new HashSet<>();
 
     private final AtomicLong readBytes = new AtomicLong();
     private final AtomicLong passes = new AtomicLong();
     private long nextNanos;
-    private boolean hasBegun;
+    private boolean passStarted;
 
-    Scrubber(Supplier<Collection<GroupStorage>> groups, long startedNanos) {
+    Scrubber(Supplier<Collection<ReplicaLog>> groups, long startedNanos) {
         this.groups = groups;
         this.nextNanos = startedNanos;
     }
 
-    /** Any thread. */
-    void suspect(GroupStorage group) {
+    /** Thread-safe. */
+    void requestScrub(ReplicaLog group) {
         suspects.add(group);
     }
 
-    /** Read again since the store was opened. Any thread. */
+    /** Bytes scrubbed since the store was opened. Thread-safe. */
     long readBytes() {
         return readBytes.get();
     }
 
-    /** How often all segments have been read again. Any thread. */
+    /** Number of completed passes. Thread-safe. */
     long passes() {
         return passes.get();
     }
 
-    /** Goes on if it is time; returns nanoseconds until it is. */
+    /** Scrubs one chunk if due; returns nanoseconds until the next. */
     long step(long nowNanos) throws IOException {
-        for (GroupStorage group = suspects.poll(); group != null; group = suspects.poll()) {
+        for (ReplicaLog group = suspects.poll(); group != null; group = suspects.poll()) {
             if (!urgent.add(group)) {
                 continue;
             }
             pass.remove(group);
             pass.addFirst(group);
-            if (!group.isDropped() && group.restartAt() == null) {
-                group.segments().beginScrub();
+            if (!group.isDropped() && group.pendingReset() == null) {
+                group.segments().restartScrub();
             }
             nextNanos = nowNanos;
         }
@@ -72,24 +73,24 @@ final class Scrubber {
         if (wait > 0) {
             return wait;
         }
-        if (pass.isEmpty() && !hasBegun) {
-            hasBegun = true;
+        if (pass.isEmpty() && !passStarted) {
+            passStarted = true;
             pass.addAll(groups.get());
         }
-        GroupStorage group = pass.peekFirst();
+        ReplicaLog group = pass.peekFirst();
         if (group == null) {
-            hasBegun = false;
+            passStarted = false;
             passes.incrementAndGet();
             nextNanos = nowNanos + PASS_NANOS;
             return PASS_NANOS;
         }
-        long bytes = group.isDropped() || group.restartAt() != null
+        long bytes = group.isDropped() || group.pendingReset() != null
                 ? 0
                 : group.segments().scrub(STEP_BYTES);
         readBytes.addAndGet(bytes);
         if (bytes == 0) {
             pass.removeFirst();
-            group.scrubbed();
+            group.onScrubbed();
             urgent.remove(group);
         }
         long bytesPerSecond = urgent.contains(group) ? URGENT_BYTES_PER_SECOND : BYTES_PER_SECOND;

@@ -1,7 +1,7 @@
 package dev.balsa.log;
 
 import dev.balsa.log.file.DiskFull;
-import dev.balsa.log.segment.SegmentAnchor;
+import dev.balsa.log.segment.LogPrefix;
 import dev.balsa.raft.log.Entry;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -11,33 +11,36 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BooleanSupplier;
 
 /**
- * Moves entries that are committed and durable here from memory to segments: lazily, so that one write takes many, and
- * without a sync, since the journal has them. Background thread, except for {@link #add} and {@link #isBehind}.
+ * Moves committed, locally durable entries from memory to segments. Writes are batched and need no immediate fsync,
+ * since the journal has the entries. Background thread only, except for {@link #add} and {@link #hasBacklog}.
  */
 final class SegmentWriter {
-    /** Entries wait so long for company. */
+    /** Linger time between rounds. */
     static final long ROUND_NANOS = 50_000_000L;
-    /** A group with so many bytes in memory is served at once. */
+    /** A group with this many bytes in memory triggers a round immediately. */
     static final long URGENT_BYTES = 128 << 10;
 
     private static final long BATCH_BYTES = 1 << 20;
-    /** Forced after so many bytes, so that a checkpoint or a roll is never a long burst of writes. Those that were placed are on disk already. */
+    /**
+     * A group is fsynced after this many bytes, so that a checkpoint or roll never causes a long write burst.
+     * Direct-to-segment writes are already durable and do not count.
+     */
     private static final long UNFORCED_BYTES = 4 << 20;
 
-    /** What storing leads to and others have to do. */
-    interface Upkeep {
-        /** Begins the group's segments anew. */
-        void begin(GroupStorage group, SegmentAnchor anchor) throws IOException;
+    /** Follow-up work that the store performs for the segment writer. */
+    interface Callbacks {
+        /** Replaces the group's segments by an empty log that follows the prefix. */
+        void resetSegments(ReplicaLog group, LogPrefix prefix) throws IOException;
 
-        /** Has the group's state written to the journal soon. */
-        void checkpoint(GroupStorage group);
+        /** Schedules a state record for the group. */
+        void requestCheckpoint(ReplicaLog group);
     }
 
-    private final Upkeep upkeep;
+    private final Callbacks callbacks;
     private final BooleanSupplier readOnly;
-    private final EarlyWriting earlyWriting;
-    private final long maxPlacedBytes;
-    private final Queue<GroupStorage> waiting = new ConcurrentLinkedQueue<>();
+    private final WritebackLimiter writeback;
+    private final long maxDirectBytes;
+    private final Queue<ReplicaLog> waiting = new ConcurrentLinkedQueue<>();
     private volatile boolean urgent;
     private long nextRoundNanos;
     private long storedBatches;
@@ -46,15 +49,15 @@ final class SegmentWriter {
     /**
      * @param readOnly whether the disk is full
      */
-    SegmentWriter(Upkeep upkeep, BooleanSupplier readOnly, LogStoreSettings settings) {
-        this.upkeep = upkeep;
+    SegmentWriter(Callbacks callbacks, BooleanSupplier readOnly, LogStoreSettings settings) {
+        this.callbacks = callbacks;
         this.readOnly = readOnly;
-        this.earlyWriting = new EarlyWriting(settings.unwrittenBytes());
-        this.maxPlacedBytes = settings.maxPlacedBytes();
+        this.writeback = new WritebackLimiter(settings.maxDirtyBytes());
+        this.maxDirectBytes = settings.maxDirectBytes();
     }
 
-    /** Notes that the group may have something to store; true if it should not wait for the next round. */
-    boolean add(GroupStorage group) {
+    /** Queues a group that may have entries to store; returns true if a round should start immediately. */
+    boolean add(ReplicaLog group) {
         if (!group.awaitsStore.get() && group.awaitsStore.compareAndSet(false, true)) {
             waiting.add(group);
         }
@@ -65,8 +68,8 @@ final class SegmentWriter {
         return false;
     }
 
-    /** The next round is now. */
-    void hurry() {
+    /** Makes the next round due immediately. */
+    void expedite() {
         urgent = true;
     }
 
@@ -74,21 +77,21 @@ final class SegmentWriter {
         return readOnly.getAsBoolean();
     }
 
-    /** Lists of entries that have left memory. Background thread. */
+    /** Number of entry batches moved to segments. */
     long storedBatches() {
         return storedBatches;
     }
 
-    /** Begun so far. Background thread. */
+    /** Number of rounds started. */
     long rounds() {
         return rounds;
     }
 
-    boolean isBehind() {
+    boolean hasBacklog() {
         return !waiting.isEmpty();
     }
 
-    /** One round over the groups that wait, if it is due; returns the time until the next one. */
+    /** Runs a round over the queued groups if due; returns nanoseconds until the next. */
     long runOnce(long nowNanos) throws IOException {
         long wait = nextRoundNanos - nowNanos;
         if (waiting.isEmpty()) {
@@ -103,43 +106,42 @@ final class SegmentWriter {
         return ROUND_NANOS;
     }
 
-    /** Stores whatever can be stored now. */
+    /** Stores the eligible entries of all queued groups. */
     void storeAll() throws IOException {
         rounds++;
-        List<GroupStorage> refused = new ArrayList<>();
+        List<ReplicaLog> retries = new ArrayList<>();
         IOException full = null;
-        for (GroupStorage group = waiting.poll(); group != null; group = waiting.poll()) {
-            // Cleared before looking: what comes after this look adds the group anew.
+        for (ReplicaLog group = waiting.poll(); group != null; group = waiting.poll()) {
+            // Clear first, so that a concurrent commit requeues the group.
             group.awaitsStore.set(false);
             if (!group.isDropped() && !group.statePending) {
                 try {
                     store(group);
                 } catch (IOException failed) {
-                    full = DiskFull.required(failed);
-                    refused.add(group);
+                    full = DiskFull.rethrowUnlessFull(failed);
+                    retries.add(group);
                 }
             }
         }
-        // A full disk ends; no group must be forgotten meanwhile, and none wait behind another one that needs more
-        // room.
-        refused.forEach(this::add);
+        // A full disk is temporary. Requeue after the loop, so that a failing group does not block the others.
+        retries.forEach(this::add);
         if (full != null) {
             throw full;
         }
     }
 
-    /** Stores what can be stored of one group. Whoever makes more storable later calls {@link #add}. */
-    void store(GroupStorage group) throws IOException {
-        SegmentAnchor anchor = group.restartAt();
-        if (anchor != null) {
-            upkeep.begin(group, anchor);
-            earlyWriting.forget(group);
+    /** Stores one group's eligible entries. Call {@link #add} when more become eligible. */
+    void store(ReplicaLog group) throws IOException {
+        LogPrefix prefix = group.pendingReset();
+        if (prefix != null) {
+            callbacks.resetSegments(group, prefix);
+            writeback.forget(group);
         }
-        if (readOnly.getAsBoolean() && group.unforcedBytes + group.placedBytes > 0) {
+        if (readOnly.getAsBoolean() && group.unforcedBytes + group.directBytes > 0) {
             force(group);
         }
-        // Here and not with the next sync, which may be far off: a new leader would write past the memory until then.
-        group.segments().serveReaders(group.servesReaders);
+        // Do not defer this to the next fsync: until then a new leader would keep bypassing the page cache.
+        group.segments().setServesReaders(group.servesReaders);
         EntryTail.Front front = group.storable(BATCH_BYTES);
         while (!front.entries().isEmpty()) {
             move(group, front);
@@ -147,13 +149,13 @@ final class SegmentWriter {
             for (Entry entry : front.entries()) {
                 bytes += entry.sizeBytes();
             }
-            if (front.arePlaced()) {
-                group.placedBytes += bytes;
+            if (front.areDirect()) {
+                group.directBytes += bytes;
             } else {
                 group.unforcedBytes += bytes;
-                earlyWriting.stored(group, bytes);
+                writeback.onStored(group, bytes);
             }
-            // On a full disk what still has to be written for a checkpoint is written while there is room for it.
+            // On a nearly full disk, write the files that a checkpoint needs while there is still space.
             if (group.unforcedBytes >= UNFORCED_BYTES || readOnly.getAsBoolean()) {
                 force(group);
             }
@@ -164,40 +166,41 @@ final class SegmentWriter {
             force(group);
         }
         group.reportStart();
-        if (group.awaitsCheckpointToRetire() || awaitsCheckpointToPlace(group)) {
-            upkeep.checkpoint(group);
+        if (group.awaitsCheckpointToRetire() || needsCheckpointForDirectWrites(group)) {
+            callbacks.requestCheckpoint(group);
         }
     }
 
-    /** So much was written to segments directly that the next start should not have to read it, or only a checkpoint lets that go on. */
-    private boolean awaitsCheckpointToPlace(GroupStorage group) {
+    /**
+     * Whether recovery would have to read too many direct writes, or a roll has disabled them until the next
+     * checkpoint.
+     */
+    private boolean needsCheckpointForDirectWrites(ReplicaLog group) {
         boolean isNewSegment = group.segments().end().segmentBaseOffset()
                 != group.checkpointed().baseOffset();
-        return group.placedBytes >= maxPlacedBytes || (group.placedBytes > 0 && isNewSegment);
+        return group.directBytes >= maxDirectBytes || (group.directBytes > 0 && isNewSegment);
     }
 
-    private void move(GroupStorage group, EntryTail.Front front) throws IOException {
+    private void move(ReplicaLog group, EntryTail.Front front) throws IOException {
         try {
             front.moveTo(group.segments());
         } finally {
-            // Also when only some of them found room: what is in segments must leave the tail, or it would be stored
-            // twice.
+            // Even after a partial write, stored entries must leave the tail, or they would be stored twice.
             long end = group.segments().end().lastIndex();
             if (end >= front.entries().getFirst().index()) {
-                group.stored(end);
+                group.onStored(end);
                 storedBatches++;
             }
         }
     }
 
-    void force(GroupStorage group) throws IOException {
+    void force(ReplicaLog group) throws IOException {
         group.segments().force();
         group.unforcedBytes = 0;
-        earlyWriting.forget(group);
+        writeback.forget(group);
     }
 
-    /** Nothing is left of it. */
-    void removed(GroupStorage group) {
-        earlyWriting.forget(group);
+    void onRemoved(ReplicaLog group) {
+        writeback.forget(group);
     }
 }

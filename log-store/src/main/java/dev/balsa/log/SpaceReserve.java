@@ -9,18 +9,18 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sees to it that the store is told to stop before the disk is full, and that what it has taken by then finds room: a file
- * of zeros that is deleted when a write has failed for want of space, and written again when there is plenty. Where a quota counts,
- * the file system tells nothing of it, so after such a failure only what could be written proves that there is room again.
- * Background thread, except for {@link #isReadOnly}.
+ * Makes the store read-only before the disk is full, and reserves space for writes already accepted. The reserve is a
+ * zero-filled file, deleted on a disk-full error and recreated when space is plentiful. Reported free space ignores
+ * quotas, so after such an error only a successful write proves that space is back. Background thread only, except for
+ * {@link #isReadOnly}.
  */
 final class SpaceReserve {
     static final String NAME = "balsa.reserve";
 
-    private static final long LOOK_NANOS = 250_000_000L;
-    private static final long PROOF_RETRY_NANOS = 2_000_000_000L;
+    private static final long CHECK_INTERVAL_NANOS = 250_000_000L;
+    private static final long PROBE_RETRY_NANOS = 2_000_000_000L;
     private static final int STEP_BYTES = 4 << 20;
-    /** While nobody can write anything else, there is no reason to be slow about it. */
+    /** Larger steps while read-only, since no other writes compete for the disk. */
     private static final int READ_ONLY_STEP_BYTES = 8 << 20;
 
     private final FileIo io;
@@ -30,14 +30,14 @@ final class SpaceReserve {
 
     private @Nullable FileHandle growing;
     private long writtenBytes;
-    private boolean isWhole;
-    private boolean hasLooked;
-    private boolean mustProve;
-    private long nextLookNanos;
-    private long nextProofNanos;
+    private boolean isAllocated;
+    private boolean hasChecked;
+    private boolean needsProbe;
+    private long nextCheckNanos;
+    private long nextProbeNanos;
     private volatile boolean readOnly;
 
-    /** @param reserveBytes size of the file, and of the space beside it below which the store is read-only; 0 for neither */
+    /** @param reserveBytes size of the file, and also the free-space threshold for read-only mode; 0 disables both */
     SpaceReserve(FileIo io, Path directory, long reserveBytes) {
         this.io = io;
         this.directory = directory;
@@ -46,67 +46,66 @@ final class SpaceReserve {
     }
 
     /**
-     * Gives the reserve away if a start would not find the room that it needs: what is taken from the journal again has to be stored, and
-     * a journal without a spare file needs one. The store is read-only then until there is room for all.
+     * Deletes the reserve if free space is low: recovery must write replayed entries and may need a new journal file.
+     * The store then stays read-only until the reserve is restored.
      */
-    static void makeRoomToStart(FileIo io, Path directory, long reserveBytes) throws IOException {
+    static void releaseForStartup(FileIo io, Path directory, long reserveBytes) throws IOException {
         if (reserveBytes > 0 && io.usableBytes(directory) < reserveBytes) {
             io.delete(directory.resolve(NAME));
         }
     }
 
-    /** Any thread. */
+    /** Thread-safe. */
     boolean isReadOnly() {
         return readOnly;
     }
 
-    /** A write has failed for want of space: gives the reserve away, so that what was taken can be brought in order. */
-    void exhausted(long nowNanos) throws IOException {
+    /** Enters read-only mode and deletes the reserve, so that accepted writes can complete. */
+    void onDiskFull(long nowNanos) throws IOException {
         readOnly = true;
-        mustProve = true;
-        nextProofNanos = nowNanos + PROOF_RETRY_NANOS;
+        needsProbe = true;
+        nextProbeNanos = nowNanos + PROBE_RETRY_NANOS;
         stopGrowing();
-        isWhole = false;
+        isAllocated = false;
         io.delete(path);
     }
 
-    /** Looks at the disk now and then; returns nanoseconds until the next look. */
+    /** Checks free space if due; returns nanoseconds until the next check. */
     long step(long nowNanos) throws IOException {
         if (reserveBytes == 0 && !readOnly) {
             return Long.MAX_VALUE;
         }
-        long wait = nextLookNanos - nowNanos;
-        if (hasLooked && wait > 0 && wait <= LOOK_NANOS) {
+        long wait = nextCheckNanos - nowNanos;
+        if (hasChecked && wait > 0 && wait <= CHECK_INTERVAL_NANOS) {
             return wait;
         }
-        if (!hasLooked) {
-            hasLooked = true;
-            isWhole = sizeOnDisk() >= reserveBytes;
+        if (!hasChecked) {
+            hasChecked = true;
+            isAllocated = sizeOnDisk() >= reserveBytes;
         }
-        look(io.usableBytes(directory), nowNanos);
-        nextLookNanos = nowNanos + LOOK_NANOS;
-        return LOOK_NANOS;
+        check(io.usableBytes(directory), nowNanos);
+        nextCheckNanos = nowNanos + CHECK_INTERVAL_NANOS;
+        return CHECK_INTERVAL_NANOS;
     }
 
-    private void look(long usableBytes, long nowNanos) throws IOException {
+    private void check(long usableBytes, long nowNanos) throws IOException {
         if (usableBytes < reserveBytes) {
             readOnly = true;
             stopGrowing();
-        } else if (!isWhole && (growing != null || mayBegin(usableBytes, nowNanos))) {
-            // One step a look: a broker that starts has better use for the disk.
+        } else if (!isAllocated && (growing != null || canAllocate(usableBytes, nowNanos))) {
+            // One step per check, to leave disk bandwidth to a starting broker.
             grow(nowNanos);
-        } else if (!isWhole && usableBytes < 2 * reserveBytes) {
-            // Neither the reserve nor room for it.
+        } else if (!isAllocated && usableBytes < 2 * reserveBytes) {
+            // The reserve is missing and there is no space to recreate it.
             readOnly = true;
-        } else if (isWhole && usableBytes >= reserveBytes + reserveBytes / 2) {
-            // Between the two bounds it stays as it was, or it would go back and forth with every segment that is
-            // deleted.
+        } else if (isAllocated && usableBytes >= reserveBytes + reserveBytes / 2) {
+            // Hysteresis: with one threshold the mode would flap with every deleted segment.
             readOnly = false;
         }
     }
 
-    private boolean mayBegin(long usableBytes, long nowNanos) {
-        return usableBytes >= 3 * reserveBytes && (!mustProve || nowNanos - nextProofNanos >= 0);
+    private boolean canAllocate(long usableBytes, long nowNanos) {
+        return usableBytes >= 3 * reserveBytes && (!needsProbe || nowNanos - nextProbeNanos >= 0);
     }
 
     private void grow(long nowNanos) throws IOException {
@@ -118,19 +117,19 @@ final class SpaceReserve {
                 growing = file;
                 writtenBytes = 0;
             }
-            long wholeBytes = mustProve ? reserveBytes + reserveBytes / 2 : reserveBytes;
-            int bytes = (int) Math.min(readOnly ? READ_ONLY_STEP_BYTES : STEP_BYTES, wholeBytes - writtenBytes);
+            long targetBytes = needsProbe ? reserveBytes + reserveBytes / 2 : reserveBytes;
+            int bytes = (int) Math.min(readOnly ? READ_ONLY_STEP_BYTES : STEP_BYTES, targetBytes - writtenBytes);
             file.write(ByteBuffer.allocate(bytes), writtenBytes);
             writtenBytes += bytes;
-            if (writtenBytes == wholeBytes) {
+            if (writtenBytes == targetBytes) {
                 file.truncate(reserveBytes);
                 stopGrowing();
-                mustProve = false;
-                isWhole = true;
+                needsProbe = false;
+                isAllocated = true;
             }
         } catch (IOException e) {
-            DiskFull.required(e);
-            exhausted(nowNanos);
+            DiskFull.rethrowUnlessFull(e);
+            onDiskFull(nowNanos);
         }
     }
 

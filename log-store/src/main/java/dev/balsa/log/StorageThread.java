@@ -4,20 +4,20 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 
 /**
- * A platform thread that repeats a piece of work, parks when there is none and is never interrupted: an interrupt inside a
- * file operation closes the file for everybody.
+ * A platform thread that runs a task repeatedly and parks when idle. It is never interrupted, because an interrupt
+ * during file I/O closes the channel for all threads.
  */
 final class StorageThread {
-    /** Parked without a time; only a wake-up ends it. */
+    /** Parks the thread without a timeout. */
     static final long UNTIL_WOKEN = Long.MAX_VALUE;
 
     private final Thread thread;
     private final LongSupplier work;
-    private volatile boolean awake;
+    private volatile boolean wakeRequested;
     private volatile boolean parked;
     private volatile boolean stopping;
 
-    /** @param work returns nanoseconds to wait, 0 to go on at once, or {@link #UNTIL_WOKEN} */
+    /** @param work returns nanoseconds to wait, 0 to continue immediately, or {@link #UNTIL_WOKEN} */
     StorageThread(String name, LongSupplier work) {
         this.work = work;
         this.thread = Thread.ofPlatform().name(name).daemon(false).unstarted(this::run);
@@ -27,14 +27,14 @@ final class StorageThread {
         thread.start();
     }
 
-    /** Has the work looked at again soon. Cheap while the thread is busy. */
+    /** Makes the task run again soon. Cheap while the thread is busy. */
     void wake() {
-        if (!awake) {
+        if (!wakeRequested) {
             // Written only if needed: it costs a fence, and this is called for every write.
-            awake = true;
+            wakeRequested = true;
         }
         if (parked) {
-            // It takes the thread a while to get up; whoever comes until then need not wake it once more.
+            // Waking takes a while; clearing the flag saves later callers a redundant unpark.
             parked = false;
             LockSupport.unpark(thread);
         }
@@ -42,14 +42,14 @@ final class StorageThread {
 
     private void run() {
         while (!stopping) {
-            awake = false;
+            wakeRequested = false;
             long wait = work.getAsLong();
             if (wait <= 0) {
                 continue;
             }
             parked = true;
-            // Looked at after announcing the park, so that a wake-up in between is not lost.
-            if (!awake && !stopping) {
+            // Checked after setting parked, so that a concurrent wake-up is not lost.
+            if (!wakeRequested && !stopping) {
                 if (wait == UNTIL_WOKEN) {
                     LockSupport.park(this);
                 } else {
@@ -60,7 +60,7 @@ final class StorageThread {
         }
     }
 
-    /** Lets the current piece of work end and waits for the thread. */
+    /** Lets the current step finish and joins the thread. */
     void stop() {
         stopping = true;
         LockSupport.unpark(thread);

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
-/** Whether the data directory has failed. The first cause stays; there is no way back. */
+/** Records the first failure of a data directory. Failure is permanent. */
 final class StoreFailure {
     private final List<StoreWriter> writers = new CopyOnWriteArrayList<>();
     private volatile @Nullable String cause;
@@ -13,19 +13,19 @@ final class StoreFailure {
         writers.add(writer);
         String failed = cause;
         if (failed != null) {
-            writer.listener().failed(failed);
+            writer.listener().onFailed(failed);
         }
     }
 
-    /** Tells every loop, once. */
-    synchronized void fail(String what, Throwable reason) {
+    /** Notifies every writer's listener, once. */
+    synchronized void fail(String description, Throwable reason) {
         if (cause != null) {
             return;
         }
-        String said = what + ": " + reason;
-        cause = said;
+        String message = description + ": " + reason;
+        cause = message;
         for (StoreWriter writer : writers) {
-            writer.listener().failed(said);
+            writer.listener().onFailed(message);
         }
     }
 

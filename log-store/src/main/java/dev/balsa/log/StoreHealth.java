@@ -1,20 +1,20 @@
 package dev.balsa.log;
 
-/** What a data directory can take at this moment, worst last. */
+/** Indicates which writes a data directory currently accepts, from best to worst. */
 public enum StoreHealth {
-    /** Everything. */
+    /** All writes are accepted. */
     OPEN,
-    /** More has been handed in than the disk takes: whoever can wait should be told to. Passes within seconds. */
+    /** Writes arrive faster than the disk absorbs them; callers should apply backpressure. Clears within seconds. */
     CONGESTED,
     /**
-     * The disk is full, or nearly. Nothing that brings data may be handed in; terms, votes, truncations, log starts and
-     * configurations still may, since the journal has its files already. Ends unaided when there is space again.
+     * The disk is full or nearly so. Data must not be submitted; terms, votes, truncations, log starts and
+     * configurations still fit in the preallocated journal. Clears automatically when space is available.
      */
     READ_ONLY,
-    /** For good. Nothing more becomes durable. */
+    /** Permanent: no further write becomes durable. */
     FAILED;
 
-    /** Whether entries with records may be handed in. */
+    /** Whether data entries may be submitted. */
     public boolean acceptsData() {
         return this == OPEN;
     }

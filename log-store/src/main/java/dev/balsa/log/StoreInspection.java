@@ -3,7 +3,7 @@ package dev.balsa.log;
 import dev.balsa.log.file.FileIo;
 import dev.balsa.log.journal.JournalInspection;
 import dev.balsa.log.journal.JournalRecord;
-import dev.balsa.log.segment.EntryPlaces;
+import dev.balsa.log.segment.EntryRefs;
 import dev.balsa.log.segment.SegmentInspection;
 import dev.balsa.log.segment.SegmentPosition;
 import dev.balsa.raft.GroupId;
@@ -17,7 +17,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.LongConsumer;
 
-/** A data directory as it stands on disk, for people who look at it while no broker uses it. Reads only. */
+/** A read-only view of a data directory that no broker is using, for diagnostic tools. */
 public final class StoreInspection implements AutoCloseable {
     private final FileIo io;
     private final StoreLayout layout;
@@ -32,20 +32,20 @@ public final class StoreInspection implements AutoCloseable {
     }
 
     /**
-     * A replica by the last word of the journal about it.
+     * A replica according to its latest journal record.
      *
-     * @param position up to where its segments count
-     * @param sinceLsn frames before it say nothing of it any more
-     * @param placed entries behind the position of which the journal says only where they stand
+     * @param position the checkpointed end of its segments
+     * @param sinceLsn its records in earlier frames are superseded
+     * @param directEntries entries after {@code position} for which the journal holds only a reference
      */
     public record Replica(
-            GroupDescriptor descriptor, SegmentPosition position, long sinceLsn, List<EntryPlaces> placed) {
+            GroupDescriptor descriptor, SegmentPosition position, long sinceLsn, List<EntryRefs> directEntries) {
         private Replica(GroupDescriptor descriptor, SegmentPosition position, long sinceLsn) {
             this(descriptor, position, sinceLsn, List.of());
         }
 
-        private Replica with(JournaledPlaces places) {
-            return new Replica(descriptor, position, sinceLsn, places.behind(group(), position, sinceLsn));
+        private Replica with(DirectEntryTracker tracker) {
+            return new Replica(descriptor, position, sinceLsn, tracker.after(group(), position, sinceLsn));
         }
 
         public GroupId group() {
@@ -59,8 +59,8 @@ public final class StoreInspection implements AutoCloseable {
     }
 
     /**
-     * @param io best one that cannot write
-     * @throws IOException if the directory is not formatted or cannot be read; says what to do
+     * @param io preferably read-only
+     * @throws IOException if the directory is unformatted or unreadable
      */
     public static StoreInspection open(FileIo io, Path directory) throws IOException {
         DataDirectory.Identity identity = DataDirectory.readIdentity(io, directory);
@@ -80,10 +80,10 @@ public final class StoreInspection implements AutoCloseable {
     /** Replicas that exist, by id. */
     public List<Replica> replicas() throws IOException {
         Map<GroupId, Replica> replicas = new TreeMap<>();
-        JournaledPlaces places = new JournaledPlaces();
+        DirectEntryTracker tracker = new DirectEntryTracker();
         journal.frames((frame, records) -> {
             for (JournalRecord record : records) {
-                places.take(frame.lsn(), record);
+                tracker.apply(frame.lsn(), record);
                 switch (record) {
                     case JournalRecord.GroupCreated created ->
                         replicas.put(
@@ -91,21 +91,20 @@ public final class StoreInspection implements AutoCloseable {
                     case JournalRecord.GroupState state ->
                         replicas.put(
                                 state.group(), new Replica(state.descriptor(), state.position(), state.sinceLsn()));
-                    case JournalRecord.Restarted restarted ->
+                    case JournalRecord.LogReset reset ->
                         replicas.put(
-                                restarted.group(),
-                                new Replica(restarted.descriptor(), SegmentPosition.EMPTY, frame.lsn()));
+                                reset.group(), new Replica(reset.descriptor(), SegmentPosition.EMPTY, frame.lsn()));
                     case JournalRecord.GroupDropped drop -> replicas.remove(drop.group());
                     case JournalRecord.HardStateSet ignored -> {}
                     case JournalRecord.Entries ignored -> {}
-                    case JournalRecord.EntriesInPlace ignored -> {}
+                    case JournalRecord.DirectEntries ignored -> {}
                     case JournalRecord.Truncated ignored -> {}
                     case JournalRecord.CommitHint ignored -> {}
                     case JournalRecord.Checkpoint ignored -> {}
                 }
             }
         });
-        return replicas.values().stream().map(replica -> replica.with(places)).toList();
+        return replicas.values().stream().map(replica -> replica.with(tracker)).toList();
     }
 
     /** Receives entries in index order. */
@@ -152,8 +151,8 @@ public final class StoreInspection implements AutoCloseable {
                 List<Entry> entries = List.of();
                 if (record instanceof JournalRecord.Entries inline) {
                     entries = inline.entries();
-                } else if (record instanceof JournalRecord.EntriesInPlace direct) {
-                    entries = segments.read(direct.places());
+                } else if (record instanceof JournalRecord.DirectEntries direct) {
+                    entries = segments.read(direct.refs());
                 } else if (record instanceof JournalRecord.Truncated cut) {
                     truncated.accept(cut.fromIndex());
                 }
@@ -164,10 +163,10 @@ public final class StoreInspection implements AutoCloseable {
         });
     }
 
-    /** The segments of a replica; to be closed. */
+    /** Opens a replica's segments; the caller closes the result. */
     public SegmentInspection segments(Replica replica) {
         return new SegmentInspection(
-                io, layout.group(replica.descriptor()), replica.group(), replica.position(), replica.placed());
+                io, layout.group(replica.descriptor()), replica.group(), replica.position(), replica.directEntries());
     }
 
     @Override

@@ -9,15 +9,15 @@ import java.nio.file.Path;
 import java.util.regex.Pattern;
 
 /**
- * Where everything stands in a data directory.
+ * The paths within a data directory.
  *
  * <pre>
- * balsa.properties                 whose directory it is
- * balsa.lock                       held while a broker runs
+ * balsa.properties                   directory identity
+ * balsa.lock                         held while a broker runs
  * journal/&lt;20 digits&gt;.journal
- * topics/&lt;topic&gt;-&lt;partition&gt;/    meta and segments of a group
- * orphans/                         directories that belong to no group; never deleted by Balsa
- * dropped/&lt;group&gt;/                 on their way out after a committed drop
+ * topics/&lt;topic&gt;-&lt;partition&gt;/  meta file and segments of a group
+ * orphans/                           directories of no known group; never deleted by Balsa
+ * dropped/&lt;group&gt;/             dropped groups pending deletion
  * </pre>
  */
 record StoreLayout(Path root) {
@@ -57,9 +57,9 @@ record StoreLayout(Path root) {
     }
 
     /**
-     * The name of a partition's directory. The last line of defence against names that would leave the data directory.
+     * The name of a partition's directory. Also the last line of defence against path traversal.
      *
-     * @throws IllegalArgumentException if no directory may be called so
+     * @throws IllegalArgumentException if the topic or partition is invalid
      */
     static String directoryName(String topic, int partition) {
         if (!TOPIC.matcher(topic).matches() || topic.equals(".") || topic.equals("..")) {
@@ -77,12 +77,12 @@ record StoreLayout(Path root) {
         return name;
     }
 
-    /** Moves a directory that belongs to no group to where nobody uses or deletes it; both parents are synced. */
+    /** Moves a directory that belongs to no group to {@code orphans} and syncs both parents. */
     static Path moveAside(FileIo io, Path directory, Path orphans) throws IOException {
         io.createDirectories(orphans);
         Path root = orphans.getParent();
         if (root != null) {
-            // Before anything moves there: a name in a directory that a power cut takes away would be gone with it.
+            // Sync before the move: if a power cut lost the orphans directory, its contents would be lost too.
             io.syncDirectory(root);
         }
         String name = String.valueOf(directory.getFileName());

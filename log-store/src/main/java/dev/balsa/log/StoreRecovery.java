@@ -1,11 +1,11 @@
 package dev.balsa.log;
 
 import dev.balsa.log.file.FileIo;
-import dev.balsa.log.file.SideBySide;
-import dev.balsa.log.journal.JournalDamage;
+import dev.balsa.log.file.ParallelIo;
+import dev.balsa.log.journal.JournalCorruption;
 import dev.balsa.log.journal.JournalRecord;
 import dev.balsa.log.journal.JournalRecovery;
-import dev.balsa.log.segment.SegmentAnchor;
+import dev.balsa.log.segment.LogPrefix;
 import dev.balsa.log.segment.SegmentPool;
 import dev.balsa.log.segment.SegmentPosition;
 import dev.balsa.log.segment.SegmentedLog;
@@ -26,8 +26,8 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings a data directory back to what the journal says: which groups exist, where their segments end, what came after.
- * Crashing anywhere in here and starting again leads to the same result.
+ * Restores a data directory from its journal: the set of groups, their checkpointed segments and all later records.
+ * Idempotent across crashes.
  */
 final class StoreRecovery {
     private final FileIo io;
@@ -36,27 +36,27 @@ final class StoreRecovery {
     private final JournalRecovery journal;
     private final LongAdder tailBytes;
     private final long memoryBytes;
-    private final SideBySide threads;
-    private final SideBySide directories;
+    private final ParallelIo cpuThreads;
+    private final ParallelIo ioThreads;
 
     private final Map<GroupId, JournalRecord.GroupState> alive = new TreeMap<>();
-    /** Groups whose log begins anew behind an anchor, by the last word of the journal about them. */
-    private final Map<GroupId, SegmentAnchor> restarts = new TreeMap<>();
+    /** Groups whose latest catalog record is a log reset. */
+    private final Map<GroupId, LogPrefix> resets = new TreeMap<>();
 
-    /** Groups whose last word is a drop, and where it stands. */
+    /** Groups whose latest catalog record is a drop, with its LSN. */
     private final Map<GroupId, Long> dropped = new TreeMap<>();
 
     private final Map<GroupId, GroupReplay> replays = new TreeMap<>();
     private final List<Path> orphans = new ArrayList<>();
-    /** Groups with entries that stand in segments alone. */
-    private final Set<GroupId> placed = new TreeSet<>();
-    /** Groups whose directory says whose it is. */
-    private final Set<GroupId> named = new TreeSet<>();
+    /** Groups with direct-to-segment entries. */
+    private final Set<GroupId> withDirectEntries = new TreeSet<>();
+    /** Groups whose directory has a valid meta file. */
+    private final Set<GroupId> withMetaFile = new TreeSet<>();
 
     /**
-     * @param memoryBytes how much of the journal may be in memory before what is committed moves on to segments
-     * @param threads for what keeps processors busy
-     * @param directories for what waits for the disk: files of groups that nobody has read for long
+     * @param memoryBytes journal bytes to replay before committed entries move to segments
+     * @param cpuThreads for CPU-bound work
+     * @param ioThreads for disk-bound work, such as reading uncached group files
      */
     StoreRecovery(
             FileIo io,
@@ -65,35 +65,35 @@ final class StoreRecovery {
             JournalRecovery journal,
             LongAdder tailBytes,
             long memoryBytes,
-            SideBySide threads,
-            SideBySide directories) {
+            ParallelIo cpuThreads,
+            ParallelIo ioThreads) {
         this.io = io;
         this.layout = layout;
         this.pool = pool;
         this.journal = journal;
         this.tailBytes = tailBytes;
         this.memoryBytes = memoryBytes;
-        this.threads = threads;
-        this.directories = directories;
+        this.cpuThreads = cpuThreads;
+        this.ioThreads = ioThreads;
     }
 
-    /** Replays everything; the groups by id. Nothing of it may be acknowledged before the journal is resumed. */
+    /** Replays the journal and returns the groups by id. Nothing may be acknowledged before the journal is resumed. */
     List<GroupReplay> recover() throws IOException {
         readCatalog();
         io.createDirectories(layout.topics());
         matchDirectories();
         openAll();
         List<GroupReplay> all = List.copyOf(replays.values());
-        journal.replay(memoryBytes, this::replay, () -> threads.map(all, GroupReplay::store));
+        journal.replay(memoryBytes, this::replay, () -> cpuThreads.map(all, GroupReplay::store));
         return all;
     }
 
     private void openAll() throws IOException {
         ConcurrentLinkedQueue<GroupReplay> opened = new ConcurrentLinkedQueue<>();
         try {
-            directories.map(List.copyOf(alive.values()), state -> opened.add(open(state)));
+            ioThreads.map(List.copyOf(alive.values()), state -> opened.add(open(state)));
         } finally {
-            // Also those beside one that failed: whoever gives up closes them.
+            // Register them even after a failure, so that close() releases them.
             opened.forEach(replay -> replays.put(replay.descriptor().group(), replay));
         }
     }
@@ -105,9 +105,9 @@ final class StoreRecovery {
                 journal.isTorn(),
                 replays.values().stream().mapToLong(GroupReplay::storedEntries).sum(),
                 orphans,
-                journal.damage(),
+                journal.corruption(),
                 replays.values().stream()
-                        .flatMap(replay -> replay.damage().stream())
+                        .flatMap(replay -> replay.corruption().stream())
                         .toList());
     }
 
@@ -125,65 +125,66 @@ final class StoreRecovery {
         }
         journal.replayCatalog((lsn, record) -> {
             switch (record) {
-                // A partition may leave a broker and come back, with the same id: the newest word counts.
+                // A partition may leave a broker and return with the same id, so the latest record wins.
                 case JournalRecord.GroupCreated created -> {
-                    alive.put(created.group(), beginning(created.descriptor(), lsn));
-                    restarts.remove(created.group());
+                    alive.put(created.group(), initialState(created.descriptor(), lsn));
+                    resets.remove(created.group());
                     dropped.remove(created.group());
                 }
                 case JournalRecord.GroupState state -> {
                     alive.put(state.group(), state);
-                    restarts.remove(state.group());
+                    resets.remove(state.group());
                     dropped.remove(state.group());
                 }
-                case JournalRecord.Restarted restarted -> {
-                    alive.put(restarted.group(), beginning(restarted, lsn));
-                    restarts.put(restarted.group(), restarted.anchor());
-                    dropped.remove(restarted.group());
+                case JournalRecord.LogReset logReset -> {
+                    alive.put(logReset.group(), initialState(logReset, lsn));
+                    resets.put(logReset.group(), logReset.prefix());
+                    dropped.remove(logReset.group());
                 }
                 case JournalRecord.GroupDropped drop -> {
                     alive.remove(drop.group());
-                    restarts.remove(drop.group());
+                    resets.remove(drop.group());
                     dropped.put(drop.group(), lsn);
                 }
                 case JournalRecord.HardStateSet ignored -> {}
                 case JournalRecord.Entries ignored -> {}
-                case JournalRecord.EntriesInPlace entries -> placed.add(entries.group());
+                case JournalRecord.DirectEntries entries -> withDirectEntries.add(entries.group());
                 case JournalRecord.Truncated ignored -> {}
                 case JournalRecord.CommitHint ignored -> {}
                 case JournalRecord.Checkpoint ignored -> {}
             }
         });
-        for (JournalDamage damage : journal.damage()) {
-            List<Long> groups = damage.groups();
-            if (groups == null || !groups.stream().allMatch(group -> isVoid(new GroupId(group), damage.lastLsn()))) {
-                throw journal.refuse();
+        for (JournalCorruption corruption : journal.corruption()) {
+            List<Long> groups = corruption.groups();
+            if (groups == null
+                    || !groups.stream().allMatch(group -> isSuperseded(new GroupId(group), corruption.lastLsn()))) {
+                throw journal.corruptionError();
             }
         }
     }
 
-    /** Whether nothing that frames up to this one have said of a group counts any more. */
-    private boolean isVoid(GroupId group, long lsn) {
+    /** Whether all of the group's records up to this LSN are superseded. */
+    private boolean isSuperseded(GroupId group, long lsn) {
         JournalRecord.GroupState state = alive.get(group);
         return dropped.getOrDefault(group, 0L) > lsn || (state != null && state.sinceLsn() > lsn);
     }
 
-    private static JournalRecord.GroupState beginning(GroupDescriptor descriptor, long lsn) {
+    private static JournalRecord.GroupState initialState(GroupDescriptor descriptor, long lsn) {
         return new JournalRecord.GroupState(descriptor, HardState.INITIAL, SegmentPosition.EMPTY, lsn, 0);
     }
 
-    private static JournalRecord.GroupState beginning(JournalRecord.Restarted restarted, long lsn) {
+    private static JournalRecord.GroupState initialState(JournalRecord.LogReset logReset, long lsn) {
         return new JournalRecord.GroupState(
-                restarted.descriptor(),
-                restarted.hardState(),
-                SegmentPosition.before(restarted.anchor()),
+                logReset.descriptor(),
+                logReset.hardState(),
+                SegmentPosition.before(logReset.prefix()),
                 lsn,
-                restarted.anchor().previous().index());
+                logReset.prefix().previous().index());
     }
 
     /**
-     * Does again what a crash may have interrupted after a drop became durable. Only when the journal is resumed: until then
-     * the drop itself may have been read from a page cache, and the next power cut would bring the group back without files.
+     * Completes deletions that a crash interrupted. Call only after the journal is resumed: until then the drop record
+     * may exist only in the page cache, and a power cut would revive the group without its files.
      */
     void finishDrops() throws IOException {
         List<String> names = dropped.isEmpty() ? List.of() : io.list(layout.topics());
@@ -199,14 +200,14 @@ final class StoreRecovery {
         }
     }
 
-    /** Logs that begin anew get their first segment. Only when the journal is resumed, as with drops. */
-    void beginRestarts() throws IOException {
+    /** Creates the first segment of each reset log. Like drops, only after the journal is resumed. */
+    void applyResets() throws IOException {
         for (GroupReplay replay : replays.values()) {
-            replay.begin(pool, layout.group(replay.descriptor()));
+            replay.applyReset(pool, layout.group(replay.descriptor()));
         }
     }
 
-    /** Every group gets its own directory, and every directory that is nobody's is moved aside. */
+    /** Matches directories to groups and moves orphan directories aside. */
     private void matchDirectories() throws IOException {
         Map<String, JournalRecord.GroupState> byName = new TreeMap<>();
         for (JournalRecord.GroupState state : alive.values()) {
@@ -214,12 +215,12 @@ final class StoreRecovery {
             String name = StoreLayout.directoryName(descriptor.topic(), descriptor.partition());
             var other = byName.put(name, state);
             if (other != null) {
-                throw journal.contradiction(
+                throw journal.inconsistency(
                         "groups " + other.group() + " and " + state.group() + " both own the directory " + name);
             }
         }
         List<String> names = io.list(layout.topics());
-        List<Optional<GroupDescriptor>> metas = directories.map(
+        List<Optional<GroupDescriptor>> metas = ioThreads.map(
                 names,
                 name -> Optional.ofNullable(MetaFile.read(io, layout.topics().resolve(name))));
         for (int i = 0; i < names.size(); i++) {
@@ -232,12 +233,12 @@ final class StoreRecovery {
             if (owner == null || !belongsTo(owner, meta)) {
                 orphans.add(StoreLayout.moveAside(io, directory, layout.orphans()));
             } else if (meta != null) {
-                named.add(owner.group());
+                withMetaFile.add(owner.group());
             }
         }
     }
 
-    /** A meta file that cannot be read does not speak against the journal; one that names another group does. */
+    /** An unreadable meta file does not contradict the journal; one that names another group does. */
     private static boolean belongsTo(JournalRecord.GroupState owner, @Nullable GroupDescriptor meta) {
         return meta == null || meta.equals(owner.descriptor());
     }
@@ -255,18 +256,18 @@ final class StoreRecovery {
             }
             io.createDirectories(directory);
         }
-        if (!named.contains(descriptor.group())) {
+        if (!withMetaFile.contains(descriptor.group())) {
             MetaFile.write(io, directory, descriptor);
         }
-        SegmentAnchor restart = restarts.get(descriptor.group());
+        LogPrefix reset = resets.get(descriptor.group());
         @Nullable SegmentedLog segments = null;
-        if (restart == null) {
+        if (reset == null) {
             segments = SegmentedLog.openToReplay(pool, descriptor.group(), directory, state.position());
-            if (placed.contains(descriptor.group())) {
-                segments.keepPlaced();
+            if (withDirectEntries.contains(descriptor.group())) {
+                segments.keepDirectEntries();
             }
         }
-        return new GroupReplay(state, segments, restart, new EntryTail(tailBytes), journal);
+        return new GroupReplay(state, segments, reset, new EntryTail(tailBytes), journal);
     }
 
     private void replay(long lsn, JournalRecord record) throws IOException {
@@ -274,8 +275,8 @@ final class StoreRecovery {
         if (group != null) {
             group.replay(lsn, record);
         } else if (!(record instanceof JournalRecord.Checkpoint) && !dropped.containsKey(record.group())) {
-            throw journal.contradiction(
-                    "frame " + lsn + " has records of " + record.group() + ", which nothing says was created");
+            throw journal.inconsistency(
+                    "frame " + lsn + " has records of " + record.group() + ", which has no creation record");
         }
     }
 }

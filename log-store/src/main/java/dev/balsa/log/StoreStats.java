@@ -1,19 +1,19 @@
 package dev.balsa.log;
 
 /**
- * Counters of a store since it was opened, for metrics.
+ * Metrics of a store; counters start when it is opened.
  *
- * @param frames written to the journal; each is one sync
- * @param bodyBytes bytes of records in them
- * @param writtenBytes bytes written to the journal, stamps and padding included
- * @param journalFill share of the journal's bound that holds frames still needed
- * @param journalFiles files of the journal, spares included
- * @param checkpoints completed
- * @param journalWaits times that writes had to wait for a free file or for memory
- * @param queuedBytes handed in and not yet durable
- * @param memoryBytes durable entries that stand in no segment yet
- * @param scrubbedBytes of segments read again
- * @param scrubPasses times that all segments have been read again
+ * @param frames journal frames written, one fsync each
+ * @param bodyBytes record bytes in those frames
+ * @param writtenBytes journal bytes written, including block headers and padding
+ * @param journalFill fraction of the journal's capacity that holds live frames
+ * @param journalFiles journal files, including spares
+ * @param checkpoints checkpoints completed
+ * @param journalWaits times that writes waited for a free file or for memory
+ * @param queuedBytes bytes submitted but not yet durable
+ * @param memoryBytes bytes of durable entries not yet in segments
+ * @param scrubbedBytes segment bytes scrubbed
+ * @param scrubPasses complete scrub passes
  */
 public record StoreStats(
         long frames,

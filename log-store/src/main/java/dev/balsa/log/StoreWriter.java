@@ -1,19 +1,19 @@
 package dev.balsa.log;
 
-import dev.balsa.log.segment.SegmentAnchor;
+import dev.balsa.log.segment.LogPrefix;
 import dev.balsa.raft.core.Persist;
-import dev.balsa.raft.log.Anchor;
+import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.runtime.GroupLog;
 import dev.balsa.raft.runtime.LogWriter;
 import dev.balsa.raft.runtime.WriterListener;
 
-/** One loop's way into the journal. */
+/** Submits one event loop's writes to the journal. */
 final class StoreWriter implements LogWriter {
     private final GroupCommit commit;
     private final WriterListener listener;
     private long tickets;
 
-    /** Journal thread: highest ticket that is planned or durable, and not yet told. */
+    /** Highest planned or durable ticket not yet reported. Journal thread only. */
     long completedTicket;
 
     StoreWriter(GroupCommit commit, WriterListener listener) {
@@ -27,22 +27,22 @@ final class StoreWriter implements LogWriter {
 
     @Override
     public long append(GroupLog log, Persist write) {
-        GroupStorage group = own(log);
+        ReplicaLog group = asReplicaLog(log);
         commit.checkSize(group, write);
-        Anchor begins = write.restart();
-        SegmentAnchor restart = begins == null ? null : SegmentAnchor.of(begins);
-        if (restart == null) {
-            group.handIn(write, this);
+        SnapshotMetadata snapshot = write.snapshot();
+        LogPrefix reset = snapshot == null ? null : LogPrefix.of(snapshot);
+        if (reset == null) {
+            group.submit(write, this);
         } else {
-            group.handInRestart(restart, write, this);
+            group.submitReset(reset, write, this);
         }
         long ticket = ++tickets;
-        commit.enqueue(new PendingWrite(group, write, this, ticket, restart));
+        commit.enqueue(new PendingWrite(group, write, this, ticket, reset));
         return ticket;
     }
 
-    private static GroupStorage own(GroupLog log) {
-        if (!(log instanceof GroupStorage group)) {
+    private static ReplicaLog asReplicaLog(GroupLog log) {
+        if (!(log instanceof ReplicaLog group)) {
             throw new IllegalArgumentException("not a log of this store: " + log);
         }
         return group;

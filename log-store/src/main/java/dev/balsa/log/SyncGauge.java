@@ -2,7 +2,7 @@ package dev.balsa.log;
 
 import dev.balsa.raft.runtime.MonotonicClock;
 
-/** How long the journal's syncs take, the one that is under way included. The journal thread measures, anybody asks. */
+/** Measures journal fsync latency, including the fsync in flight. Updated by the journal thread, read by any thread. */
 final class SyncGauge {
     private static final int SMOOTHING = 8;
     private static final long NONE = Long.MIN_VALUE;
@@ -12,7 +12,7 @@ final class SyncGauge {
     private final MonotonicClock clock;
     private volatile long startedNanos = NONE;
     private volatile long smoothedNanos;
-    private volatile int slowInARow;
+    private volatile int consecutiveSlowSyncs;
 
     SyncGauge(MonotonicClock clock) {
         this.clock = clock;
@@ -23,26 +23,26 @@ final class SyncGauge {
     }
 
     void end() {
-        long took = Math.max(0, clock.nanos() - startedNanos);
+        long duration = Math.max(0, clock.nanos() - startedNanos);
         long before = smoothedNanos;
-        smoothedNanos = before + (took - before) / SMOOTHING;
-        if (took > SLOW_NANOS) {
-            slowInARow = Math.min(slowInARow + 1, SLOW_SYNCS);
-        } else if (took < SLOW_NANOS / 2) {
-            slowInARow = 0;
+        smoothedNanos = before + (duration - before) / SMOOTHING;
+        if (duration > SLOW_NANOS) {
+            consecutiveSlowSyncs = Math.min(consecutiveSlowSyncs + 1, SLOW_SYNCS);
+        } else if (duration < SLOW_NANOS / 2) {
+            consecutiveSlowSyncs = 0;
         }
         startedNanos = NONE;
     }
 
-    /** Whether it is the rule and not a hiccup that syncs take long; ends with the first one that is fast. */
+    /** Whether several consecutive fsyncs were slow; the first fast one clears it. */
     boolean isSlow() {
-        return slowInARow >= SLOW_SYNCS;
+        return consecutiveSlowSyncs >= SLOW_SYNCS;
     }
 
-    /** Smoothed over the last ones; a sync that is under way counts as soon as it has taken longer than that. */
+    /** The moving average, or the age of the fsync in flight if greater. */
     long nanos() {
         long started = startedNanos;
-        long soFar = started == NONE ? 0 : clock.nanos() - started;
-        return Math.max(smoothedNanos, soFar);
+        long elapsed = started == NONE ? 0 : clock.nanos() - started;
+        return Math.max(smoothedNanos, elapsed);
     }
 }

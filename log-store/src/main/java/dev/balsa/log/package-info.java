@@ -1,6 +1,6 @@
 /**
- * The log store of one data directory: every group's entries behind one shared journal and one sync. It must not know
- * elections, records or gRPC.
+ * Durable storage for Raft logs: all groups of a data directory share one write-ahead journal and its fsyncs.
+ * Independent of elections, record formats and gRPC.
  */
 @NullMarked
 package dev.balsa.log;

@@ -7,17 +7,17 @@ import dev.balsa.raft.GroupId;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
-/** Groups wait in a queue until the journal writes their commit indexes down, once for each MiB. */
+/** Tests the queue of groups awaiting a commit hint, which the journal drains once per MiB. */
 class CommitHintsTest {
     @Test
-    void aGroupThatIsDroppedMeanwhileLeavesTheQueue() throws IOException {
-        StoreRig rig = new StoreRig(StoreRig.SMALL);
-        GroupStorage dropped = (GroupStorage) rig.create(1);
-        rig.fill(dropped, 1, 3, 100);
-        rig.store().drop(new GroupId(1));
+    void droppedGroupLeavesHintQueue() throws IOException {
+        StoreFixture fixture = new StoreFixture(StoreFixture.SMALL);
+        ReplicaLog dropped = (ReplicaLog) fixture.create(1);
+        fixture.fill(dropped, 1, 3, 100);
+        fixture.store().drop(new GroupId(1));
         assertTrue(dropped.awaitsHint.get());
 
-        rig.fill(rig.create(2), 1, 200, 8 << 10);
+        fixture.fill(fixture.create(2), 1, 200, 8 << 10);
 
         assertFalse(dropped.awaitsHint.get());
     }

@@ -29,7 +29,7 @@ class DataDirectoryTest {
     private CrashFs disk = new CrashFs(1);
 
     @Test
-    void whatWasFormattedIsRead() throws IOException {
+    void identitySurvivesPowerCut() throws IOException {
         DataDirectory.format(disk, DIRECTORY, IDENTITY);
         disk = disk.afterPowerCut(new SplittableRandom(1));
         try (DataDirectory open = DataDirectory.open(disk, DIRECTORY)) {
@@ -39,8 +39,8 @@ class DataDirectoryTest {
     }
 
     @Test
-    void otherVersionsAreRefusedWithWhatToDo() throws IOException {
-        for (int version : new int[] {IdentityFile.VERSION - 1, IdentityFile.VERSION_OF_SEVERAL + 1}) {
+    void rejectsOtherVersionsWithRemedy() throws IOException {
+        for (int version : new int[] {IdentityFile.VERSION - 1, IdentityFile.MULTI_DIRECTORY_VERSION + 1}) {
             CrashFs other = new CrashFs(1);
             DataDirectory.format(other, DIRECTORY, IDENTITY);
             Path file = DIRECTORY.resolve("balsa.properties");
@@ -54,16 +54,17 @@ class DataDirectoryTest {
             try (FileHandle handle = other.create(file)) {
                 handle.write(ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8)), 0);
             }
-            IOException refused = assertThrows(IOException.class, () -> DataDirectory.open(other, DIRECTORY));
-            String said = String.valueOf(refused.getMessage());
-            assertTrue(said.contains("format version " + version), said);
+            IOException rejected = assertThrows(IOException.class, () -> DataDirectory.open(other, DIRECTORY));
+            String message = String.valueOf(rejected.getMessage());
+            assertTrue(message.contains("format version " + version), message);
             assertTrue(
-                    said.contains(version < IdentityFile.VERSION ? "An older Balsa wrote it" : "start that one"), said);
+                    message.contains(version < IdentityFile.VERSION ? "An older Balsa wrote it" : "start that one"),
+                    message);
         }
     }
 
     @Test
-    void formattingCutAnywhereLeavesAnEmptyOrAFormattedDirectory() throws IOException {
+    void formatIsAtomicUnderPowerCut() throws IOException {
         for (int i = 1; i < 12; i++) {
             CrashFs fresh = new CrashFs(i);
             fresh.cutAtOperation(i);
@@ -87,61 +88,61 @@ class DataDirectoryTest {
     }
 
     @Test
-    void secondFormatIsRefused() throws IOException {
+    void rejectsSecondFormat() throws IOException {
         DataDirectory.format(disk, DIRECTORY, IDENTITY);
-        refused("formatted already", () -> DataDirectory.format(disk, DIRECTORY, IDENTITY));
+        assertRejected("formatted already", () -> DataDirectory.format(disk, DIRECTORY, IDENTITY));
     }
 
     @Test
     void foreignDirectoryIsNeitherFormattedNorOpened() throws IOException {
         write("letters.txt", "dear");
-        refused("letters.txt", () -> DataDirectory.format(disk, DIRECTORY, IDENTITY));
-        refused("letters.txt", () -> DataDirectory.open(disk, DIRECTORY));
+        assertRejected("letters.txt", () -> DataDirectory.format(disk, DIRECTORY, IDENTITY));
+        assertRejected("letters.txt", () -> DataDirectory.open(disk, DIRECTORY));
     }
 
     @Test
-    void missingAndUnformattedDirectoriesAreToldApart() throws IOException {
-        refused("does not exist", () -> DataDirectory.open(disk, DIRECTORY));
+    void distinguishesMissingFromUnformatted() throws IOException {
+        assertRejected("does not exist", () -> DataDirectory.open(disk, DIRECTORY));
         disk.createDirectories(DIRECTORY);
-        refused("not formatted", () -> DataDirectory.open(disk, DIRECTORY));
+        assertRejected("not formatted", () -> DataDirectory.open(disk, DIRECTORY));
     }
 
     @Test
-    void directoryInUseIsRefused() throws IOException {
+    void rejectsLockedDirectory() throws IOException {
         DataDirectory.format(disk, DIRECTORY, IDENTITY);
         try (DataDirectory first = DataDirectory.open(disk, DIRECTORY)) {
             assertEquals(7, first.identity().brokerId());
-            refused("in use", () -> DataDirectory.open(disk, DIRECTORY));
+            assertRejected("in use", () -> DataDirectory.open(disk, DIRECTORY));
         }
         DataDirectory.open(disk, DIRECTORY).close();
     }
 
     @Test
-    void everyFlippedBitOfTheIdentityIsSeen() throws IOException {
+    void detectsBitFlipsInIdentity() throws IOException {
         DataDirectory.format(disk, DIRECTORY, IDENTITY);
         Path file = new StoreLayout(DIRECTORY).identity();
         int length = disk.content(file).length;
         for (int i = 0; i < length; i++) {
             disk.flipBit(file, i, i % 8);
-            refused("damaged", () -> DataDirectory.open(disk, DIRECTORY));
+            assertRejected("corrupt", () -> DataDirectory.open(disk, DIRECTORY));
             disk.flipBit(file, i, i % 8);
         }
     }
 
     @Test
-    void laterVersionIsRefused() throws IOException {
-        int later = IdentityFile.VERSION_OF_SEVERAL + 1;
+    void rejectsNewerVersion() throws IOException {
+        int later = IdentityFile.MULTI_DIRECTORY_VERSION + 1;
         String text = new String(IdentityFile.encode(IDENTITY), StandardCharsets.UTF_8)
                 .replace("version=" + IdentityFile.VERSION, "version=" + later);
         String body = text.substring(0, text.lastIndexOf("checksum="));
         var crc = new java.util.zip.CRC32C();
         crc.update(body.getBytes(StandardCharsets.UTF_8));
         write("balsa.properties", body + String.format("checksum=%08x%n", crc.getValue()));
-        refused("format version " + later, () -> DataDirectory.open(disk, DIRECTORY));
+        assertRejected("format version " + later, () -> DataDirectory.open(disk, DIRECTORY));
     }
 
     @Test
-    void illegalTopicNamesAreRefused() {
+    void rejectsIllegalTopicNames() {
         for (String name : List.of("", ".", "..", "../x", "a/b", "a\u0000b", "a\nb", "\u00e9", "x".repeat(250))) {
             assertThrows(IllegalArgumentException.class, () -> StoreLayout.directoryName(name, 0), name);
         }
@@ -151,7 +152,7 @@ class DataDirectoryTest {
     }
 
     @Test
-    void realDiskKeepsTheLockToOneHolder(@TempDir Path temp) throws IOException {
+    void lockIsExclusiveOnRealDisk(@TempDir Path temp) throws IOException {
         NioFileIo io = new NioFileIo();
         Path directory = temp.resolve("broker");
         DataDirectory.format(io, directory, IDENTITY);
@@ -166,10 +167,10 @@ class DataDirectoryTest {
         void run() throws IOException;
     }
 
-    private void refused(String saying, Attempt attempt) {
+    private void assertRejected(String expectedText, Attempt attempt) {
         Map<Path, byte[]> before = disk.contents();
-        IOException refusal = assertThrows(IOException.class, attempt::run);
-        assertTrue(String.valueOf(refusal.getMessage()).contains(saying), refusal.getMessage());
+        IOException rejection = assertThrows(IOException.class, attempt::run);
+        assertTrue(String.valueOf(rejection.getMessage()).contains(expectedText), rejection.getMessage());
         Map<Path, byte[]> after = disk.contents();
         assertEquals(before.keySet(), after.keySet(), "nothing may change on disk");
         before.forEach((path, content) -> assertTrue(Arrays.equals(content, after.get(path)), path.toString()));

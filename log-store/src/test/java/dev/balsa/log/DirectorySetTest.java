@@ -14,7 +14,7 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** Which directories make up a broker's, and what a start says when they do not. */
+/** Tests the validation of a broker's set of data directories. */
 class DirectorySetTest {
     private static final Path A = Path.of("/disk1");
     private static final Path B = Path.of("/disk2");
@@ -33,18 +33,18 @@ class DirectorySetTest {
         new Provisioning(disk, List.of(paths), this::newId).format(broker);
     }
 
-    private void assertRefused(List<Path> paths, String... saying) {
+    private void assertRejected(List<Path> paths, String... expectedText) {
         Map<Path, byte[]> before = disk.contents();
-        IOException refused = assertThrows(
+        IOException rejected = assertThrows(
                 IOException.class, () -> DirectorySet.open(disk, paths).close());
-        for (String part : saying) {
-            assertTrue(String.valueOf(refused.getMessage()).contains(part), refused.getMessage());
+        for (String part : expectedText) {
+            assertTrue(String.valueOf(rejected.getMessage()).contains(part), rejected.getMessage());
         }
         assertEquals(before.keySet(), disk.contents().keySet(), "nothing may change on disk");
     }
 
     @Test
-    void oneDirectoryIsWhatItAlwaysWas() throws IOException {
+    void singleDirectoryFormatIsStable() throws IOException {
         format(BROKER, A);
         String text = new String(disk.content(A.resolve("balsa.properties")), StandardCharsets.UTF_8);
         assertEquals("""
@@ -62,7 +62,7 @@ class DirectorySetTest {
     }
 
     @Test
-    void theFirstStaysTheFirstInWhateverOrderTheyAreNamed() throws IOException {
+    void keepsFormatOrderRegardlessOfConfiguration() throws IOException {
         format(BROKER, A, B, C);
         disk = disk.afterPowerCut(new SplittableRandom(1));
         for (List<Path> named : List.of(List.of(A, B, C), List.of(C, A, B), List.of(B, C, A))) {
@@ -74,58 +74,58 @@ class DirectorySetTest {
     }
 
     @Test
-    void noStartWithoutADirectoryThatBelongsToIt() throws IOException {
+    void rejectsIncompleteSet() throws IOException {
         format(BROKER, A, B, C);
-        assertRefused(
+        assertRejected(
                 List.of(A),
                 "3 data directories",
                 "directory.id=" + new UUID(9, 1),
                 "log.dirs",
                 "join as a new replica");
-        assertRefused(List.of(A, C), "directory.id=" + new UUID(9, 1));
-        assertRefused(List.of(B, C), "directory.id=" + BROKER.incarnation());
+        assertRejected(List.of(A, C), "directory.id=" + new UUID(9, 1));
+        assertRejected(List.of(B, C), "directory.id=" + BROKER.incarnation());
         // As when a disk is not mounted: its mount point is an empty directory, or there is none.
         Path empty = Path.of("/disk4");
-        assertRefused(List.of(A, empty, C), "does not exist", "put back the one that is missing");
+        assertRejected(List.of(A, empty, C), "does not exist", "put back the one that is missing");
         disk.createDirectories(empty);
-        assertRefused(List.of(A, empty, C), "not formatted", "put back the one that is missing");
+        assertRejected(List.of(A, empty, C), "not formatted", "put back the one that is missing");
     }
 
     @Test
-    void directoriesOfOthersAndCopiesAreRefused() throws IOException {
+    void rejectsForeignAndCopiedDirectories() throws IOException {
         format(BROKER, A, B);
         format(new DataDirectory.Identity("c1", 5, new UUID(5, 5), List.of()), C);
-        assertRefused(List.of(A, B, C), "formatted for broker 5 of cluster c1", "formatted together");
-        assertRefused(List.of(A, C), "formatted for broker 5 of cluster c1");
+        assertRejected(List.of(A, B, C), "formatted for broker 5 of cluster c1", "formatted together");
+        assertRejected(List.of(A, C), "formatted for broker 5 of cluster c1");
         Path copy = Path.of("/copy");
         DataDirectory.format(disk, copy, BROKER.directory(new UUID(9, 1), List.of(new UUID(1, 2), new UUID(9, 1))));
-        assertRefused(List.of(A, B, copy), "a copy of the other");
+        assertRejected(List.of(A, B, copy), "a copy of the other");
         Path otherCluster = Path.of("/other");
         format(new DataDirectory.Identity("c2", 4, new UUID(1, 2), List.of()), otherCluster);
-        assertRefused(List.of(A, B, otherCluster), "cluster c2");
+        assertRejected(List.of(A, B, otherCluster), "cluster c2");
         Path alone = Path.of("/alone");
         DataDirectory.format(disk, alone, BROKER.directory(new UUID(7, 7), List.of(new UUID(1, 2), new UUID(7, 7))));
-        assertRefused(List.of(A, B, alone), "not formatted together");
+        assertRejected(List.of(A, B, alone), "not formatted together");
     }
 
     @Test
-    void eachIsLockedAndAllAreGivenBack() throws IOException {
+    void locksAndReleasesAllDirectories() throws IOException {
         format(BROKER, A, B);
         try (DirectorySet open = DirectorySet.open(disk, List.of(A, B))) {
             assertEquals(2, open.paths().size());
-            assertRefused(List.of(A, B), "in use by another broker");
+            assertRejected(List.of(A, B), "in use by another broker");
         }
         try (DataDirectory second = DataDirectory.open(disk, B)) {
             assertEquals(B, second.path());
-            assertRefused(List.of(A, B), B + " is in use by another broker");
+            assertRejected(List.of(A, B), B + " is in use by another broker");
         }
         DirectorySet.open(disk, List.of(A, B)).close();
     }
 
     @Test
-    void nothingIsFormattedWhereSomethingStands() throws IOException {
+    void formatsNothingIfAnyDirectoryIsFormatted() throws IOException {
         format(BROKER, B);
         assertThrows(IOException.class, () -> format(BROKER, A, B));
-        assertTrue(!disk.exists(A.resolve("balsa.properties")), "the other one is as it was");
+        assertTrue(!disk.exists(A.resolve("balsa.properties")), "the other directory is untouched");
     }
 }

@@ -15,24 +15,24 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/** A disk without room: what was taken is kept, what must always be possible stays possible, and it ends unaided. */
+/** Tests a full disk: accepted writes are kept, votes remain possible, and the store recovers automatically. */
 class DiskFullTest {
-    private static final Path RESERVE = StoreRig.DIRECTORY.resolve("balsa.reserve");
+    private static final Path RESERVE = StoreFixture.DIRECTORY.resolve("balsa.reserve");
     private static final int RESERVE_BYTES = 128 << 10;
 
-    private final StoreRig rig = new StoreRig(StoreRig.settings(RESERVE_BYTES));
-    private final PartitionLog log = rig.create(1);
+    private final StoreFixture fixture = new StoreFixture(StoreFixture.settings(RESERVE_BYTES));
+    private final PartitionLog log = fixture.create(1);
 
     DiskFullTest() throws IOException {
-        rig.settle();
+        fixture.runUntilIdle();
     }
 
-    /** Room is seen and proven within five seconds. */
+    /** The store must detect and verify free space within five seconds. */
     private void awaitResume() {
         for (int i = 0; i < 100; i++) {
-            rig.turn();
+            fixture.step();
         }
-        assertEquals(StoreHealth.OPEN, rig.store().health());
+        assertEquals(StoreHealth.OPEN, fixture.store().health());
     }
 
     private static long used(CrashFs disk) {
@@ -42,219 +42,225 @@ class DiskFullTest {
     }
 
     @Test
-    void storeTurnsReadOnlyWhileThereIsStillRoom() {
-        assertEquals(StoreHealth.OPEN, rig.store().health());
-        rig.disk.limitBytes(used(rig.disk) + 300_000);
+    void turnsReadOnlyBeforeDiskIsFull() {
+        assertEquals(StoreHealth.OPEN, fixture.store().health());
+        fixture.disk.limitBytes(used(fixture.disk) + 300_000);
         long index = 0;
-        while (rig.store().health() == StoreHealth.OPEN) {
+        while (fixture.store().health() == StoreHealth.OPEN) {
             index++;
-            rig.fill(log, index, index, 3_000);
+            fixture.fill(log, index, index, 3_000);
         }
-        assertEquals(StoreHealth.READ_ONLY, rig.store().health());
-        assertFalse(rig.store().health().acceptsData());
-        assertTrue(rig.disk.usableBytes(StoreRig.DIRECTORY) > RESERVE_BYTES / 4, "room for what is under way");
+        assertEquals(StoreHealth.READ_ONLY, fixture.store().health());
+        assertFalse(fixture.store().health().acceptsData());
+        assertTrue(
+                fixture.disk.usableBytes(StoreFixture.DIRECTORY) > RESERVE_BYTES / 4,
+                "space remains for writes in flight");
         assertEquals(index, log.storedIndex());
-        assertNull(rig.store().failure());
-        rig.disk.limitBytes(Long.MAX_VALUE);
+        assertNull(fixture.store().failure());
+        fixture.disk.limitBytes(Long.MAX_VALUE);
         awaitResume();
     }
 
     @Test
-    void whatWasTakenIsStoredFromTheReserveWhenSomebodyElseFillsTheDisk() throws IOException {
+    void acceptedWritesUseReserveWhenDiskFills() throws IOException {
         for (int i = 1; i <= 15; i++) {
-            rig.writer().append(log, rig.write(rig.data(i, 3_000)));
-            log.committed(i);
+            fixture.writer().append(log, fixture.write(fixture.data(i, 3_000)));
+            log.onCommitted(i);
         }
-        rig.disk.limitBytes(used(rig.disk));
-        rig.settle();
-        assertNull(rig.store().failure());
-        assertEquals(15, rig.listener.durableTicket);
-        assertEquals(StoreHealth.READ_ONLY, rig.store().health());
-        assertFalse(rig.disk.exists(RESERVE), "given away");
+        fixture.disk.limitBytes(used(fixture.disk));
+        fixture.runUntilIdle();
+        assertNull(fixture.store().failure());
+        assertEquals(15, fixture.listener.durableTicket);
+        assertEquals(StoreHealth.READ_ONLY, fixture.store().health());
+        assertFalse(fixture.disk.exists(RESERVE), "the reserve was released");
         assertEquals(15, log.storedIndex());
-        rig.disk.limitBytes(Long.MAX_VALUE);
+        fixture.disk.limitBytes(Long.MAX_VALUE);
         awaitResume();
-        assertEquals(RESERVE_BYTES / 2, rig.disk.content(RESERVE).length);
-        rig.fill(log, 16, 40, 3_000);
+        assertEquals(RESERVE_BYTES / 2, fixture.disk.content(RESERVE).length);
+        fixture.fill(log, 16, 40, 3_000);
         assertEquals(40, log.storedIndex());
     }
 
-    /** Nobody can stop a host from handing in data, and terms and votes must become durable all the same. */
+    /** Terms and votes must become durable even if the caller keeps submitting data. */
     @Test
-    void votesAreDurableOnAFullDiskForAsLongAsItTakes() throws IOException {
+    void votesStayDurableOnFullDisk() throws IOException {
         for (int i = 1; i <= 10; i++) {
-            rig.writer().append(log, rig.write(rig.data(i, 3_000)));
-            log.committed(i);
+            fixture.writer().append(log, fixture.write(fixture.data(i, 3_000)));
+            log.onCommitted(i);
         }
-        rig.disk.limitBytes(used(rig.disk));
-        rig.settle();
-        assertEquals(10, rig.listener.durableTicket);
-        rig.disk.limitBytes(used(rig.disk));
-        int files = rig.store().stats().journalFiles();
+        fixture.disk.limitBytes(used(fixture.disk));
+        fixture.runUntilIdle();
+        assertEquals(10, fixture.listener.durableTicket);
+        fixture.disk.limitBytes(used(fixture.disk));
+        int files = fixture.store().stats().journalFiles();
         for (int term = 1; term <= 600; term++) {
-            rig.writer().append(log, rig.vote(term));
-            rig.turn();
-            rig.turn();
+            fixture.writer().append(log, fixture.vote(term));
+            fixture.step();
+            fixture.step();
         }
-        assertNull(rig.store().failure());
-        assertEquals(610, rig.listener.durableTicket, "the journal has come around several times");
-        assertEquals(files, rig.store().stats().journalFiles());
-        rig.disk.limitBytes(Long.MAX_VALUE);
-        rig.kill();
-        rig.settle();
-        var recovered = rig.log(1).recovered();
-        assertEquals(new HardState(600, StoreRig.SELF), recovered.hardState());
+        assertNull(fixture.store().failure());
+        assertEquals(610, fixture.listener.durableTicket, "the journal has wrapped around several times");
+        assertEquals(files, fixture.store().stats().journalFiles());
+        fixture.disk.limitBytes(Long.MAX_VALUE);
+        fixture.kill();
+        fixture.runUntilIdle();
+        var recovered = fixture.log(1).recovered();
+        assertEquals(new HardState(600, StoreFixture.SELF), recovered.hardState());
         assertEquals(10, recovered.lastIndex());
     }
 
-    /** Not of this group nor of that one: a vote must not wait for somebody else's batch either. */
+    /** A vote must wait neither for its own group's batch nor for another group's. */
     @Test
-    void votesPassABatchThatFindsNoRoom() throws IOException {
-        PartitionLog other = rig.create(2);
-        rig.disk.limitBytes(used(rig.disk));
+    void stalledBatchDoesNotBlockVotes() throws IOException {
+        PartitionLog other = fixture.create(2);
+        fixture.disk.limitBytes(used(fixture.disk));
         long index = 0;
-        while (rig.store().stats().journalWaits() == 0 && index < 2_000) {
+        while (fixture.store().stats().journalWaits() == 0 && index < 2_000) {
             index++;
-            rig.writer().append(log, rig.write(rig.data(index, 6_000)));
-            rig.turn();
+            fixture.writer().append(log, fixture.write(fixture.data(index, 6_000)));
+            fixture.step();
         }
-        assertNull(rig.store().failure());
-        assertEquals(index - 1, rig.listener.durableTicket, "a batch waits for room");
-        rig.writer().append(other, rig.vote(5));
-        rig.writer().append(log, rig.vote(6));
-        rig.settle();
-        assertNull(rig.store().failure());
-        assertEquals(index + 2, rig.listener.durableTicket);
+        assertNull(fixture.store().failure());
+        assertEquals(index - 1, fixture.listener.durableTicket, "a batch is waiting for space");
+        fixture.writer().append(other, fixture.vote(5));
+        fixture.writer().append(log, fixture.vote(6));
+        fixture.runUntilIdle();
+        assertNull(fixture.store().failure());
+        assertEquals(index + 2, fixture.listener.durableTicket);
     }
 
     @Test
-    void brokerStartsOnAFullDiskWithWhatItsReserveHolds() throws IOException {
+    void startsOnFullDiskUsingReserve() throws IOException {
         for (int i = 1; i <= 15; i++) {
-            rig.writer().append(log, rig.write(rig.data(i, 3_000)));
-            rig.store().turnJournal();
-            log.committed(i);
+            fixture.writer().append(log, fixture.write(fixture.data(i, 3_000)));
+            fixture.store().stepJournal();
+            log.onCommitted(i);
         }
-        rig.writer().append(log, rig.vote(9));
-        rig.store().turnJournal();
-        rig.store().turnJournal();
-        // What stood in segments without being forced is gone, and somebody else has taken its room.
-        rig.disk = rig.disk.afterPowerCut(new PowerCut(4096, PowerCut.Style.NOTHING), rig.random);
-        rig.disk.delete(RESERVE);
-        try (FileHandle reserve = rig.disk.create(RESERVE)) {
+        fixture.writer().append(log, fixture.vote(9));
+        fixture.store().stepJournal();
+        fixture.store().stepJournal();
+        // Unsynced segment data is lost, and another process has taken its space.
+        fixture.disk = fixture.disk.afterPowerCut(new PowerCut(4096, PowerCut.Style.NOTHING), fixture.random);
+        fixture.disk.delete(RESERVE);
+        try (FileHandle reserve = fixture.disk.create(RESERVE)) {
             reserve.write(ByteBuffer.allocate(RESERVE_BYTES / 2), 0);
         }
-        rig.disk.limitBytes(used(rig.disk));
-        rig.open();
-        var recovered = rig.log(1).recovered();
+        fixture.disk.limitBytes(used(fixture.disk));
+        fixture.open();
+        var recovered = fixture.log(1).recovered();
         assertEquals(9, recovered.hardState().term());
         assertEquals(15, recovered.lastIndex());
-        rig.settle();
-        assertEquals(StoreHealth.READ_ONLY, rig.store().health());
-        assertNull(rig.store().failure());
-        rig.disk.limitBytes(Long.MAX_VALUE);
+        fixture.runUntilIdle();
+        assertEquals(StoreHealth.READ_ONLY, fixture.store().health());
+        assertNull(fixture.store().failure());
+        fixture.disk.limitBytes(Long.MAX_VALUE);
         awaitResume();
     }
 
     @Test
-    void roomGoesToTheReserveBeforeSpareFiles() throws IOException {
-        rig.disk.limitBytes(used(rig.disk));
-        rig.fill(log, 1, 30, 3_000);
-        assertEquals(StoreHealth.READ_ONLY, rig.store().health());
-        for (Path path : rig.disk.contents().keySet()) {
-            assertFalse(path.toString().endsWith(".unfinished"), path + " takes room");
+    void restoresReserveBeforeSpareFiles() throws IOException {
+        fixture.disk.limitBytes(used(fixture.disk));
+        fixture.fill(log, 1, 30, 3_000);
+        assertEquals(StoreHealth.READ_ONLY, fixture.store().health());
+        for (Path path : fixture.disk.contents().keySet()) {
+            assertFalse(path.toString().endsWith(".unfinished"), path + " wastes space");
         }
-        rig.disk.limitBytes(used(rig.disk) + 3 * RESERVE_BYTES / 2 + (64 << 10));
+        fixture.disk.limitBytes(used(fixture.disk) + 3 * RESERVE_BYTES / 2 + (64 << 10));
         awaitResume();
-        assertTrue(rig.disk.exists(RESERVE));
+        assertTrue(fixture.disk.exists(RESERVE));
     }
 
-    /** One partition lies where there is no room; the journal must go round for all the others. */
+    /** One partition's files cannot grow; the journal must still be recycled for the others. */
     @Test
-    void groupThatCannotBeStoredDoesNotKeepTheJournalFromBeingFreed() throws IOException {
-        PartitionLog roomless = rig.create(2);
-        rig.settle();
-        rig.disk.refuseRoom(StoreRig.topic(2));
-        rig.writer().append(roomless, rig.write(rig.data(1, 3_000)));
-        roomless.committed(1);
-        rig.turn();
-        long checkpoints = rig.store().stats().checkpoints();
+    void blockedGroupDoesNotPreventCheckpoints() throws IOException {
+        PartitionLog blocked = fixture.create(2);
+        fixture.runUntilIdle();
+        fixture.disk.denyGrowth(StoreFixture.topic(2));
+        fixture.writer().append(blocked, fixture.write(fixture.data(1, 3_000)));
+        blocked.onCommitted(1);
+        fixture.step();
+        long checkpoints = fixture.store().stats().checkpoints();
         for (int term = 2; term <= 1_200; term++) {
-            rig.writer().append(log, rig.vote(term));
-            rig.turn();
-            rig.turn();
+            fixture.writer().append(log, fixture.vote(term));
+            fixture.step();
+            fixture.step();
         }
-        assertNull(rig.store().failure());
+        assertNull(fixture.store().failure());
         assertTrue(
-                rig.store().stats().checkpoints() > checkpoints + 5, rig.store().stats() + " after " + checkpoints);
-        assertEquals(1_200, rig.listener.durableTicket);
-        assertTrue(rig.store().stats().journalFiles() <= 4, "" + rig.store().stats());
-        assertEquals(0, roomless.storedIndex());
-        rig.disk.refuseRoom(null);
-        rig.settle();
-        assertEquals(1, roomless.storedIndex());
-        rig.kill();
-        assertEquals(1, rig.log(2).recovered().lastIndex());
+                fixture.store().stats().checkpoints() > checkpoints + 5,
+                fixture.store().stats() + " after " + checkpoints);
+        assertEquals(1_200, fixture.listener.durableTicket);
+        assertTrue(
+                fixture.store().stats().journalFiles() <= 4,
+                "" + fixture.store().stats());
+        assertEquals(0, blocked.storedIndex());
+        fixture.disk.denyGrowth(null);
+        fixture.runUntilIdle();
+        assertEquals(1, blocked.storedIndex());
+        fixture.kill();
+        assertEquals(1, fixture.log(2).recovered().lastIndex());
     }
 
     @Test
-    void journalFilesAreNotForgottenWhenTheDiskIsTooFullToRenameOne() throws IOException {
-        int files = rig.store().stats().journalFiles();
-        rig.disk.fail(
+    void failedRenameDoesNotLeakJournalFiles() throws IOException {
+        int files = fixture.store().stats().journalFiles();
+        fixture.disk.fail(
                 "No space left on device",
                 3,
                 attempt -> attempt.operation() == DiskOperation.RENAME
                         && attempt.path().toString().endsWith(".journal"));
         for (int term = 1; term <= 600; term++) {
-            rig.writer().append(log, rig.vote(term));
-            rig.turn();
+            fixture.writer().append(log, fixture.vote(term));
+            fixture.step();
         }
-        rig.settle();
-        assertNull(rig.store().failure());
-        assertEquals(600, rig.listener.durableTicket);
-        assertEquals(files, rig.store().stats().journalFiles());
-        long onDisk = rig.disk.list(StoreRig.DIRECTORY.resolve("journal")).size();
+        fixture.runUntilIdle();
+        assertNull(fixture.store().failure());
+        assertEquals(600, fixture.listener.durableTicket);
+        assertEquals(files, fixture.store().stats().journalFiles());
+        long onDisk =
+                fixture.disk.list(StoreFixture.DIRECTORY.resolve("journal")).size();
         assertEquals(files, onDisk);
     }
 
-    /** The file system tells of room that the user may not have. */
+    /** Under a quota, the file system reports free space that cannot be used. */
     @Test
-    void aQuotaKeepsTheStoreReadOnlyUntilThereIsRoomIndeed() throws IOException {
-        rig.disk.limitByQuota(used(rig.disk));
+    void staysReadOnlyUntilQuotaAllowsWrites() throws IOException {
+        fixture.disk.limitByQuota(used(fixture.disk));
         for (int i = 1; i <= 15; i++) {
-            rig.writer().append(log, rig.write(rig.data(i, 3_000)));
-            log.committed(i);
+            fixture.writer().append(log, fixture.write(fixture.data(i, 3_000)));
+            log.onCommitted(i);
         }
-        rig.settle();
-        assertEquals(15, log.storedIndex(), "the reserve was given away");
-        assertEquals(StoreHealth.READ_ONLY, rig.store().health());
+        fixture.runUntilIdle();
+        assertEquals(15, log.storedIndex(), "the reserve was released");
+        assertEquals(StoreHealth.READ_ONLY, fixture.store().health());
         for (int i = 0; i < 1_000; i++) {
-            rig.turn();
-            assertEquals(StoreHealth.READ_ONLY, rig.store().health(), "turn " + i);
+            fixture.step();
+            assertEquals(StoreHealth.READ_ONLY, fixture.store().health(), "step " + i);
         }
-        rig.disk.limitByQuota(used(rig.disk) + RESERVE_BYTES / 2 + 4096);
+        fixture.disk.limitByQuota(used(fixture.disk) + RESERVE_BYTES / 2 + 4096);
         for (int i = 0; i < 1_000; i++) {
-            rig.turn();
-            assertEquals(StoreHealth.READ_ONLY, rig.store().health(), "room for the reserve and nothing else, " + i);
+            fixture.step();
+            assertEquals(StoreHealth.READ_ONLY, fixture.store().health(), "space for the reserve only, step " + i);
         }
-        rig.disk.limitByQuota(used(rig.disk) + 3 * RESERVE_BYTES);
+        fixture.disk.limitByQuota(used(fixture.disk) + 3 * RESERVE_BYTES);
         awaitResume();
-        assertNull(rig.store().failure());
+        assertNull(fixture.store().failure());
     }
 
     @Test
-    void failedSyncForWantOfSpaceIsNotTriedAgain() {
-        rig.disk.fail(
+    void fsyncFailureOnFullDiskIsFatal() {
+        fixture.disk.fail(
                 "No space left on device",
                 1,
                 attempt -> attempt.operation() == DiskOperation.FORCE
                         && attempt.path().toString().endsWith(".log"));
         long index = 0;
-        while (rig.store().failure() == null && index < 500) {
+        while (fixture.store().failure() == null && index < 500) {
             index++;
-            rig.fill(log, index, index, 3_000);
+            fixture.fill(log, index, index, 3_000);
         }
-        String failure = String.valueOf(rig.store().failure());
+        String failure = String.valueOf(fixture.store().failure());
         assertTrue(failure.contains("cannot be synced"), failure);
-        assertEquals(StoreHealth.FAILED, rig.store().health());
+        assertEquals(StoreHealth.FAILED, fixture.store().health());
     }
 }

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.util.SplittableRandom;
 import java.util.function.LongFunction;
 
-/** One random history of a store per seed; what is wrong with it, nothing if all is right. */
+/** Runs one random store history per seed; returns the failure, or an empty string. */
 public final class HistoryProbe implements LongFunction<String> {
     private static final int STEPS = 150;
 
@@ -13,8 +13,8 @@ public final class HistoryProbe implements LongFunction<String> {
         try {
             new StoreHistory(new SplittableRandom(seed), new StoreHistory.Totals()).run(STEPS);
             return "";
-        } catch (AssertionError | RuntimeException | IOException wrong) {
-            return wrong.toString();
+        } catch (AssertionError | RuntimeException | IOException failure) {
+            return failure.toString();
         }
     }
 }

@@ -33,7 +33,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The store driven by hand: who is told what and when, limits, refusals, failures. */
+/** Tests acknowledgements, limits, validation and failures of a manually stepped store. */
 class JournaledLogStoreTest {
     private static final Path DIRECTORY = Path.of("/data");
     private static final ReplicaId SELF = new ReplicaId(1, new UUID(3, 4));
@@ -74,19 +74,19 @@ class JournaledLogStoreTest {
         return TestEntries.data(index, 1, index - 1, 1, 1000, bytes, random);
     }
 
-    private void settle(JournaledLogStore store) {
-        // Each side may wait for the other's next turn.
+    private void runUntilIdle(JournaledLogStore store) {
+        // Journal and background work may each be waiting for the other's next step.
         int idle = 0;
         for (int i = 0; i < 10_000 && idle < 3; i++) {
             nowNanos += SegmentWriter.ROUND_NANOS;
-            boolean wrote = store.turnJournal();
-            // Spares are made in steps of a MiB with less than a round in between.
-            idle = store.turnBackground() < SegmentWriter.ROUND_NANOS || wrote ? 0 : idle + 1;
+            boolean wrote = store.stepJournal();
+            // Spares are preallocated in 1 MiB steps, less than a round apart.
+            idle = store.stepBackground() < SegmentWriter.ROUND_NANOS || wrote ? 0 : idle + 1;
         }
     }
 
     @Test
-    void manyWritesShareOneSyncAndEachLoopIsToldOnce() throws IOException {
+    void groupCommitSharesOneFsyncAndNotifiesEachWriterOnce() throws IOException {
         JournaledLogStore store = open(SMALL);
         RecordingListener other = new RecordingListener();
         LogWriter one = store.openWriter(listener);
@@ -100,28 +100,28 @@ class JournaledLogStoreTest {
             (i % 2 == 0 ? one : two).append(logs.get(i), write(data(1, 100)));
         }
         assertEquals(0, listener.durableTicket);
-        assertTrue(store.turnJournal());
+        assertTrue(store.stepJournal());
         assertEquals(1, disk.count(DiskOperation.FORCE) - syncs);
         assertEquals(List.of(5L), listener.tickets);
         assertEquals(List.of(5L), other.tickets);
-        assertFalse(store.turnJournal());
+        assertFalse(store.stepJournal());
         store.close();
     }
 
     @Test
-    void nothingIsToldBeforeTheSync() throws IOException {
+    void acknowledgesNothingBeforeFsync() throws IOException {
         JournaledLogStore store = open(SMALL);
         PartitionLog log = create(store, descriptor(1, "t", 0));
         LogWriter writer = store.openWriter(listener);
         writer.append(log, write(data(1, 100)));
         disk.fail("bad cable", 1, attempt -> attempt.operation() == DiskOperation.FORCE);
-        store.turnJournal();
+        store.stepJournal();
         assertEquals(List.of(), listener.tickets);
         assertEquals(1, listener.failures.size());
         assertTrue(listener.failures.getFirst().contains("bad cable"), listener.failures.getFirst());
 
         writer.append(log, write(data(2, 100)));
-        assertFalse(store.turnJournal(), "a failed sync is never tried again");
+        assertFalse(store.stepJournal(), "a failed sync is never tried again");
         assertEquals(List.of(), listener.tickets);
         assertThrows(IOException.class, () -> store.create(List.of(descriptor(2, "t", 1))));
         RecordingListener late = new RecordingListener();
@@ -138,13 +138,13 @@ class JournaledLogStoreTest {
         Entry first = data(1, 100);
         Entry second = data(2, 100);
         writer.append(log, write(first, second));
-        log.committed(1);
+        log.onCommitted(1);
         nowNanos += 10 * SegmentWriter.ROUND_NANOS;
-        store.turnBackground();
+        store.stepBackground();
         assertEquals(0, log.storedIndex(), "committed, but not durable here");
-        store.turnJournal();
+        store.stepJournal();
         nowNanos += 10 * SegmentWriter.ROUND_NANOS;
-        store.turnBackground();
+        store.stepBackground();
         assertEquals(1, log.storedIndex());
         assertEquals(1, log.storedOffset());
         assertEquals(1L, listener.stored.get(log));
@@ -157,31 +157,31 @@ class JournaledLogStoreTest {
     }
 
     @Test
-    void commitIndexAheadOfATruncationInTheQueueStoresNothingOld() throws IOException {
+    void pendingTruncationBlocksSegmentWrites() throws IOException {
         JournaledLogStore store = open(SMALL);
         PartitionLog log = create(store, descriptor(1, "t", 0));
         LogWriter writer = store.openWriter(listener);
         writer.append(log, write(data(1, 50), data(2, 50)));
-        store.turnJournal();
+        store.stepJournal();
         Entry replacement = TestEntries.data(2, 3, 1, 1, 1000, 80, random);
         writer.append(log, new Persist(++seq, 2, new HardState(3, null), List.of(replacement), List.of()));
-        log.committed(2);
+        log.onCommitted(2);
         nowNanos += 10 * SegmentWriter.ROUND_NANOS;
-        store.turnBackground();
+        store.stepBackground();
         assertEquals(0, log.storedIndex(), "which entry 2 is committed is known only once the truncation is applied");
-        settle(store);
+        runUntilIdle(store);
         assertEquals(2, log.storedIndex());
         assertEquals(3, log.read(2, 1 << 20).getFirst().term());
         store.close();
     }
 
     @Test
-    void largeWriteIsCutIntoFramesAndLargeEntryIsOne() throws IOException {
+    void splitsLargeWritesButNotEntries() throws IOException {
         LogStoreSettings large = new LogStoreSettings(16 << 20, 4, SegmentSettings.DEFAULT, 64L << 20, 64L << 20, 0);
         JournaledLogStore store = open(large);
         PartitionLog log = create(store, descriptor(1, "t", 0));
         LogWriter writer = store.openWriter(listener);
-        settle(store);
+        runUntilIdle(store);
         Entry[] entries = new Entry[6];
         for (int i = 0; i < 6; i++) {
             entries[i] = data(i + 1, 1 << 20);
@@ -189,11 +189,11 @@ class JournaledLogStoreTest {
         writer.append(log, write(entries));
         writer.append(log, write(data(7, 8 << 20)));
         long frames = store.stats().frames();
-        assertTrue(store.turnJournal());
+        assertTrue(store.stepJournal());
         assertEquals(0, listener.durableTicket, "the rest of the write is still to come");
-        store.turnJournal();
+        store.stepJournal();
         assertEquals(1, listener.durableTicket);
-        store.turnJournal();
+        store.stepJournal();
         assertEquals(2, listener.durableTicket);
         assertEquals(3, store.stats().frames() - frames);
 
@@ -204,15 +204,15 @@ class JournaledLogStoreTest {
     }
 
     @Test
-    void illFittingWritesAreRefusedBeforeTheyReachTheJournal() throws IOException {
+    void rejectsInvalidWritesBeforeJournaling() throws IOException {
         JournaledLogStore store = open(SMALL);
         PartitionLog log = create(store, descriptor(1, "t", 0));
         LogWriter writer = store.openWriter(listener);
         assertThrows(IllegalArgumentException.class, () -> writer.append(log, write(data(2, 10))));
         assertThrows(IllegalArgumentException.class, () -> writer.append(log, write(data(1, 64 << 10))));
         assertEquals(1, writer.append(log, write(data(1, 10))));
-        store.turnJournal();
-        log.committed(1);
+        store.stepJournal();
+        log.onCommitted(1);
         assertThrows(
                 IllegalArgumentException.class,
                 () -> writer.append(log, new Persist(++seq, 1, null, List.of(), List.of())));
@@ -238,15 +238,15 @@ class JournaledLogStoreTest {
         LogWriter writer = store.openWriter(listener);
         writer.append(
                 idle, new Persist(++seq, 0, new HardState(5, SELF), List.of(data(1, 200), data(2, 300)), List.of()));
-        idle.committed(1);
+        idle.onCommitted(1);
         for (int i = 1; i <= 400; i++) {
             writer.append(busy, write(data(i, 3_000)));
-            busy.committed(i);
-            store.turnJournal();
+            busy.onCommitted(i);
+            store.stepJournal();
             nowNanos += SegmentWriter.ROUND_NANOS;
-            store.turnBackground();
+            store.stepBackground();
         }
-        settle(store);
+        runUntilIdle(store);
         StoreStats stats = store.stats();
         assertTrue(stats.checkpoints() > 10, stats.toString());
         assertEquals(4, stats.journalFiles(), "the journal must not grow");
@@ -262,16 +262,16 @@ class JournaledLogStoreTest {
         store.close();
     }
 
-    /** Only a commit would make room, and nobody commits for a store that is being closed. */
+    /** Only a commit would free space, and a closing store receives none. */
     @Test
-    void closeEndsAlsoWhenUncommittedEntriesFillTheJournal() throws IOException {
+    void closeCompletesWhenUncommittedEntriesFillJournal() throws IOException {
         JournaledLogStore store = open(SMALL);
         PartitionLog log = create(store, descriptor(1, "t", 0));
         LogWriter writer = store.openWriter(listener);
         long index = 0;
         while (store.stats().journalWaits() == 0) {
             writer.append(log, write(data(++index, 2_000)));
-            settle(store);
+            runUntilIdle(store);
         }
         writer.append(log, write(data(++index, 2_000)));
         store.close();
@@ -288,24 +288,24 @@ class JournaledLogStoreTest {
         JournaledLogStore store = open(SMALL);
         PartitionLog log = create(store, descriptor(1, "t", 0));
         LogWriter writer = store.openWriter(listener);
-        settle(store);
-        int handed = 0;
+        runUntilIdle(store);
+        int submitted = 0;
         while (store.stats().journalWaits() == 0) {
-            writer.append(log, write(data(++handed, 3_000)));
-            store.turnJournal();
+            writer.append(log, write(data(++submitted, 3_000)));
+            store.stepJournal();
         }
-        long told = listener.durableTicket;
-        assertTrue(told < handed);
-        assertFalse(store.turnJournal());
-        log.committed(handed);
-        settle(store);
-        assertEquals(handed, listener.durableTicket);
+        long acknowledged = listener.durableTicket;
+        assertTrue(acknowledged < submitted);
+        assertFalse(store.stepJournal());
+        log.onCommitted(submitted);
+        runUntilIdle(store);
+        assertEquals(submitted, listener.durableTicket);
         store.close();
     }
 
-    /** Whoever writes little meanwhile must not wait behind the syncs of all groups at once. */
+    /** Small writes must not be delayed by a burst of fsyncs for all groups. */
     @Test
-    void checkpointSyncsGroupAfterGroupAndManyAtOnceOnlyWhenItIsLate() throws IOException {
+    void checkpointPacesFsyncsUnlessBehindSchedule() throws IOException {
         JournaledLogStore store =
                 open(new LogStoreSettings(1 << 20, 4, new SegmentSettings(1 << 20, 512), 16L << 20, 16L << 20, 0));
         LogWriter writer = store.openWriter(listener);
@@ -313,23 +313,23 @@ class JournaledLogStoreTest {
         for (int i = 0; i < 60; i++) {
             logs.add(create(store, descriptor(i, "t", i)));
         }
-        settle(store);
+        runUntilIdle(store);
         int index = fill(store, writer, logs, 0, 0.55);
-        long most = 0;
-        for (int turn = 0; turn < 10; turn++) {
-            most = Math.max(most, syncsOfBackgroundTurn(store));
+        long max = 0;
+        for (int step = 0; step < 10; step++) {
+            max = Math.max(max, syncsInBackgroundStep(store));
         }
-        assertTrue(most >= 1 && most <= 4, most + " syncs in a turn");
+        assertTrue(max >= 1 && max <= 4, max + " syncs in a step");
 
         index = fill(store, writer, logs, index, 0.7);
-        long late = syncsOfBackgroundTurn(store);
-        assertTrue(late >= 16, late + " syncs in a turn");
-        settle(store);
+        long late = syncsInBackgroundStep(store);
+        assertTrue(late >= 16, late + " syncs in a step");
+        runUntilIdle(store);
         assertEquals(1, store.stats().checkpoints());
 
-        // Most of the room was used up meanwhile, so the next one does not wait for half of the journal.
+        // That checkpoint used most of the free space, so the next starts before the journal is half full.
         fill(store, writer, logs, index, 0.47);
-        settle(store);
+        runUntilIdle(store);
         assertEquals(2, store.stats().checkpoints());
         store.close();
     }
@@ -341,23 +341,23 @@ class JournaledLogStoreTest {
             index++;
             for (PartitionLog log : logs) {
                 writer.append(log, write(data(index, 1_000)));
-                log.committed(index);
+                log.onCommitted(index);
             }
-            store.turnJournal();
+            store.stepJournal();
         }
         return index;
     }
 
-    private long syncsOfBackgroundTurn(JournaledLogStore store) {
+    private long syncsInBackgroundStep(JournaledLogStore store) {
         long before = disk.count(DiskOperation.FORCE);
         nowNanos += SegmentWriter.ROUND_NANOS;
-        store.turnBackground();
-        store.turnJournal();
+        store.stepBackground();
+        store.stepJournal();
         return disk.count(DiskOperation.FORCE) - before;
     }
 
     @Test
-    void createIsIdempotentAndRefusesContradictions() throws IOException {
+    void createIsIdempotentAndRejectsConflicts() throws IOException {
         JournaledLogStore store = open(SMALL);
         GroupDescriptor descriptor = descriptor(1, "t", 0);
         var created = store.create(List.of(descriptor, descriptor(2, "t", 1)));
@@ -374,7 +374,7 @@ class JournaledLogStoreTest {
         PartitionLog log = create(store, descriptor(1, "t", 0));
         LogWriter writer = store.openWriter(listener);
         writer.append(log, write(data(1, 100)));
-        settle(store);
+        runUntilIdle(store);
         store.drop(new GroupId(1));
         store.drop(new GroupId(1));
         assertEquals(List.of(), disk.list(DIRECTORY.resolve("topics")));
@@ -389,7 +389,7 @@ class JournaledLogStoreTest {
     }
 
     @Test
-    void directoryOfNobodyIsMovedAsideAndKept() throws IOException {
+    void orphanDirectoryIsMovedAsideAndKept() throws IOException {
         JournaledLogStore store = open(SMALL);
         create(store, descriptor(1, "t", 0));
         store.close();
@@ -407,46 +407,46 @@ class JournaledLogStoreTest {
     }
 
     @Test
-    void lostJournalAndLostDirectoriesAreNeverTakenForEmptyOnes() throws IOException {
+    void missingJournalOrDirectoryFailsStartup() throws IOException {
         JournaledLogStore store = open(SMALL);
         PartitionLog log = create(store, descriptor(1, "t", 0));
         LogWriter writer = store.openWriter(listener);
         for (int i = 1; i < 100; i++) {
             writer.append(log, write(data(i, 3_000)));
-            log.committed(i);
-            store.turnJournal();
+            log.onCommitted(i);
+            store.stepJournal();
             nowNanos += SegmentWriter.ROUND_NANOS;
-            store.turnBackground();
+            store.stepBackground();
         }
         store.close();
         assertTrue(store.stats().checkpoints() > 0);
-        CrashFs whole = disk.afterKill();
+        CrashFs intact = disk.afterKill();
 
-        disk = whole.afterKill();
+        disk = intact.afterKill();
         for (String name : disk.list(DIRECTORY.resolve("journal"))) {
             disk.delete(DIRECTORY.resolve("journal").resolve(name));
         }
-        assertTrue(messageOfOpen().contains("the journal was removed"));
+        assertTrue(openFailureMessage().contains("the journal was removed"));
 
-        disk = whole.afterKill();
+        disk = intact.afterKill();
         disk.rename(DIRECTORY.resolve("topics/t-0"), DIRECTORY.resolve("elsewhere"));
-        assertTrue(messageOfOpen().contains("is missing"));
+        assertTrue(openFailureMessage().contains("is missing"));
     }
 
     @Test
-    void rotInTheJournalStopsTheStartAndChangesNothing() throws IOException {
+    void corruptJournalFailsStartupWithoutChanges() throws IOException {
         JournaledLogStore store = open(SMALL);
         PartitionLog log = create(store, descriptor(1, "t", 0));
         LogWriter writer = store.openWriter(listener);
         for (int i = 1; i < 6; i++) {
             writer.append(log, write(data(i, 300)));
-            store.turnJournal();
+            store.stepJournal();
         }
         disk = disk.afterKill();
         Path file = DIRECTORY.resolve("journal/00000000000000000001.journal");
         disk.flipBit(file, 3 * 4096 + 700, 3);
         var before = disk.contents();
-        String message = messageOfOpen();
+        String message = openFailureMessage();
         assertTrue(message.contains("00000000000000000001.journal at byte 12288"), message);
         assertTrue(message.contains("groups g1"), message);
         assertTrue(message.contains("join as a new replica"), message);
@@ -454,29 +454,29 @@ class JournaledLogStoreTest {
                 assertTrue(Arrays.equals(content, disk.contents().get(path))));
     }
 
-    private String messageOfOpen() {
+    private String openFailureMessage() {
         return String.valueOf(assertThrows(IOException.class, () -> open(SMALL)).getMessage());
     }
 
     @Test
-    void filesOfAnotherUserAndTooFewDescriptorsAreRefusedWithWhatToDo() throws IOException {
+    void permissionAndFileLimitErrorsIncludeRemedy() throws IOException {
         JournaledLogStore store = open(SMALL);
         create(store, descriptor(1, "t", 0));
         store.close();
-        CrashFs whole = disk.afterKill();
+        CrashFs intact = disk.afterKill();
         for (String part : List.of("journal", "topics/t-0")) {
-            disk = whole.afterKill();
+            disk = intact.afterKill();
             disk.deny(DIRECTORY.resolve(part));
-            String message = messageOfOpen();
+            String message = openFailureMessage();
             assertTrue(message.contains("owner and permissions"), message);
             assertTrue(message.contains(part), message);
         }
-        disk = whole.afterKill();
-        disk.tellMaxOpenFiles(2_000);
-        String message = messageOfOpen();
+        disk = intact.afterKill();
+        disk.setMaxOpenFiles(2_000);
+        String message = openFailureMessage();
         assertTrue(message.contains("may open 2000 files and needs 2308"), message);
         assertTrue(message.contains("ulimit -n"), message);
-        disk.tellMaxOpenFiles(2_308);
+        disk.setMaxOpenFiles(2_308);
         open(SMALL).close();
     }
 
@@ -488,8 +488,8 @@ class JournaledLogStoreTest {
         Entry noop = EntryFrame.control(EntryKind.NOOP, 1, 1, 0, 5, new byte[0]);
         Entry data = TestEntries.data(2, 1, 0, 3, 1000, 20, random);
         writer.append(log, write(noop, data));
-        log.committed(2);
-        settle(store);
+        log.onCommitted(2);
+        runUntilIdle(store);
         assertEquals(0, log.startOffset());
         assertEquals(3, log.storedOffset());
         assertEquals(0, log.offsetForTimestamp(1000, 0));

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Several data directories: what goes where, and that each stands and falls for itself until one fails. */
+/** Tests replica placement, isolation and failure with several data directories. */
 class LogDirectoriesTest {
     private static final Path A = Path.of("/disk1");
     private static final Path B = Path.of("/disk2");
@@ -43,7 +43,7 @@ class LogDirectoriesTest {
     @BeforeEach
     void format() throws IOException {
         new Provisioning(disk, ALL, () -> new UUID(9, ++ids))
-                .format(new DataDirectory.Identity("c", 1, StoreRig.SELF.incarnation(), List.of()));
+                .format(new DataDirectory.Identity("c", 1, StoreFixture.SELF.incarnation(), List.of()));
     }
 
     @AfterEach
@@ -53,11 +53,11 @@ class LogDirectoriesTest {
         }
     }
 
-    /** By hand: nothing happens but in calls that wait. */
+    /** Opens manually stepped stores, which work only during blocking calls. */
     private LogDirectories open() throws IOException {
         List<JournaledLogStore> stores = new ArrayList<>();
         for (Path path : ALL) {
-            stores.add(JournaledLogStore.openManual(disk, path, StoreRig.SMALL, () -> nowNanos));
+            stores.add(JournaledLogStore.openManual(disk, path, StoreFixture.SMALL, () -> nowNanos));
         }
         LogDirectories opened = new LogDirectories(stores);
         open = opened;
@@ -67,36 +67,36 @@ class LogDirectoriesTest {
     private static List<GroupDescriptor> descriptors(long... groups) {
         List<GroupDescriptor> all = new ArrayList<>();
         for (long group : groups) {
-            all.add(StoreRig.descriptor(group));
+            all.add(StoreFixture.descriptor(group));
         }
         return all;
     }
 
-    private static Path home(LogDirectories logs, long group) {
-        List<Path> homes = logs.stores().stream()
+    private static Path directoryOf(LogDirectories logs, long group) {
+        List<Path> directories = logs.stores().stream()
                 .filter(store -> store.log(new GroupId(group)) != null)
                 .map(JournaledLogStore::directory)
                 .toList();
-        assertEquals(1, homes.size(), "homes of " + group + ": " + homes);
-        return homes.getFirst();
+        assertEquals(1, directories.size(), "directories of " + group + ": " + directories);
+        return directories.getFirst();
     }
 
     @Test
-    void newReplicasGoWhereTheFewestAre() throws IOException {
+    void newReplicasGoToLeastLoadedDirectory() throws IOException {
         LogDirectories logs = open();
-        logs.create(List.of(StoreRig.descriptor(GroupId.METADATA.value())));
-        assertEquals(A, home(logs, GroupId.METADATA.value()), "the metadata group stands in the first one");
-        List<GroupLog> made = logs.create(descriptors(5, 6, 7, 8, 9));
+        logs.create(List.of(StoreFixture.descriptor(GroupId.METADATA.value())));
+        assertEquals(A, directoryOf(logs, GroupId.METADATA.value()), "the metadata group is in the first directory");
+        List<GroupLog> created = logs.create(descriptors(5, 6, 7, 8, 9));
         assertEquals(
                 List.of(5L, 6L, 7L, 8L, 9L),
-                made.stream().map(log -> log.descriptor().group().value()).toList());
+                created.stream().map(log -> log.descriptor().group().value()).toList());
         assertEquals(
                 List.of(2, 2, 2),
                 logs.stores().stream().map(JournaledLogStore::groupCount).toList());
-        for (long gone : new long[] {5, 8}) {
-            // Both second in their directory; what is freed there is filled first.
-            logs.drop(new GroupId(gone));
-            assertNull(logs.log(new GroupId(gone)));
+        for (long dropped : new long[] {5, 8}) {
+            // The directory that loses replicas is refilled first.
+            logs.drop(new GroupId(dropped));
+            assertNull(logs.log(new GroupId(dropped)));
         }
         logs.create(descriptors(10, 11));
         assertEquals(
@@ -105,12 +105,12 @@ class LogDirectoriesTest {
     }
 
     @Test
-    void aReplicaStaysWhereItIsWhateverElseIsThere() throws IOException {
+    void replicaKeepsItsDirectory() throws IOException {
         LogDirectories logs = open();
         logs.create(descriptors(1, 2, 3));
-        Map<Long, Path> before = Map.of(1L, home(logs, 1), 2L, home(logs, 2), 3L, home(logs, 3));
+        Map<Long, Path> before = Map.of(1L, directoryOf(logs, 1), 2L, directoryOf(logs, 2), 3L, directoryOf(logs, 3));
         List<GroupLog> again = logs.create(descriptors(3, 1, 4));
-        assertEquals(before.get(3L), home(logs, 3));
+        assertEquals(before.get(3L), directoryOf(logs, 3));
         assertSame(logs.log(new GroupId(3)), again.getFirst());
         logs.close();
         disk = disk.afterPowerCut(new SplittableRandom(3));
@@ -120,13 +120,13 @@ class LogDirectoriesTest {
                 next.groups().stream()
                         .map(log -> log.descriptor().group().value())
                         .toList());
-        before.forEach((group, path) -> assertEquals(path, home(next, group)));
+        before.forEach((group, path) -> assertEquals(path, directoryOf(next, group)));
     }
 
     @Test
-    void whoeverTriesAgainAfterAFailureDoesNotGetTwoReplicas() throws IOException {
+    void retriedCreateDoesNotDuplicateReplicas() throws IOException {
         LogDirectories logs = open();
-        // The third is made in the third directory, which has no room for it at this moment.
+        // The third replica goes to the third directory, which is temporarily full.
         disk.fail(
                 "No space left on device",
                 1,
@@ -134,21 +134,21 @@ class LogDirectoriesTest {
                         && attempt.path().startsWith(C));
         assertThrows(IOException.class, () -> logs.create(descriptors(1, 2, 3)));
         assertNotNull(logs.log(new GroupId(1)));
-        Path first = home(logs, 1);
+        Path first = directoryOf(logs, 1);
         logs.create(descriptors(1, 2, 3));
-        assertEquals(first, home(logs, 1));
+        assertEquals(first, directoryOf(logs, 1));
         for (long group = 1; group <= 3; group++) {
-            assertNotNull(home(logs, group));
+            assertNotNull(directoryOf(logs, group));
         }
     }
 
     @Test
     void eachDirectoryHasItsOwnJournalAndSyncs() throws IOException {
         LogDirectories logs = open();
-        List<GroupLog> made = logs.create(descriptors(1, 2, 3));
+        List<GroupLog> created = logs.create(descriptors(1, 2, 3));
         assertEquals(3, logs.journals().size());
         List<RecordingListener> listeners = new ArrayList<>();
-        for (GroupLog log : made) {
+        for (GroupLog log : created) {
             log.recovered();
             LogJournal journal = logs.journalOf(log);
             assertTrue(logs.journals().contains(journal));
@@ -160,23 +160,23 @@ class LogDirectoriesTest {
                             new Persist(
                                     1,
                                     0,
-                                    new HardState(7, StoreRig.SELF),
+                                    new HardState(7, StoreFixture.SELF),
                                     List.of(TestEntries.data(1, 1, 0, 1, 1, 100, new SplittableRandom(1))),
                                     List.of()));
         }
-        logs.stores().get(1).turnJournal();
+        logs.stores().get(1).stepJournal();
         assertEquals(
                 List.of(0L, 1L, 0L),
                 listeners.stream().map(listener -> listener.durableTicket).toList());
     }
 
     @Test
-    void theJournalOfAnotherDirectoryIsNotTakenForOnesOwn() throws IOException {
+    void rejectsJournalOfAnotherDirectory() throws IOException {
         LogDirectories logs = open();
         logs.create(descriptors(1, 2, 3));
         logs.close();
         open = null;
-        // They change places.
+        // Swap the two journals.
         Path aside = A.resolve("aside");
         disk.rename(A.resolve("journal"), aside);
         disk.rename(B.resolve("journal"), A.resolve("journal"));
@@ -185,20 +185,21 @@ class LogDirectoriesTest {
     }
 
     @Test
-    void aReplicaInTwoDirectoriesIsRefused() throws IOException {
+    void rejectsReplicaInTwoDirectories() throws IOException {
         LogDirectories logs = open();
         logs.stores().get(0).create(descriptors(1));
         logs.stores().get(2).create(descriptors(1));
         logs.close();
         open = null;
-        IOException refused = assertThrows(IOException.class, this::open);
-        String said = String.valueOf(refused.getMessage());
-        assertTrue(said.contains("t-1") && said.contains(A.toString()) && said.contains(C.toString()), said);
-        assertTrue(said.contains("let it join as a new replica"), said);
+        IOException rejected = assertThrows(IOException.class, this::open);
+        String message = String.valueOf(rejected.getMessage());
+        assertTrue(
+                message.contains("t-1") && message.contains(A.toString()) && message.contains(C.toString()), message);
+        assertTrue(message.contains("let it join as a new replica"), message);
     }
 
     @Test
-    void oneThatFailsIsTheFailureOfAllAndClosingClosesTheRest() throws IOException {
+    void oneFailedDirectoryFailsStoreAndAllStillClose() throws IOException {
         LogDirectories logs = open();
         GroupLog log = logs.create(descriptors(1, 2, 3)).get(1);
         log.recovered();
@@ -210,8 +211,8 @@ class LogDirectoriesTest {
                         && attempt.path().startsWith(B));
         logs.journalOf(log)
                 .openWriter(listener)
-                .append(log, new Persist(1, 0, new HardState(2, StoreRig.SELF), List.of(), List.of()));
-        logs.stores().get(1).turnJournal();
+                .append(log, new Persist(1, 0, new HardState(2, StoreFixture.SELF), List.of(), List.of()));
+        logs.stores().get(1).stepJournal();
         assertEquals(1, listener.failures.size());
         assertEquals(StoreHealth.FAILED, logs.health());
         String failure = String.valueOf(logs.failure());
@@ -222,20 +223,20 @@ class LogDirectoriesTest {
     }
 
     @Test
-    void memoryAndOpenFilesAreBoundsOfAllTogether() throws IOException {
+    void memoryAndOpenFileLimitsAreShared() throws IOException {
         LogStoreSettings share = LogStoreSettings.DEFAULT.shareOf(3);
         assertTrue(3 * share.memoryBytes() <= LogStoreSettings.DEFAULT.memoryBytes());
         assertTrue(3 * share.segments().maxOpenFiles()
                 <= LogStoreSettings.DEFAULT.segments().maxOpenFiles());
         // Enough for one directory, not for the journals of three.
-        disk.tellMaxOpenFiles(LogStoreSettings.DEFAULT.segments().maxOpenFiles() + 4 + 256);
+        disk.setMaxOpenFiles(LogStoreSettings.DEFAULT.segments().maxOpenFiles() + 4 + 256);
         LogStoreSettings settings = new LogStoreSettings(64 << 10, 200, LogStoreSettings.DEFAULT.segments());
-        IOException refused = assertThrows(IOException.class, () -> LogDirectories.open(disk, ALL, settings));
-        assertTrue(String.valueOf(refused.getMessage()).contains("ulimit -n"), refused.getMessage());
+        IOException rejected = assertThrows(IOException.class, () -> LogDirectories.open(disk, ALL, settings));
+        assertTrue(String.valueOf(rejected.getMessage()).contains("ulimit -n"), rejected.getMessage());
     }
 
     @Test
-    void allThatCannotBeRecoveredIsSaidAndNothingStaysOpen() throws IOException {
+    void failedRecoveryClosesAllDirectories() throws IOException {
         LogDirectories logs = open();
         logs.create(descriptors(1, 2, 3));
         logs.close();
@@ -244,7 +245,7 @@ class LogDirectoriesTest {
         disk.delete(C.resolve("journal").resolve(name));
         assertThrows(
                 IOException.class,
-                () -> LogDirectories.open(disk, ALL, StoreRig.SMALL).close());
-        assertEquals(0, disk.openHandles(), "those that were well are closed again");
+                () -> LogDirectories.open(disk, ALL, StoreFixture.SMALL).close());
+        assertEquals(0, disk.openHandles(), "the healthy directories are closed again");
     }
 }

@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.crash.DiskOperation;
+import dev.balsa.log.entry.AppendState;
 import dev.balsa.log.entry.ControlPayload;
 import dev.balsa.log.entry.EntryFrame;
-import dev.balsa.log.entry.EntryPlace;
 import dev.balsa.log.entry.TestEntries;
 import dev.balsa.log.segment.SegmentSettings;
 import dev.balsa.raft.log.Entry;
@@ -24,12 +24,12 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
-/** Committed log starts and rolls: what goes, what stays, and that nothing is left behind. */
+/** Tests segment deletion and rolling driven by committed LOG_START and ROLL entries. */
 class LogStartTest {
-    private static final Path MANIFEST = StoreRig.topic(1).resolve("manifest");
+    private static final Path MANIFEST = StoreFixture.topic(1).resolve("manifest");
 
-    private final StoreRig rig = new StoreRig(StoreRig.SMALL);
-    private PartitionLog log = rig.create(1);
+    private final StoreFixture fixture = new StoreFixture(StoreFixture.SMALL);
+    private PartitionLog log = fixture.create(1);
     private long lastIndex;
     private long nextOffset;
 
@@ -38,12 +38,12 @@ class LogStartTest {
     private void append(Entry entry) {
         lastIndex++;
         nextOffset = EntryFrame.nextOffset(entry);
-        rig.writer().append(log, rig.write(entry));
-        log.committed(lastIndex);
+        fixture.writer().append(log, fixture.write(entry));
+        log.onCommitted(lastIndex);
     }
 
     private void data(int bytes) {
-        append(rig.data(lastIndex + 1, 1, nextOffset, bytes));
+        append(fixture.data(lastIndex + 1, 1, nextOffset, bytes));
     }
 
     private void control(EntryKind kind, byte[] payload) {
@@ -51,7 +51,7 @@ class LogStartTest {
     }
 
     private List<String> logs() {
-        return rig.disk.list(StoreRig.topic(1)).stream()
+        return fixture.disk.list(StoreFixture.topic(1)).stream()
                 .filter(name -> name.endsWith(".log"))
                 .toList();
     }
@@ -59,20 +59,20 @@ class LogStartTest {
     private void records(int count, int bytes) {
         for (int i = 0; i < count; i++) {
             data(bytes);
-            rig.turn();
+            fixture.step();
         }
-        rig.settle();
+        fixture.runUntilIdle();
     }
 
     @Test
-    void wholeSegmentsBelowACommittedLogStartGoAndReadsBelowItAreRefused() throws IOException {
+    void deletesWholeSegmentsBelowLogStart() throws IOException {
         records(30, 3_000);
         assertEquals(6, logs().size());
         control(EntryKind.LOG_START, ControlPayload.logStart(12));
-        rig.settle();
+        fixture.runUntilIdle();
         assertEquals(12, log.startOffset());
-        assertEquals(log.upkeep().anchor(), rig.listener.starts.get(log));
-        assertEquals(10, EntryPlace.after(log.upkeep().anchor()).nextOffset(), "whole segments only");
+        assertEquals(log.maintenance().snapshotMetadata(), fixture.listener.starts.get(log));
+        assertEquals(10, AppendState.after(log.maintenance().snapshotMetadata()).nextOffset(), "whole segments only");
         assertEquals(
                 List.of(
                         "00000000000000000010.log",
@@ -85,70 +85,70 @@ class LogStartTest {
                 EntryFrame.baseOffset(
                         TestEntries.copies(log.readFromOffset(12, 1)).getFirst()));
         assertThrows(IOException.class, () -> log.readFromOffset(9, 1));
-        rig.kill();
-        log = rig.log(1);
+        fixture.kill();
+        log = fixture.log(1);
         assertEquals(10, log.recovered().baseId().index());
-        log.committed(lastIndex);
-        rig.settle();
+        log.onCommitted(lastIndex);
+        fixture.runUntilIdle();
         assertEquals(12, log.startOffset(), "the log start is in the log");
-        assertEquals(List.of(), rig.store().recoveryReport().segmentDamage());
+        assertEquals(List.of(), fixture.store().recoveryReport().segmentCorruption());
         control(EntryKind.LOG_START, ControlPayload.logStart(3));
-        rig.settle();
-        assertEquals(12, log.startOffset(), "it never goes back");
+        fixture.runUntilIdle();
+        assertEquals(12, log.startOffset(), "the log start never decreases");
     }
 
     @Test
-    void whatIsHeldStaysUntilItIsLetGo() {
+    void retainedSegmentsSurviveUntilReleased() {
         records(30, 3_000);
-        log.upkeep().holdFrom(8);
+        log.maintenance().retainFrom(8);
         control(EntryKind.LOG_START, ControlPayload.logStart(20));
-        rig.settle();
-        assertEquals(5, log.upkeep().anchor().id().index());
+        fixture.runUntilIdle();
+        assertEquals(5, log.maintenance().snapshotMetadata().id().index());
         assertEquals(20, log.startOffset());
-        log.upkeep().holdFrom(Long.MAX_VALUE);
-        rig.settle();
-        assertEquals(20, log.upkeep().anchor().id().index());
+        log.maintenance().retainFrom(Long.MAX_VALUE);
+        fixture.runUntilIdle();
+        assertEquals(20, log.maintenance().snapshotMetadata().id().index());
     }
 
-    /** A record has to be in memory once in a cluster, where it is read. */
+    /** A record should be cached only on the replica that serves it. */
     @Test
-    void whatNobodyReadsHereLeavesMemoryOnceItIsOnDisk() {
+    void replicaWithoutReadersDropsPageCache() {
         records(30, 3_000);
-        assertEquals(0, rig.disk.count(DiskOperation.UNCACHE));
-        log.upkeep().serveReaders(false);
+        assertEquals(0, fixture.disk.count(DiskOperation.UNCACHE));
+        log.maintenance().setServesReaders(false);
         records(30, 3_000);
-        long dropped = rig.disk.count(DiskOperation.UNCACHE);
+        long dropped = fixture.disk.count(DiskOperation.UNCACHE);
         assertTrue(dropped > 0);
-        log.upkeep().serveReaders(true);
+        log.maintenance().setServesReaders(true);
         records(30, 3_000);
-        assertEquals(dropped, rig.disk.count(DiskOperation.UNCACHE));
+        assertEquals(dropped, fixture.disk.count(DiskOperation.UNCACHE));
     }
 
-    /** What has to be held is known from what a crash left of the derived state, so not before that was read. */
+    /** The entries to retain are known only after the derived state has been recovered. */
     @Test
-    void nothingGoesAfterAStartBeforeSomebodyRunsTheGroup() throws IOException {
+    void deletesNothingBeforeGroupStarts() throws IOException {
         records(30, 3_000);
-        log.upkeep().holdFrom(8);
+        log.maintenance().retainFrom(8);
         control(EntryKind.LOG_START, ControlPayload.logStart(20));
-        rig.settle();
-        rig.store().close();
-        rig.open();
-        log = rig.log(1);
-        // Other groups fill the journal, so that this one is stored and written down although nobody runs it.
-        rig.fill(rig.create(2), 1, 200, 3_000);
-        assertEquals(5, log.upkeep().anchor().id().index());
-        log.upkeep().holdFrom(13);
+        fixture.runUntilIdle();
+        fixture.store().close();
+        fixture.open();
+        log = fixture.log(1);
+        // Another group fills the journal, so this one is checkpointed although it is not running.
+        fixture.fill(fixture.create(2), 1, 200, 3_000);
+        assertEquals(5, log.maintenance().snapshotMetadata().id().index());
+        log.maintenance().retainFrom(13);
         log.recovered();
-        log.committed(lastIndex);
-        rig.settle();
-        assertEquals(10, log.upkeep().anchor().id().index());
-        assertEquals(2 * 16_000, log.upkeep().bytesGivenUp(), 4_000);
+        log.onCommitted(lastIndex);
+        fixture.runUntilIdle();
+        assertEquals(10, log.maintenance().snapshotMetadata().id().index());
+        assertEquals(2 * 16_000, log.maintenance().bytesPendingDeletion(), 4_000);
     }
 
     @Test
     void replicasRollAtTheSameEntriesAfterAChangeOfSize() throws IOException {
-        StoreRig other = new StoreRig(new LogStoreSettings(
-                StoreRig.JOURNAL_FILE_BYTES, 4, new SegmentSettings(30_000, 2_000), 4L << 20, 64 << 10, 0));
+        StoreFixture other = new StoreFixture(new LogStoreSettings(
+                StoreFixture.JOURNAL_FILE_BYTES, 4, new SegmentSettings(30_000, 2_000), 4L << 20, 64 << 10, 0));
         PartitionLog copy = other.create(1);
         control(EntryKind.ROLL, ControlPayload.roll(9_000));
         records(10, 3_000);
@@ -158,87 +158,91 @@ class LogStartTest {
         for (long index = 1; index <= lastIndex; index++) {
             other.writer().append(copy, other.write(log.read(index, 1).getFirst()));
         }
-        copy.committed(lastIndex);
-        other.settle();
+        copy.onCommitted(lastIndex);
+        other.runUntilIdle();
         List<String> logs = logs();
         assertTrue(logs.size() > 5, logs.toString());
         for (String name : logs) {
             assertArrayEquals(
-                    rig.disk.content(StoreRig.topic(1).resolve(name)),
-                    other.disk.content(StoreRig.topic(1).resolve(name)),
+                    fixture.disk.content(StoreFixture.topic(1).resolve(name)),
+                    other.disk.content(StoreFixture.topic(1).resolve(name)),
                     name);
         }
     }
 
     @Test
-    void deletionThatWasInterruptedIsNoDamage() throws IOException {
+    void interruptedDeletionIsNotCorruption() throws IOException {
         records(30, 3_000);
         control(EntryKind.LOG_START, ControlPayload.logStart(20));
-        var before = rig.disk.contents();
-        rig.settle();
+        var before = fixture.disk.contents();
+        fixture.runUntilIdle();
         // As after a crash that brought some files back, and then lost the manifest.
         for (boolean manifest : new boolean[] {true, false}) {
-            rig.disk = rig.disk.afterKill();
+            fixture.disk = fixture.disk.afterKill();
             for (String back : List.of("00000000000000000000.log", "00000000000000000010.log")) {
-                Path path = StoreRig.topic(1).resolve(back);
-                try (var file = rig.disk.create(path)) {
+                Path path = StoreFixture.topic(1).resolve(back);
+                try (var file = fixture.disk.create(path)) {
                     file.write(ByteBuffer.wrap(before.get(path)), 0);
                 }
             }
             if (!manifest) {
-                rig.disk.delete(MANIFEST);
+                fixture.disk.delete(MANIFEST);
             }
-            rig.open();
-            assertEquals(List.of(), rig.store().recoveryReport().segmentDamage());
-            log = rig.log(1);
+            fixture.open();
+            assertEquals(List.of(), fixture.store().recoveryReport().segmentCorruption());
+            log = fixture.log(1);
             log.recovered();
-            rig.settle();
+            fixture.runUntilIdle();
             data(10);
-            rig.settle();
-            assertEquals(20, EntryPlace.after(log.upkeep().anchor()).nextOffset());
+            fixture.runUntilIdle();
+            assertEquals(
+                    20, AppendState.after(log.maintenance().snapshotMetadata()).nextOffset());
             assertEquals(2, logs().size(), logs()::toString);
         }
     }
 
-    /** Killed when the new manifest has its name but nothing makes that last; the next start has its power cut after it has deleted. */
+    /**
+     * Kills the process between the manifest's rename and the directory fsync, then cuts the power after recovery has
+     * deleted segments.
+     */
     @Test
-    void nothingIsDeletedOnTheWordOfAManifestThatAPowerCutTakesBack() throws IOException {
+    void syncsManifestBeforeDeletingSegments() throws IOException {
         records(30, 3_000);
         control(EntryKind.LOG_START, ControlPayload.logStart(20));
         List<CrashFs> killed = new ArrayList<>();
         AtomicBoolean deletes = new AtomicBoolean();
-        rig.disk.fail("never", 1, attempt -> {
-            if (attempt.operation() == DiskOperation.DELETE && attempt.path().startsWith(StoreRig.topic(1))) {
+        fixture.disk.fail("never", 1, attempt -> {
+            if (attempt.operation() == DiskOperation.DELETE && attempt.path().startsWith(StoreFixture.topic(1))) {
                 deletes.set(true);
             } else if (!deletes.get() && attempt.operation() == DiskOperation.SYNC_DIRECTORY) {
-                killed.add(rig.disk.afterKill());
+                killed.add(fixture.disk.afterKill());
             }
             return false;
         });
-        rig.settle();
+        fixture.runUntilIdle();
         assertTrue(deletes.get());
-        rig.disk = killed.getLast();
-        rig.open();
-        assertEquals(2, logs().size(), "the start goes on with what the manifest says");
-        CrashFs started = rig.disk;
+        fixture.disk = killed.getLast();
+        fixture.open();
+        assertEquals(2, logs().size(), "recovery follows the new manifest");
+        CrashFs started = fixture.disk;
         for (int cut = 0; cut < 200; cut++) {
-            rig.disk = started.afterPowerCut(rig.random);
-            rig.open();
-            assertEquals(List.of(), rig.store().recoveryReport().segmentDamage(), "cut " + cut);
+            fixture.disk = started.afterPowerCut(fixture.random);
+            fixture.open();
+            assertEquals(List.of(), fixture.store().recoveryReport().segmentCorruption(), "cut " + cut);
         }
     }
 
-    /** Ten thousand seconds of a partition that keeps ten of them. */
+    /** Rolls a thousand segments under a ten-second retention. */
     @Test
-    void thousandRollsLeaveNoFileDescriptorOrNativeMemoryBehind() throws IOException {
+    void rollsLeakNoDescriptorsOrNativeMemory() throws IOException {
         RetentionPolicy policy = new RetentionPolicy(10_000, RetentionPolicy.UNLIMITED, 1 << 20, 1_000);
         control(EntryKind.ROLL, ControlPayload.roll(1 << 20));
         long nativeBytes = 0;
         long handles = 0;
         int rolls = 0;
         for (long now = 1_000; rolls < 1_000; now += 500) {
-            append(TestEntries.data(lastIndex + 1, 1, nextOffset, 1, now, 40, rig.random));
-            RetentionPlan plan = log.upkeep().retention(policy, now);
+            append(TestEntries.data(lastIndex + 1, 1, nextOffset, 1, now, 40, fixture.random));
+            RetentionPlan plan = log.maintenance().retention(policy, now);
             if (plan.rolls()) {
                 rolls++;
                 append(EntryFrame.control(EntryKind.ROLL, lastIndex + 1, 1, nextOffset, now, ControlPayload.roll()));
@@ -252,22 +256,22 @@ class LogStartTest {
                         now,
                         ControlPayload.logStart(plan.logStartOffset())));
             }
-            rig.turn();
-            rig.turn();
-            rig.turn();
+            fixture.step();
+            fixture.step();
+            fixture.step();
             if (rolls == 100) {
                 nativeBytes = directBytes();
-                handles = rig.disk.openHandles();
+                handles = fixture.disk.openHandles();
             }
         }
-        rig.settle();
+        fixture.runUntilIdle();
         assertTrue(logs().size() <= 14, logs()::toString);
-        assertTrue(rig.disk.list(StoreRig.topic(1)).size() <= 30, "files");
-        assertEquals(handles, rig.disk.openHandles(), 13, "descriptors");
+        assertTrue(fixture.disk.list(StoreFixture.topic(1)).size() <= 30, "files");
+        assertEquals(handles, fixture.disk.openHandles(), 13, "descriptors");
         assertTrue(directBytes() - nativeBytes < 2 << 20, nativeBytes + " bytes, then " + directBytes());
-        assertEquals(4, rig.store().stats().journalFiles());
-        rig.store().close();
-        assertEquals(0, rig.disk.openHandles());
+        assertEquals(4, fixture.store().stats().journalFiles());
+        fixture.store().close();
+        assertEquals(0, fixture.disk.openHandles());
     }
 
     private static long directBytes() {

@@ -11,35 +11,35 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** What checkpoints cost when a topic with many partitions is new. */
+/** Tests the checkpoint cost of a new topic with many partitions. */
 class ManyGroupsTest {
     private static final int GROUPS = 20;
     private static final int ENTRIES = 20;
 
     @Test
-    void theNamesOfAllNewDirectoriesAreMadeDurableAtOnce() throws IOException {
-        StoreRig rig = new StoreRig(StoreRig.SMALL);
+    void oneParentFsyncCoversAllNewDirectories() throws IOException {
+        StoreFixture fixture = new StoreFixture(StoreFixture.SMALL);
         List<PartitionLog> logs = new ArrayList<>();
         for (long group = 1; group <= GROUPS; group++) {
-            logs.add(rig.create(group));
+            logs.add(fixture.create(group));
         }
         AtomicInteger syncs = new AtomicInteger();
-        rig.disk.fail("never", 1, attempt -> {
-            boolean isOfNames = attempt.operation() == DiskOperation.SYNC_DIRECTORY
-                    && attempt.path().equals(StoreRig.topic(1).getParent());
-            syncs.addAndGet(isOfNames ? 1 : 0);
+        fixture.disk.fail("never", 1, attempt -> {
+            boolean isParentSync = attempt.operation() == DiskOperation.SYNC_DIRECTORY
+                    && attempt.path().equals(StoreFixture.topic(1).getParent());
+            syncs.addAndGet(isParentSync ? 1 : 0);
             return false;
         });
         for (PartitionLog log : logs) {
-            rig.fill(log, 1, ENTRIES, 1_000);
+            fixture.fill(log, 1, ENTRIES, 1_000);
         }
-        assertTrue(rig.store().stats().checkpoints() > 0, "more was written than the journal takes");
+        assertTrue(fixture.store().stats().checkpoints() > 0, "the writes exceed the journal's capacity");
         assertEquals(1, syncs.get());
 
-        rig.disk = rig.disk.afterPowerCut(new PowerCut(4096, PowerCut.Style.NOTHING), rig.random);
-        rig.open();
+        fixture.disk = fixture.disk.afterPowerCut(new PowerCut(4096, PowerCut.Style.NOTHING), fixture.random);
+        fixture.open();
         for (long group = 1; group <= GROUPS; group++) {
-            assertEquals(ENTRIES, rig.log(group).recovered().lastIndex());
+            assertEquals(ENTRIES, fixture.log(group).recovered().lastIndex());
         }
     }
 }

@@ -8,15 +8,15 @@ import dev.balsa.log.entry.ControlPayload;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.TestEntries;
 import dev.balsa.log.segment.ControlState;
-import dev.balsa.log.segment.SegmentAnchor;
+import dev.balsa.log.segment.LogPrefix;
 import dev.balsa.raft.core.Persist;
-import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.EntryKind;
 import dev.balsa.raft.log.HardState;
 import dev.balsa.raft.log.RecoveredLog;
 import dev.balsa.raft.log.RecoveredLog.ConfigurationAt;
+import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.runtime.GroupDescriptor;
 import java.io.IOException;
@@ -28,13 +28,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One group as the model sees it: the states its log went through, one per write, and which of them must not be forgotten.
- * A crash leaves the log in one of the states from the last durable one on, or in the middle of one write. Of a state, entries in
- * front may be missing as far as a committed log start gives them up.
+ * The reference model of one group: its log state after each write. A crash must leave the last durable state, a later
+ * one, or a partial write. Entries below a committed log start offset may be missing.
  */
 final class ModelGroup {
     /** The log after a write: where it begins, and all entries since. */
-    record State(HardState hardState, SegmentAnchor base, List<Entry> entries) {
+    record State(HardState hardState, LogPrefix base, List<Entry> entries) {
         long baseIndex() {
             return base.previous().index();
         }
@@ -65,8 +64,8 @@ final class ModelGroup {
             return entries.subList((int) (index - baseIndex()), entries.size());
         }
 
-        /** What has to be known of everything up to an index. */
-        SegmentAnchor anchorAt(long index) {
+        /** Summarizes the entries up to an index. */
+        LogPrefix prefixAt(long index) {
             EntryId previous = base.previous();
             long offset = base.startOffset();
             long appendTimeMs = base.appendTimeMs();
@@ -77,13 +76,13 @@ final class ModelGroup {
                 previous = entry.id();
                 offset = EntryFrame.nextOffset(entry);
                 appendTimeMs = Math.max(appendTimeMs, EntryFrame.appendTimeMs(entry));
-                Configuration brought = entry.configuration();
-                configuration = brought == null ? configuration : new ConfigurationAt(entry.index(), brought);
+                Configuration changed = entry.configuration();
+                configuration = changed == null ? configuration : new ConfigurationAt(entry.index(), changed);
                 logStart = Math.max(logStart, ControlPayload.logStart(entry));
                 segmentBytes =
                         ControlPayload.segmentBytes(entry) > 0 ? ControlPayload.segmentBytes(entry) : segmentBytes;
             }
-            return new SegmentAnchor(
+            return new LogPrefix(
                     previous,
                     offset,
                     appendTimeMs,
@@ -96,15 +95,15 @@ final class ModelGroup {
     final GroupDescriptor descriptor;
     private final SplittableRandom random;
 
-    /** What the loop believes; the last of {@link #states}. */
-    private State state = new State(HardState.INITIAL, SegmentAnchor.BEGINNING, List.of());
+    /** The event loop's view; the last of {@link #states}. */
+    private State state = new State(HardState.INITIAL, LogPrefix.EMPTY, List.of());
 
     /** States by number of the write that led there; the first is known to be durable. */
     private final TreeMap<Long, State> states = new TreeMap<>();
 
     private long writes;
     private long committed;
-    private long heldFrom = Long.MAX_VALUE;
+    private long retainedFrom = Long.MAX_VALUE;
     private long seq;
     private @Nullable PartitionLog log;
 
@@ -137,7 +136,7 @@ final class ModelGroup {
     }
 
     /** Everything up to this write is durable. */
-    void durable(long write) {
+    void onDurable(long write) {
         states.headMap(write, false).clear();
     }
 
@@ -159,7 +158,7 @@ final class ModelGroup {
                 state.entries(),
                 0,
                 null,
-                more(state.base(), state.entries(), random.nextInt(1, 5)));
+                randomEntries(state.base(), state.entries(), random.nextInt(1, 5)));
     }
 
     /** Null if everything is committed. */
@@ -171,23 +170,23 @@ final class ModelGroup {
         long from = random.nextLong(Math.max(committed, state.baseIndex()) + 1, state.lastIndex() + 1);
         List<Entry> kept = state.upTo(from - 1);
         HardState hardState = random.nextBoolean() ? higherTerm() : null;
-        return next(null, state.base(), kept, from, hardState, more(state.base(), kept, random.nextInt(0, 4)));
+        return next(null, state.base(), kept, from, hardState, randomEntries(state.base(), kept, random.nextInt(0, 4)));
     }
 
     private HardState higherTerm() {
         return new HardState(Math.max(state.hardState().term(), state.lastTerm()) + 1, null);
     }
 
-    Persist nothing() {
+    Persist emptyWrite() {
         return next(null, state.base(), state.entries(), 0, null, List.of());
     }
 
-    /** Where a leader's log begins that this replica is behind of. */
-    SegmentAnchor leadersAnchor() {
+    /** A random snapshot beyond this replica's commit index. */
+    LogPrefix leaderSnapshot() {
         long index = committed + 1 + random.nextInt(30);
         int term = Math.max(1, state.lastTerm()) + random.nextInt(2);
         boolean isConfigured = random.nextBoolean();
-        return new SegmentAnchor(
+        return new LogPrefix(
                 new EntryId(index, term),
                 state.nextOffset() + random.nextInt(50),
                 random.nextInt(1_000),
@@ -196,18 +195,18 @@ final class ModelGroup {
                 new ControlState(random.nextInt(20), random.nextInt(3) == 0 ? 4_000 + random.nextInt(9_000) : 0));
     }
 
-    Persist restart(SegmentAnchor anchor) {
-        List<Entry> added = more(anchor, List.of(), random.nextInt(0, 4));
+    Persist reset(LogPrefix prefix) {
+        List<Entry> added = randomEntries(prefix, List.of(), random.nextInt(0, 4));
         Persist write = next(
-                anchor.toAnchor(descriptor.initialConfiguration()),
-                anchor,
+                prefix.toSnapshotMetadata(descriptor.initialConfiguration()),
+                prefix,
                 List.of(),
                 0,
                 random.nextBoolean() ? higherTerm() : null,
                 added);
-        committed = anchor.previous().index();
-        heldFrom = Long.MAX_VALUE;
-        log().upkeep().holdFrom(heldFrom);
+        committed = prefix.previous().index();
+        retainedFrom = Long.MAX_VALUE;
+        log().maintenance().retainFrom(retainedFrom);
         return write;
     }
 
@@ -215,23 +214,23 @@ final class ModelGroup {
     void commit() {
         if (committed < state.lastIndex()) {
             committed = random.nextLong(committed + 1, state.lastIndex() + 1);
-            log().committed(committed);
+            log().onCommitted(committed);
         }
     }
 
-    /** Holds what is there now, or nothing any more. */
-    void hold() {
-        if (log().upkeep().anchor().id().index() < state.baseIndex()) {
-            // It has yet to hear that its log begins anew, and what is held of the old one is given up then.
+    /** Starts or stops retaining entries near the log start. */
+    void toggleRetention() {
+        if (log().maintenance().snapshotMetadata().id().index() < state.baseIndex()) {
+            // A pending reset will discard the old log, including retained entries.
             return;
         }
-        heldFrom = heldFrom == Long.MAX_VALUE
-                ? log().upkeep().anchor().id().index() + 1 + random.nextInt(20)
+        retainedFrom = retainedFrom == Long.MAX_VALUE
+                ? log().maintenance().snapshotMetadata().id().index() + 1 + random.nextInt(20)
                 : Long.MAX_VALUE;
-        log().upkeep().holdFrom(heldFrom);
+        log().maintenance().retainFrom(retainedFrom);
     }
 
-    private List<Entry> more(SegmentAnchor base, List<Entry> before, int count) {
+    private List<Entry> randomEntries(LogPrefix base, List<Entry> before, int count) {
         List<Entry> entries = new ArrayList<>();
         long index = base.previous().index() + before.size();
         int term = Math.max(Math.max(state.lastTerm(), base.previous().term()), 1)
@@ -239,14 +238,14 @@ final class ModelGroup {
         long nextOffset = before.isEmpty() ? base.startOffset() : EntryFrame.nextOffset(before.getLast());
         for (int i = 0; i < count; i++) {
             index++;
-            Entry entry = any(index, term, nextOffset);
+            Entry entry = randomEntry(index, term, nextOffset);
             entries.add(entry);
             nextOffset = EntryFrame.nextOffset(entry);
         }
         return entries;
     }
 
-    private Entry any(long index, int term, long nextOffset) {
+    private Entry randomEntry(long index, int term, long nextOffset) {
         return switch (random.nextInt(16)) {
             case 0, 1 -> TestEntries.configuration(index, term, nextOffset, TestEntries.randomConfiguration(random));
             case 2 ->
@@ -275,8 +274,8 @@ final class ModelGroup {
     }
 
     private Persist next(
-            @Nullable Anchor restart,
-            SegmentAnchor base,
+            @Nullable SnapshotMetadata reset,
+            LogPrefix base,
             List<Entry> kept,
             long truncateFrom,
             @Nullable HardState hardState,
@@ -285,24 +284,24 @@ final class ModelGroup {
         entries.addAll(added);
         state = new State(hardState == null ? state.hardState() : hardState, base, entries);
         states.put(++writes, state);
-        return new Persist(++seq, restart, truncateFrom, hardState, added, List.of());
+        return new Persist(++seq, reset, truncateFrom, hardState, added, List.of());
     }
 
     // ---- while it runs
     // ------------------------------------------------------------------------------------------------
 
-    /** Reads something from segments and compares; also that what is held is there. */
+    /** Compares a random segment read with the model, and checks that retained entries exist. */
     void compareStored() throws IOException {
-        SegmentAnchor anchor = SegmentAnchor.of(log().upkeep().anchor());
-        long first = anchor.previous().index() + 1;
+        LogPrefix prefix = LogPrefix.of(log().maintenance().snapshotMetadata());
+        long first = prefix.previous().index() + 1;
         if (first <= state.baseIndex()) {
-            // It has yet to hear that its log begins anew.
+            // A reset is still pending.
             return;
         }
         long stored = log().storedIndex();
         assertTrue(stored <= committed);
-        assertTrue(heldFrom >= first, () -> heldFrom + " was held, and the log begins at " + first);
-        assertEquals(state.anchorAt(first - 1), anchor);
+        assertTrue(retainedFrom >= first, () -> retainedFrom + " was retained, but the log starts at " + first);
+        assertEquals(state.prefixAt(first - 1), prefix);
         if (stored >= first) {
             for (Entry entry : log().read(random.nextLong(first, stored + 1), 2_000)) {
                 assertTrue(
@@ -315,60 +314,60 @@ final class ModelGroup {
     // ---- after a crash
     // ------------------------------------------------------------------------------------------------
 
-    /** Compares what was recovered with what may be there, and goes on from it. */
-    void recovered(PartitionLog found) throws IOException {
+    /** Checks the recovered log against the allowed states and continues from it. */
+    void verifyRecovered(PartitionLog found) throws IOException {
         log = found;
         assertEquals(descriptor, found.descriptor());
         RecoveredLog recovered = found.recovered();
-        SegmentAnchor anchor = SegmentAnchor.of(found.upkeep().anchor());
-        assertEquals(anchor.previous(), recovered.baseId());
+        LogPrefix prefix = LogPrefix.of(found.maintenance().snapshotMetadata());
+        assertEquals(prefix.previous(), recovered.baseId());
         List<Entry> entries = readAll(found, recovered);
-        assertEquals(anchor.previous().index() + entries.size(), recovered.lastIndex());
-        State now = new State(recovered.hardState(), anchor, entries);
-        long at = match(now);
-        assertDerived(recovered, now);
-        assertTrue(recovered.commitHint() <= committed, "a commit index out of nowhere");
+        assertEquals(prefix.previous().index() + entries.size(), recovered.lastIndex());
+        State actual = new State(recovered.hardState(), prefix, entries);
+        long at = match(actual);
+        assertDerived(recovered, actual);
+        assertTrue(recovered.commitHint() <= committed, "commit hint exceeds the commit index");
         assertTrue(recovered.storedIndex() <= committed, "uncommitted entries in segments");
-        // A commit index may be forgotten, never what was committed and durable here.
+        // The commit index may regress, but committed durable entries must survive.
         states.clear();
         writes = Math.max(at, writes) + 1;
-        states.put(writes, now);
-        state = now;
+        states.put(writes, actual);
+        state = actual;
         committed = Math.min(committed, recovered.commitHint());
-        heldFrom = Long.MAX_VALUE;
+        retainedFrom = Long.MAX_VALUE;
     }
 
-    /** Which write the log is at; the log must be one of the allowed states or lie between two of them. */
-    private long match(State now) {
+    /** Returns the write that the log reflects; it must be an allowed state or lie between two. */
+    private long match(State actual) {
         for (var each : states.descendingMap().entrySet()) {
             State allowed = each.getValue();
-            boolean isSameLog = now.hardState().equals(allowed.hardState())
-                    && now.baseIndex() >= allowed.baseIndex()
-                    && now.lastIndex() <= allowed.lastIndex()
-                    && now.baseIndex() <= allowed.lastIndex()
-                    && now.base().equals(allowed.anchorAt(now.baseIndex()))
+            boolean isSameLog = actual.hardState().equals(allowed.hardState())
+                    && actual.baseIndex() >= allowed.baseIndex()
+                    && actual.lastIndex() <= allowed.lastIndex()
+                    && actual.baseIndex() <= allowed.lastIndex()
+                    && actual.base().equals(allowed.prefixAt(actual.baseIndex()))
                     && same(
-                            allowed.after(now.baseIndex())
-                                    .subList(0, now.entries().size()),
-                            now.entries());
-            if (isSameLog && (now.lastIndex() == allowed.lastIndex() || isWithin(each.getKey(), now))) {
-                assertGivenUp(allowed, now);
+                            allowed.after(actual.baseIndex())
+                                    .subList(0, actual.entries().size()),
+                            actual.entries());
+            if (isSameLog && (actual.lastIndex() == allowed.lastIndex() || isWithin(each.getKey(), actual))) {
+                assertDeletionAllowed(allowed, actual);
                 return each.getKey();
             }
         }
-        throw new AssertionError(descriptor.group() + ": found " + now + "\n durable "
-                + states.firstEntry().getValue() + "\n handed in " + states);
+        throw new AssertionError(descriptor.group() + ": found " + actual + "\n durable "
+                + states.firstEntry().getValue() + "\n submitted " + states);
     }
 
     /** A large write goes into several frames: its truncation and hard state with the first entries, then the others. */
-    private boolean isWithin(long write, State now) {
+    private boolean isWithin(long write, State actual) {
         State after = states.get(write);
         Long lower = states.lowerKey(write);
         if (lower == null || after == null) {
             return false;
         }
         State before = states.get(lower);
-        return before != null && now.lastIndex() >= commonEnd(before, after);
+        return before != null && actual.lastIndex() >= commonEnd(before, after);
     }
 
     /** Index of the last entry that two states have in common. */
@@ -385,13 +384,14 @@ final class ModelGroup {
         return index;
     }
 
-    private void assertGivenUp(State allowed, State now) {
-        if (now.baseIndex() > allowed.baseIndex()) {
+    private void assertDeletionAllowed(State allowed, State actual) {
+        if (actual.baseIndex() > allowed.baseIndex()) {
             long committedHere = Math.min(committed, allowed.lastIndex());
-            long logStart = allowed.anchorAt(committedHere).control().logStartOffset();
+            long logStart = allowed.prefixAt(committedHere).control().logStartOffset();
             assertTrue(
-                    now.base().startOffset() <= logStart,
-                    () -> "begins at offset " + now.base().startOffset() + ", given up before " + logStart);
+                    actual.base().startOffset() <= logStart,
+                    () -> "begins at offset " + actual.base().startOffset() + ", but the log start offset is "
+                            + logStart);
         }
     }
 
@@ -433,10 +433,10 @@ final class ModelGroup {
         return entries;
     }
 
-    private void assertDerived(RecoveredLog recovered, State now) {
+    private void assertDerived(RecoveredLog recovered, State actual) {
         List<EntryId> terms = new ArrayList<>();
         List<ConfigurationAt> configurations = new ArrayList<>();
-        for (Entry entry : now.entries()) {
+        for (Entry entry : actual.entries()) {
             if (terms.isEmpty() || terms.getLast().term() != entry.term()) {
                 terms.add(entry.id());
             }
@@ -448,9 +448,9 @@ final class ModelGroup {
         assertEquals(terms, recovered.terms());
         assertEquals(configurations, recovered.configurations());
         assertEquals(
-                now.base().configurationIndex() == 0
+                actual.base().configurationIndex() == 0
                         ? descriptor.initialConfiguration()
-                        : now.base().configuration(),
+                        : actual.base().configuration(),
                 recovered.baseConfiguration());
     }
 }

@@ -23,7 +23,7 @@ class RetentionPlanTest {
     }
 
     @Test
-    void nothingIsAskedForWithoutBounds() {
+    void unlimitedRetentionPlansNothing() {
         RetentionPlan plan = plan(-1, -1, 10_000, 0, 5_000);
         assertFalse(plan.rolls());
         assertFalse(plan.advancesLogStart());
@@ -33,16 +33,16 @@ class RetentionPlanTest {
     }
 
     @Test
-    void segmentsGoOnceTheirNewestEntryIsTooOld() {
+    void segmentsExpireByNewestEntry() {
         assertEquals(NONE, plan(1_000, -1, 10_000, 0, 2_900).logStartOffset());
         assertEquals(10, plan(1_000, -1, 10_000, 0, 2_901).logStartOffset());
         assertEquals(20, plan(1_000, -1, 10_000, 0, 4_000).logStartOffset());
-        assertEquals(NONE, plan(1_000, -1, 10_000, 20, 4_000).logStartOffset(), "said already");
-        assertEquals(NONE, plan(1_000, -1, 10_000, 25, 4_000).logStartOffset(), "further than that already");
+        assertEquals(NONE, plan(1_000, -1, 10_000, 20, 4_000).logStartOffset(), "already at that offset");
+        assertEquals(NONE, plan(1_000, -1, 10_000, 25, 4_000).logStartOffset(), "already beyond that offset");
     }
 
     @Test
-    void activeSegmentNeverGoesButRollsWhenItHasExpired() {
+    void expiredActiveSegmentRollsInsteadOfBeingDeleted() {
         RetentionPlan plan = plan(1_000, -1, 10_000, 0, 9_000);
         assertEquals(30, plan.logStartOffset());
         assertEquals(0, plan.rollSegmentBytes());
@@ -50,7 +50,7 @@ class RetentionPlanTest {
     }
 
     @Test
-    void oldestSegmentsGoWhileTheOthersHoldEnough() {
+    void deletesOldestSegmentsAboveRetentionBytes() {
         assertEquals(NONE, plan(-1, 251, 10_000, 0, 5_000).logStartOffset());
         assertEquals(10, plan(-1, 250, 10_000, 0, 5_000).logStartOffset());
         assertEquals(20, plan(-1, 150, 10_000, 0, 5_000).logStartOffset());
@@ -67,13 +67,13 @@ class RetentionPlanTest {
     }
 
     @Test
-    void anotherSegmentSizeIsSaidWithARoll() {
+    void segmentSizeChangeTriggersRoll() {
         RetentionPlan plan = RetentionPlan.of(EXTENTS, new RetentionPolicy(-1, -1, 2_000, 10_000), 0, 1_000, 5_000);
         assertEquals(2_000, plan.rollSegmentBytes());
     }
 
     @Test
-    void policiesOutOfRangeAreRefused() {
+    void rejectsOutOfRangePolicies() {
         assertThrows(IllegalArgumentException.class, () -> new RetentionPolicy(-2, -1, 1, 1));
         assertThrows(IllegalArgumentException.class, () -> new RetentionPolicy(-1, -1, 0, 1));
     }

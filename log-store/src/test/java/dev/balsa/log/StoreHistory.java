@@ -29,7 +29,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** One random history: a store driven by hand, its disk, and a model of what must be there. */
+/** Runs one random history against a manually stepped store and checks it against a model. */
 final class StoreHistory implements WriterListener {
     private static final Path DIRECTORY = Path.of("/data");
     private static final ReplicaId SELF = new ReplicaId(1, new UUID(3, 4));
@@ -38,7 +38,7 @@ final class StoreHistory implements WriterListener {
     private static final LogStoreSettings SETTINGS =
             new LogStoreSettings(16 << 12, 4, new SegmentSettings(8_000, 512), 64L << 20, 32 << 10, 0);
 
-    /** What all histories together have been through. */
+    /** Event counts across histories. */
     static final class Totals {
         long steps;
         long powerCuts;
@@ -46,7 +46,7 @@ final class StoreHistory implements WriterListener {
         long checkpoints;
         long drops;
         long truncations;
-        long restarts;
+        long resets;
         long retirements;
         long tornTails;
         long cutDuringRecovery;
@@ -58,7 +58,7 @@ final class StoreHistory implements WriterListener {
             checkpoints += other.checkpoints;
             drops += other.drops;
             truncations += other.truncations;
-            restarts += other.restarts;
+            resets += other.resets;
             retirements += other.retirements;
             tornTails += other.tornTails;
             cutDuringRecovery += other.cutDuringRecovery;
@@ -70,8 +70,8 @@ final class StoreHistory implements WriterListener {
                     + " kills (together " + cutDuringRecovery + " during recovery), " + checkpoints + " checkpoints, "
                     + tornTails + " torn tails, " + truncations
                     + " truncations, "
-                    + restarts
-                    + " restarts of logs, "
+                    + resets
+                    + " log resets, "
                     + retirements
                     + " logs found shortened, "
                     + drops + " drops";
@@ -89,13 +89,13 @@ final class StoreHistory implements WriterListener {
     private long nextGroup;
 
     private final Map<GroupId, ModelGroup> groups = new TreeMap<>();
-    /** Creation or drop was under way when the power went; either outcome is right. */
+    /** Groups whose create or drop was in flight at the crash; either outcome is valid. */
     private final Map<GroupId, ModelGroup> uncertain = new TreeMap<>();
 
     private final Set<GroupId> dropped = new HashSet<>();
     private final Deque<Ticket> tickets = new ArrayDeque<>();
-    private long toldTicket;
-    private long handedTicket;
+    private long acknowledgedTicket;
+    private long submittedTicket;
 
     StoreHistory(SplittableRandom random, Totals totals) {
         this.random = random;
@@ -106,7 +106,7 @@ final class StoreHistory implements WriterListener {
     void run(int steps) throws IOException {
         DataDirectory.format(
                 disk, DIRECTORY, new DataDirectory.Identity("c", 1, new UUID(1, random.nextLong()), List.of()));
-        openUntilItHolds();
+        openWithRandomCrashes();
         for (int i = 0; i < steps; i++) {
             totals.steps++;
             if (random.nextInt(12) == 0) {
@@ -130,7 +130,7 @@ final class StoreHistory implements WriterListener {
     private void assertNoFailure() {
         if (!disk.isCut()) {
             assertNull(store().failure());
-            assertEquals(List.of(), store().damagedLogs(), "damage out of nowhere");
+            assertEquals(List.of(), store().corruptLogs(), "unexpected corruption");
         }
     }
 
@@ -138,23 +138,23 @@ final class StoreHistory implements WriterListener {
         switch (random.nextInt(42)) {
             case 0 -> createGroups();
             case 1 -> dropGroup();
-            case 2, 3 -> someGroup(group -> submit(group, group.vote()));
-            case 4, 5, 6, 7, 8, 9, 10, 11, 12 -> someGroup(group -> submit(group, group.append()));
-            case 13, 14 -> someGroup(this::truncate);
-            case 15, 16, 17, 18, 19 -> someGroup(ModelGroup::commit);
-            case 20 -> someGroup(group -> submit(group, group.nothing()));
-            case 21, 22, 23, 24, 25, 26 -> store().turnJournal();
+            case 2, 3 -> withRandomGroup(group -> submit(group, group.vote()));
+            case 4, 5, 6, 7, 8, 9, 10, 11, 12 -> withRandomGroup(group -> submit(group, group.append()));
+            case 13, 14 -> withRandomGroup(this::truncate);
+            case 15, 16, 17, 18, 19 -> withRandomGroup(ModelGroup::commit);
+            case 20 -> withRandomGroup(group -> submit(group, group.emptyWrite()));
+            case 21, 22, 23, 24, 25, 26 -> store().stepJournal();
             case 27, 28, 29, 30 -> background();
-            case 31 -> settle();
+            case 31 -> runUntilIdle();
             case 32 -> busyGroup();
             case 33 -> crash(random.nextInt(3) > 0);
-            case 34 -> someGroup(ModelGroup::compareStored);
-            case 36 -> someGroup(ModelGroup::hold);
-            case 37 -> someGroup(this::restartLog);
+            case 34 -> withRandomGroup(ModelGroup::compareStored);
+            case 36 -> withRandomGroup(ModelGroup::toggleRetention);
+            case 37 -> withRandomGroup(this::resetLog);
             case 35 -> restart();
-            case 38 -> someGroup(group -> group.log().upkeep().serveReaders(random.nextBoolean()));
+            case 38 -> withRandomGroup(group -> group.log().maintenance().setServesReaders(random.nextBoolean()));
             default -> {
-                store().turnJournal();
+                store().stepJournal();
                 background();
             }
         }
@@ -162,29 +162,29 @@ final class StoreHistory implements WriterListener {
 
     private void background() {
         nowNanos += random.nextLong(60_000_000);
-        store().turnBackground();
+        store().stepBackground();
     }
 
-    private void settle() {
+    private void runUntilIdle() {
         boolean more = true;
         for (int i = 0; i < 60 && more; i++) {
-            boolean wrote = store().turnJournal();
-            more = turnLater() || wrote;
+            boolean wrote = store().stepJournal();
+            more = stepLater() || wrote;
         }
     }
 
-    private boolean turnLater() {
+    private boolean stepLater() {
         nowNanos += 30_000_000;
-        return store().turnBackground() == 0;
+        return store().stepBackground() == 0;
     }
 
-    /** One group writes, all others idle while the journal comes around. */
+    /** One group writes until the journal wraps around, while the others are idle. */
     private void busyGroup() {
-        someGroup(group -> {
+        withRandomGroup(group -> {
             for (int i = 0; i < 30 && !disk.isCut(); i++) {
                 submit(group, group.append());
                 group.commit();
-                store().turnJournal();
+                store().stepJournal();
                 if (i % 3 == 0) {
                     background();
                 }
@@ -196,7 +196,7 @@ final class StoreHistory implements WriterListener {
         void on(ModelGroup group) throws IOException;
     }
 
-    private void someGroup(Action action) {
+    private void withRandomGroup(Action action) {
         if (!groups.isEmpty()) {
             List<ModelGroup> all = new ArrayList<>(groups.values());
             try {
@@ -217,12 +217,12 @@ final class StoreHistory implements WriterListener {
 
     private void submit(ModelGroup group, Persist write) {
         tickets.add(new Ticket(group, group.writes()));
-        assertEquals(++handedTicket, writer().append(group.log(), write));
+        assertEquals(++submittedTicket, writer().append(group.log(), write));
     }
 
-    private void restartLog(ModelGroup group) {
-        totals.restarts++;
-        submit(group, group.restart(group.leadersAnchor()));
+    private void resetLog(ModelGroup group) {
+        totals.resets++;
+        submit(group, group.reset(group.leaderSnapshot()));
     }
 
     private void createGroups() throws IOException {
@@ -256,7 +256,7 @@ final class StoreHistory implements WriterListener {
         for (int i = 0; i < created.size(); i++) {
             ModelGroup group = created.get(i);
             group.attach((PartitionLog) logs.get(i));
-            group.recovered(group.log());
+            group.verifyRecovered(group.log());
             uncertain.remove(group.descriptor.group());
             groups.put(group.descriptor.group(), group);
         }
@@ -282,12 +282,11 @@ final class StoreHistory implements WriterListener {
         totals.drops++;
     }
 
-    // ---- the end and the next beginning
-    // -------------------------------------------------------------------------------
+    // ---- crash and restart ----
 
-    /** Ends the process, and unless {@code onlyKilled} the power; then starts again until a start is not cut short. */
+    /** Kills the process and, unless {@code onlyKilled}, cuts the power; then restarts until recovery completes. */
     private void crash(boolean onlyKilled) throws IOException {
-        forgetProcess();
+        clearProcessState();
         if (onlyKilled) {
             totals.kills++;
             disk = disk.afterKill();
@@ -295,7 +294,7 @@ final class StoreHistory implements WriterListener {
             totals.powerCuts++;
             disk = disk.afterPowerCut(random);
         }
-        openUntilItHolds();
+        openWithRandomCrashes();
     }
 
     private void restart() throws IOException {
@@ -303,9 +302,9 @@ final class StoreHistory implements WriterListener {
         if (!disk.isCut()) {
             CrashFs after = disk.afterKill();
             assertEquals(0, disk.openHandles(), "files left open");
-            forgetProcess();
+            clearProcessState();
             disk = after;
-            openUntilItHolds();
+            openWithRandomCrashes();
         }
     }
 
@@ -317,17 +316,17 @@ final class StoreHistory implements WriterListener {
         }
     }
 
-    private void forgetProcess() {
+    private void clearProcessState() {
         if (store != null) {
             totals.checkpoints += store().stats().checkpoints();
         }
         tickets.clear();
-        toldTicket = 0;
-        handedTicket = 0;
+        acknowledgedTicket = 0;
+        submittedTicket = 0;
         store = null;
     }
 
-    private void openUntilItHolds() throws IOException {
+    private void openWithRandomCrashes() throws IOException {
         while (true) {
             if (random.nextInt(3) == 0) {
                 disk.cutAtOperation(disk.operations() + random.nextInt(1, 40));
@@ -352,7 +351,7 @@ final class StoreHistory implements WriterListener {
     private void open() throws IOException {
         JournaledLogStore opened = JournaledLogStore.openManual(disk, DIRECTORY, SETTINGS, () -> nowNanos);
         totals.tornTails += opened.recoveryReport().tornFrame() ? 1 : 0;
-        // From here on only memory is compared, and a cut that is still to come comes later.
+        // The checks below do not write, so a scheduled power cut cannot fire during them.
         Set<GroupId> found = new HashSet<>();
         for (GroupLog log : opened.groups()) {
             GroupId id = log.descriptor().group();
@@ -361,10 +360,10 @@ final class StoreHistory implements WriterListener {
             ModelGroup group = groups.get(id);
             if (group == null) {
                 group = uncertain.get(id);
-                assertTrue(group != null, "a group out of nowhere: " + id);
+                assertTrue(group != null, "unexpected group: " + id);
                 groups.put(id, group);
             }
-            group.recovered((PartitionLog) log);
+            group.verifyRecovered((PartitionLog) log);
             totals.retirements += group.state().baseIndex() > 0 ? 1 : 0;
         }
         for (GroupId id : groups.keySet()) {
@@ -396,21 +395,20 @@ final class StoreHistory implements WriterListener {
         return open;
     }
 
-    // ---- what the store tells
-    // ------------------------------------------------------------------------------------------
+    // ---- store callbacks ----
 
     @Override
-    public void durable(long ticket) {
-        assertTrue(ticket > toldTicket && ticket <= handedTicket, "tickets in order");
-        while (toldTicket < ticket) {
-            toldTicket++;
-            Ticket told = tickets.remove();
-            told.group().durable(told.write());
+    public void onDurable(long ticket) {
+        assertTrue(ticket > acknowledgedTicket && ticket <= submittedTicket, "tickets in order");
+        while (acknowledgedTicket < ticket) {
+            acknowledgedTicket++;
+            Ticket acknowledged = tickets.remove();
+            acknowledged.group().onDurable(acknowledged.write());
         }
     }
 
     @Override
-    public void stored(GroupLog log, long index) {
+    public void onStored(GroupLog log, long index) {
         ModelGroup group = groups.get(log.descriptor().group());
         if (group != null) {
             assertTrue(index <= group.committedIndex());
@@ -419,7 +417,7 @@ final class StoreHistory implements WriterListener {
     }
 
     @Override
-    public void failed(String cause) {
+    public void onFailed(String cause) {
         assertTrue(disk.isCut(), () -> "the store failed: " + cause);
     }
 }

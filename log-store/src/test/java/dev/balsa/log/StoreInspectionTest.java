@@ -7,22 +7,22 @@ import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What people see who look at a directory that no broker uses. */
+/** Tests offline inspection of a data directory. */
 class StoreInspectionTest {
-    private final StoreRig rig = new StoreRig(StoreRig.SMALL);
+    private final StoreFixture fixture = new StoreFixture(StoreFixture.SMALL);
 
     StoreInspectionTest() throws IOException {}
 
     @Test
-    void aReplicaThatCameBackIsSeen() throws IOException {
+    void listsRecreatedReplica() throws IOException {
         for (long group = 1; group <= 3; group++) {
-            rig.create(group);
+            fixture.create(group);
         }
-        rig.store().drop(new GroupId(1));
-        rig.store().drop(new GroupId(2));
-        rig.create(2);
-        rig.store().close();
-        try (StoreInspection inspection = StoreInspection.open(rig.disk, StoreRig.DIRECTORY)) {
+        fixture.store().drop(new GroupId(1));
+        fixture.store().drop(new GroupId(2));
+        fixture.create(2);
+        fixture.store().close();
+        try (StoreInspection inspection = StoreInspection.open(fixture.disk, StoreFixture.DIRECTORY)) {
             assertEquals(
                     List.of("t-2", "t-3"),
                     inspection.replicas().stream()

@@ -26,14 +26,14 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The store with its own threads on a real disk, written by two loops. */
+/** Tests the store with real threads and a real disk, written by two event loops. */
 class StoreThreadsTest {
     private static final ReplicaId SELF = new ReplicaId(1, new UUID(3, 4));
     private static final int GROUPS = 8;
-    /** Each takes a block of the journal at least, even where all are written in their place: four times what it holds. */
+    /** Four times the journal's capacity: each round takes at least one block, even with direct-to-segment writes. */
     private static final int ENTRIES = 2_048;
 
-    /** Keeps a few writes of each of its groups under way, as a core does. */
+    /** Keeps writes in flight for each of its groups, like a Raft event loop. */
     private static final class Loop implements WriterListener, Runnable {
         private final BlockingQueue<Long> durable = new LinkedBlockingQueue<>();
         private final List<GroupLog> logs;
@@ -63,7 +63,7 @@ class StoreThreadsTest {
                     }
                     await(ticket);
                     for (GroupLog log : logs) {
-                        log.committed(index);
+                        log.onCommitted(index);
                     }
                 }
                 outcome = "done";
@@ -73,33 +73,33 @@ class StoreThreadsTest {
         }
 
         private void await(long ticket) throws InterruptedException {
-            long told = 0;
-            while (told < ticket) {
+            long acknowledged = 0;
+            while (acknowledged < ticket) {
                 Long next = durable.poll(30, TimeUnit.SECONDS);
                 if (next == null) {
-                    throw new IllegalStateException("ticket " + ticket + " was not told, the last one was " + told);
+                    throw new IllegalStateException(
+                            "ticket " + ticket + " was not acknowledged; the last one was " + acknowledged);
                 }
-                told = next;
+                acknowledged = next;
             }
         }
 
         @Override
-        public void durable(long ticket) {
+        public void onDurable(long ticket) {
             durable.add(ticket);
         }
 
         @Override
-        public void stored(GroupLog log, long index) {}
+        public void onStored(GroupLog log, long index) {}
 
         @Override
-        public void failed(String cause) {
+        public void onFailed(String cause) {
             outcome = cause;
         }
     }
 
     @Test
-    void twoLoopsWriteThroughManyCheckpointsAndEverythingIsThereAfterwards(@TempDir Path temp)
-            throws IOException, InterruptedException {
+    void concurrentWritesSurviveManyCheckpoints(@TempDir Path temp) throws IOException, InterruptedException {
         NioFileIo io = new NioFileIo();
         Path directory = temp.resolve("data");
         LogStoreSettings settings = new LogStoreSettings(512 << 10, 4, new SegmentSettings(1 << 20, 4 << 10));

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import org.junit.jupiter.api.Test;
 
-/** A slow disk is seen before the slow sync has ended, and a single slow one is forgotten. */
+/** Tests that a slow fsync is visible while in flight, and that a single outlier is smoothed out. */
 class SyncGaugeTest {
     private long nowNanos;
     private final SyncGauge gauge = new SyncGauge(() -> nowNanos);
@@ -18,7 +18,7 @@ class SyncGaugeTest {
     }
 
     @Test
-    void syncUnderWayCountsAsSoonAsItIsTheLongest() {
+    void inFlightSyncCountsOnceAboveAverage() {
         sync(800);
         assertEquals(100, gauge.nanos());
         gauge.begin();
@@ -32,7 +32,7 @@ class SyncGaugeTest {
     }
 
     @Test
-    void lastingSlownessIsReached() {
+    void averageConvergesToSustainedLatency() {
         for (int i = 0; i < 60; i++) {
             sync(1_000_000);
         }
@@ -44,17 +44,17 @@ class SyncGaugeTest {
     }
 
     @Test
-    void onlyWhatIsSlowAgainAndAgainIsSlow() {
+    void onlyRepeatedSlowSyncsMarkDiskSlow() {
         for (int i = 0; i < 3; i++) {
             sync(800_000_000L);
-            assertFalse(gauge.isSlow(), "a hiccup");
+            assertFalse(gauge.isSlow(), "too few slow syncs");
         }
         sync(300_000_000L);
         assertFalse(gauge.isSlow());
         sync(800_000_000L);
         assertTrue(gauge.isSlow());
         sync(300_000_000L);
-        assertTrue(gauge.isSlow(), "neither fast nor slow changes nothing");
+        assertTrue(gauge.isSlow(), "an intermediate latency keeps the state");
         sync(20_000_000L);
         assertFalse(gauge.isSlow());
     }

@@ -1,4 +1,4 @@
-/** What goes over the wire: the record batch and the generated gRPC types. */
+/** Wire formats: the record batch and the generated gRPC types. */
 @NullMarked
 package dev.balsa.wire;
 

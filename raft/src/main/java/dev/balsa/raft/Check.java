@@ -1,9 +1,8 @@
 package dev.balsa.raft;
 
 /**
- * Invariants that are checked in production too. {@code assert} is off by default, and a replica that goes on after one of
- * these is broken can lose committed entries; so it stops instead. The message is put together only on failure: these
- * stand on the per-entry path.
+ * Invariant checks that also run in production, unlike {@code assert}: a replica that continues after a violation can
+ * lose committed entries, so it halts. Messages are built only on failure because the checks run for every entry.
  */
 public final class Check {
     private Check() {}

@@ -1,8 +1,8 @@
 package dev.balsa.raft;
 
 /**
- * Names one Raft group in the whole cluster. Zero is the metadata group; every other value is given out once by it
- * and never used again, so that a topic that is created again never meets the files of its predecessor.
+ * Cluster-wide id of a Raft group. Zero is the metadata group, which assigns all other ids and never reuses one, so a
+ * re-created topic cannot pick up the files of a deleted one.
  */
 public record GroupId(long value) implements Comparable<GroupId> {
     public static final GroupId METADATA = new GroupId(0);

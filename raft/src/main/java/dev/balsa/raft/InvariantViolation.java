@@ -1,6 +1,6 @@
 package dev.balsa.raft;
 
-/** Something that can only be a bug or a corrupt disk. The replica it happens to must not go on. */
+/** Indicates a bug or disk corruption. The affected replica must halt. */
 public final class InvariantViolation extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

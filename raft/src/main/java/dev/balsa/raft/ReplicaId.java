@@ -4,12 +4,12 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Names one replica: the broker and the incarnation of its data directory. A broker whose disk was wiped has a new
- * incarnation and is therefore another replica, which must never vote as the old one (raft paper, section 8, and
- * KIP-853's directory ids).
+ * Identifies a replica by broker id and data directory incarnation. A broker whose disk was wiped gets a new
+ * incarnation and is a different replica, which must never vote as the old one (Raft paper, section 8; KIP-853
+ * directory ids).
  */
 public record ReplicaId(int brokerId, UUID incarnation) implements Comparable<ReplicaId> {
-    /** Written out, since every message of every group is looked up by it: the generated one takes several times as long. */
+    /** Hand-written because it runs for every message and the generated version is several times slower. */
     @Override
     public boolean equals(@Nullable Object other) {
         return this == other

@@ -1,6 +1,5 @@
 /**
- * Identities shared by everything that speaks Raft: which group, which replica. This package must not know how
- * a group works, stores or sends anything.
+ * Group and replica identifiers shared by all Raft packages. Must not depend on protocol, storage or transport code.
  */
 @NullMarked
 package dev.balsa.raft;

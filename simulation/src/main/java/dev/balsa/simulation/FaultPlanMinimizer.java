@@ -8,16 +8,16 @@ import java.util.TreeSet;
 import java.util.function.Function;
 
 /**
- * Leaves out faults of a failing seed's plan as long as the seed still breaks the same rule (delta debugging; Zeller and
- * Hildebrandt, TSE 2002). Every other choice of the seed stays as it is.
+ * Removes faults from a failing seed's plan while it still violates the same invariant (delta debugging; Zeller and
+ * Hildebrandt, TSE 2002). The seed's other random choices are unchanged.
  */
 public final class FaultPlanMinimizer {
     /**
      * @param smallest the failing run with the fewest faults that was found
      * @param runs how many runs it took
      */
-    public record Minimised(SeedResult smallest, int runs) {
-        /** What {@link SimulationOptions#onlyFaults} has to be for this run. */
+    public record Minimized(SeedResult smallest, int runs) {
+        /** The {@link SimulationOptions#onlyFaults} that reproduce this run. */
         public SortedSet<Integer> faultIds() {
             SortedSet<Integer> ids = new TreeSet<>();
             smallest.plan().faults().forEach(fault -> ids.add(fault.id()));
@@ -40,24 +40,24 @@ public final class FaultPlanMinimizer {
     }
 
     /**
-     * @param failing a result with a violation, from these options
-     * @param maxRuns gives up looking for smaller ones after so many runs
+     * @param failing a failed result obtained with these options
+     * @param maxRuns limit on the number of runs
      */
-    public static Minimised minimise(SeedResult failing, SimulationOptions options, int maxRuns) {
-        return minimise(
+    public static Minimized minimize(SeedResult failing, SimulationOptions options, int maxRuns) {
+        return minimize(
                 failing,
                 maxRuns,
                 ids -> Simulation.run(failing.seed(), options.withLines(null).withOnlyFaults(ids)));
     }
 
-    static Minimised minimise(SeedResult failing, int maxRuns, Function<SortedSet<Integer>, SeedResult> runWith) {
+    static Minimized minimize(SeedResult failing, int maxRuns, Function<SortedSet<Integer>, SeedResult> runWith) {
         Violation violation = failing.violation();
         if (violation == null) {
-            throw new IllegalArgumentException("nothing to minimise: " + failing);
+            throw new IllegalArgumentException("cannot minimize a run that passed: " + failing);
         }
         FaultPlanMinimizer minimizer = new FaultPlanMinimizer(failing, violation.invariant(), maxRuns, runWith);
         minimizer.shrink();
-        return new Minimised(minimizer.smallest, minimizer.runs);
+        return new Minimized(minimizer.smallest, minimizer.runs);
     }
 
     private void shrink() {

@@ -27,13 +27,12 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * After the faults: everything is healed, except that sometimes a minority stays dead, cut off or without a disk that
- * answers or has room, for good. Then within bounded time lost replicas must be replaced, writes and reads must succeed, leadership must be
- * handed over when asked for, all logs must be equal and complete, and leadership must rest.
+ * Checks liveness after the fault phase. All faults are healed, but in some runs a minority stays crashed, partitioned,
+ * stalled or out of disk space. Within a time limit, lost replicas must be replaced, writes, reads and a leadership
+ * transfer must succeed, the logs must converge, and leadership must be stable.
  */
 final class LivenessPhase {
-    /** What the phase looks at and acts on. */
-    record Parts(
+    record Components(
             SimCluster cluster,
             FaultInjector injector,
             Administrator administrator,
@@ -45,16 +44,16 @@ final class LivenessPhase {
 
     private static final int FRESH_WRITES = 5;
     private static final int FRESH_READS = 2;
-    /** Longest time for each thing that has to happen, in longest election timeouts of the slowest clock. */
-    private static final int PATIENCE_ELECTIONS = 15;
+    /** Timeout for each condition, in maximum election timeouts of the slowest clock. */
+    private static final int TIMEOUT_ELECTIONS = 15;
 
     private static final long EXTRA_COMMITS_US = 600_000_000;
-    private static final int RESTING_ELECTIONS = 3;
-    private static final int HAND_OVER_TRIES = 3;
-    private static final int UNDER_WAY = 20;
+    private static final int STABLE_ELECTIONS = 3;
+    private static final int TRANSFER_ATTEMPTS = 3;
+    private static final int IN_FLIGHT_ENTRIES = 20;
     private static final double MINORITY_SHARE = 0.3;
 
-    private final Parts parts;
+    private final Components components;
     private final SimCluster cluster;
     private final EventQueue queue;
     private final CommittedLog committed;
@@ -63,17 +62,17 @@ final class LivenessPhase {
     private final long electionUs;
     private final long shortestElectionUs;
     private final List<SimNode> alive = new ArrayList<>();
-    /** Whom the leader brings up to date. An observer that learns of this leader only later has a way to go yet. */
-    private List<SimNode> settled = List.of();
+    /** The nodes whose logs are checked. Excludes observers that discover the leader later and may still lag. */
+    private List<SimNode> converged = List.of();
 
-    LivenessPhase(Parts parts, long minCommits) {
-        this.parts = parts;
-        this.cluster = parts.cluster;
-        this.queue = cluster.world().queue();
-        this.committed = parts.committed;
+    LivenessPhase(Components components, long minCommits) {
+        this.components = components;
+        this.cluster = components.cluster;
+        this.queue = cluster.context().queue();
+        this.committed = components.committed;
         this.minCommits = minCommits;
-        this.random = Randomness.stream(cluster.world().seed(), "liveness");
-        Environment environment = cluster.world().environment();
+        this.random = Randomness.stream(cluster.context().seed(), "liveness");
+        Environment environment = cluster.context().environment();
         double slowest = environment.clockRates().stream().reduce(1.0, Math::max);
         double fastest = environment.clockRates().stream().reduce(1.0, Math::min);
         shortestElectionUs = (long) (environment.settings().electionTicksMin() * Environment.TICK_US * fastest);
@@ -81,35 +80,38 @@ final class LivenessPhase {
     }
 
     void run() {
-        parts.injector.healAll();
-        cluster.world().trace().note(Trace.NOBODY, "healed", 0, "");
+        components.injector.healAll();
+        cluster.context().trace().record(Trace.NO_NODE, "healed", 0, "");
         alive.addAll(cluster.nodes());
-        // A majority may need a node that was away all the time.
-        long patienceUs = PATIENCE_ELECTIONS * electionUs + catchUpUs(committed.lastIndex());
-        if (parts.administrator.wasUsed()) {
-            settleMembership(patienceUs);
+        // The quorum may need a node that was down for the whole run.
+        long timeoutUs = TIMEOUT_ELECTIONS * electionUs + catchUpUs(committed.lastIndex());
+        if (components.administrator.wasUsed()) {
+            settleMembership(timeoutUs);
         } else if (random.chance(MINORITY_SHARE)) {
             loseMinority(
-                    cluster.nodes().subList(0, cluster.world().environment().voters()));
+                    cluster.nodes().subList(0, cluster.context().environment().voters()));
         }
-        transferToTheDead(patienceUs);
-        long firstFresh = parts.history.attempts();
-        await("fresh writes are acknowledged", patienceUs, () -> parts.history.ackedFrom(firstFresh) >= FRESH_WRITES);
-        long readsBefore = parts.reads.answered();
-        await("fresh reads are answered", patienceUs, () -> parts.reads.answered() >= readsBefore + FRESH_READS);
-        handOver();
+        transferToFailedVoter(timeoutUs);
+        long firstFresh = components.history.attempts();
+        await(
+                "fresh writes are acknowledged",
+                timeoutUs,
+                () -> components.history.ackedFrom(firstFresh) >= FRESH_WRITES);
+        long readsBefore = components.reads.completed();
+        await("fresh reads complete", timeoutUs, () -> components.reads.completed() >= readsBefore + FRESH_READS);
+        checkLeadershipTransfer();
         await("enough commits", EXTRA_COMMITS_US, () -> committed.lastIndex() >= minCommits);
-        parts.clients.stop();
-        parts.readers.stop();
-        await("all logs are equal, committed and durable", patienceUs, this::isSettled);
-        rest();
+        components.clients.stop();
+        components.readers.stop();
+        await("all logs are equal, committed and durable", timeoutUs, this::hasConverged);
+        checkStableLeadership();
         checkLogs();
-        parts.history.close();
+        components.history.close();
     }
 
-    /** Longest time in which a node without any entry can be given this many, one append after the other. */
+    /** Upper bound on the time to replicate this many entries to an empty node without pipelining. */
     private long catchUpUs(long entries) {
-        Environment environment = cluster.world().environment();
+        Environment environment = cluster.context().environment();
         long bytes = entries * environment.clients().maxEntryBytes();
         long appends = Math.min(entries, 2 * bytes / environment.settings().maxAppendBytes() + 1);
         double retryUs =
@@ -117,27 +119,27 @@ final class LivenessPhase {
         return appends
                 * ((long) retryUs
                         + environment.disk().readMaxUs()
-                        + environment.disk().forceMaxUs()
+                        + environment.disk().fsyncMaxUs()
                         + 2 * environment.network().latencyMaxUs()
                         + 2 * environment.host().turnDelayMaxUs());
     }
 
     // ---- members ------------------------------------------------------------------------------------------------
 
-    private void settleMembership(long patienceUs) {
-        // Replicas that begin with nothing need not catch up with a load that is faster than their disks.
-        parts.clients.pause();
-        await("lost replicas are replaced", (1 + cluster.lost().size()) * patienceUs, () -> {
+    private void settleMembership(long timeoutUs) {
+        // Pause writes: an empty replica cannot catch up with a load that is faster than its disk.
+        components.clients.pause();
+        await("lost replicas are replaced", (1 + cluster.lost().size()) * timeoutUs, () -> {
             SimNode leader = cluster.leader();
-            if (leader != null && parts.administrator.isDone(leader)) {
+            if (leader != null && components.administrator.isDone(leader)) {
                 return cluster.isMembershipSettled(leader);
             }
-            parts.administrator.lookAgain();
+            components.administrator.scheduleCheck();
             return false;
         });
-        parts.clients.goOn();
+        components.clients.resume();
         if (!cluster.lost().isEmpty()) {
-            cluster.world().reached(RareState.LOST_REPLICA_REPLACED);
+            cluster.context().reached(RareState.LOST_REPLICA_REPLACED);
         }
         SimNode leader = cluster.leader();
         if (leader != null && random.chance(MINORITY_SHARE)) {
@@ -153,25 +155,25 @@ final class LivenessPhase {
         List<SimNode> candidates = new ArrayList<>(voters);
         random.shuffle(candidates);
         for (SimNode lost : candidates.subList(0, (voters.size() - 1) / 2)) {
-            cluster.world().reached(RareState.MINORITY_LEFT_DEAD);
+            cluster.context().reached(RareState.MINORITY_LEFT_DEAD);
             alive.remove(lost);
             switch (random.between(0, 3)) {
                 case 0 -> lost.crash(random.chance(0.5));
-                case 1 -> cutOff(lost.number());
+                case 1 -> isolate(lost.number());
                 case 2 -> {
-                    cluster.world().trace().note(lost.number(), "full", 0, "for good");
-                    parts.injector.fillDisk(lost);
+                    cluster.context().trace().record(lost.number(), "full", 0, "permanently");
+                    components.injector.fillDisk(lost);
                 }
                 default -> {
-                    cluster.world().trace().note(lost.number(), "stall", 0, "for good");
+                    cluster.context().trace().record(lost.number(), "stall", 0, "permanently");
                     lost.disk().stall();
                 }
             }
         }
     }
 
-    private void cutOff(int lost) {
-        cluster.world().trace().note(lost, "cut off", 0, "for good");
+    private void isolate(int lost) {
+        cluster.context().trace().record(lost, "isolate", 0, "permanently");
         for (SimNode other : cluster.nodes()) {
             cluster.network().cut(lost, other.number());
             cluster.network().cut(other.number(), lost);
@@ -180,13 +182,13 @@ final class LivenessPhase {
 
     // ---- progress -----------------------------------------------------------------------------------------------
 
-    /** Asked to hand over to a voter that is dead for good, a leader must not wait for it for ever. */
-    private void transferToTheDead(long patienceUs) {
+    /** Requests a transfer to a permanently failed voter. The leader must not wait for it forever. */
+    private void transferToFailedVoter(long timeoutUs) {
         if (alive.size() == cluster.nodes().size()) {
             return;
         }
-        await("there is a leader", patienceUs, () -> livingLeader() != null);
-        SimNode leader = livingLeader();
+        await("there is a leader", timeoutUs, () -> liveLeader() != null);
+        SimNode leader = liveLeader();
         for (SimNode node : cluster.nodes()) {
             if (leader != null && !alive.contains(node)) {
                 leader.offer(new Input.Transfer(-2, node.id()));
@@ -195,13 +197,13 @@ final class LivenessPhase {
         }
     }
 
-    private @Nullable SimNode livingLeader() {
+    private @Nullable SimNode liveLeader() {
         SimNode leader = cluster.leader();
         return leader != null && alive.contains(leader) && leader.status().committedInTerm() ? leader : null;
     }
 
-    /** Under load, to whom the leader likes: it has to take no longer than an election and what a voter may have to catch up with. */
-    private void handOver() {
+    /** A transfer to any voter under load must finish within an election timeout plus the target's catch-up time. */
+    private void checkLeadershipTransfer() {
         SimNode leader = cluster.leader();
         if (leader == null) {
             return;
@@ -216,13 +218,13 @@ final class LivenessPhase {
                 .min()
                 .orElse(0);
         long lag = Math.max(0, leader.log().lastIndex() - lastEverywhere);
-        // What comes in until the leader stops taking more has to be caught up with as well.
-        boolean isInTime = 2 * catchUpUs(lag + UNDER_WAY) < shortestElectionUs;
-        long patienceUs = cluster.network().backlogUs()
-                + (isInTime ? electionUs : HAND_OVER_TRIES * (electionUs + catchUpUs(lag)));
+        // The target must also replicate entries that arrive before the leader stops accepting proposals.
+        boolean isInTime = 2 * catchUpUs(lag + IN_FLIGHT_ENTRIES) < shortestElectionUs;
+        long timeoutUs = cluster.network().backlogUs()
+                + (isInTime ? electionUs : TRANSFER_ATTEMPTS * (electionUs + catchUpUs(lag)));
         long[] nextTryUs = new long[1];
-        await("leadership is handed over", patienceUs, () -> {
-            // A voter that needs longer than the leader's timeout to catch up lets a try fail.
+        await("leadership is transferred", timeoutUs, () -> {
+            // Retry, since an attempt fails if the target needs longer than an election timeout to catch up.
             if (leader.isLeader() && queue.nowUs() >= nextTryUs[0]) {
                 leader.offer(new Input.Transfer(-1, null));
                 nextTryUs[0] = queue.nowUs() + electionUs;
@@ -232,25 +234,26 @@ final class LivenessPhase {
         });
     }
 
-    private void await(String what, long patienceUs, BooleanSupplier isDone) {
-        long deadlineUs = queue.nowUs() + patienceUs;
+    private void await(String condition, long timeoutUs, BooleanSupplier isDone) {
+        long deadlineUs = queue.nowUs() + timeoutUs;
         while (!isDone.getAsBoolean()) {
             if (queue.nowUs() >= deadlineUs) {
                 throw new InvariantViolation(
-                        "liveness", "not within " + patienceUs / 1_000_000 + " s: " + what + "; " + describe());
+                        "liveness",
+                        "timed out after " + timeoutUs / 1_000_000 + " s: " + condition + "; " + describe());
             }
             queue.runUntil(queue.nowUs() + Environment.TICK_US);
         }
     }
 
-    private boolean isSettled() {
+    private boolean hasConverged() {
         SimNode leader = cluster.leader();
         if (leader == null || !alive.contains(leader)) {
             return false;
         }
         long last = leader.log().lastIndex();
-        settled = followed(leader);
-        for (SimNode node : settled) {
+        converged = replicationTargets(leader);
+        for (SimNode node : converged) {
             RaftStatus status = node.status();
             boolean isEqual = status.term() == leader.status().term()
                     && (node == leader || !node.isLeader())
@@ -265,8 +268,8 @@ final class LivenessPhase {
         return true;
     }
 
-    /** Living members, and those who know that they are none and whom to ask. */
-    private List<SimNode> followed(SimNode leader) {
+    /** Live members, and observers whose configuration includes the leader. */
+    private List<SimNode> replicationTargets(SimNode leader) {
         Configuration configuration = leader.status().configuration();
         return alive.stream()
                 .filter(node -> configuration.isMember(node.id()) || observes(node, leader))
@@ -278,23 +281,22 @@ final class LivenessPhase {
         return !known.isMember(node.id()) && known.isVoter(leader.id());
     }
 
-    /** Nothing happens any more, so nobody has a reason to campaign; also not who was removed and may not know it. */
-    private void rest() {
+    /** No replica may disrupt an idle cluster, including one that is unaware of its removal. */
+    private void checkStableLeadership() {
         SimNode leader = cluster.leader();
         if (leader == null) {
             throw new InvariantViolation("liveness", "leadership was lost in a healthy cluster; " + describe());
         }
         int term = leader.status().term();
-        queue.runUntil(queue.nowUs() + RESTING_ELECTIONS * electionUs);
+        queue.runUntil(queue.nowUs() + STABLE_ELECTIONS * electionUs);
         Configuration configuration = leader.status().configuration();
         for (SimNode node : alive) {
             boolean isMember = configuration.isMember(node.id());
             if (cluster.leader() != leader || (isMember && node.status().term() != term)) {
-                throw new InvariantViolation(
-                        "liveness", "leadership does not rest in a healthy cluster; " + describe());
+                throw new InvariantViolation("liveness", "leadership is unstable in a healthy cluster; " + describe());
             }
             if (!isMember && node.log().lastConfigurationIndex() > 0) {
-                cluster.world().reached(RareState.REMOVED_REPLICA_AT_REST);
+                cluster.context().reached(RareState.REMOVED_REPLICA_IDLE);
             }
         }
     }
@@ -304,7 +306,7 @@ final class LivenessPhase {
         if (leader == null) {
             return;
         }
-        for (SimNode node : settled) {
+        for (SimNode node : converged) {
             LogImage log = node.disk().log();
             for (long index = log.base().index() + 1; index <= committed.lastIndex(); index++) {
                 boolean isSame = log.has(index)
@@ -315,23 +317,23 @@ final class LivenessPhase {
                             "liveness", "n" + node.number() + " does not have the committed " + committed.get(index));
                 }
             }
-            boolean hasState = cluster.world().environment().hasState();
+            boolean hasState = cluster.context().environment().hasState();
             if (hasState && node.stateDigest() != committed.digest(node.appliedIndex())) {
                 throw new InvariantViolation(
-                        "liveness", "n" + node.number() + " has another state at " + node.appliedIndex());
+                        "liveness", "n" + node.number() + " has a divergent state at " + node.appliedIndex());
             }
             Configuration configuration = leader.status().configuration();
             if (!configuration.isMember(node.id())) {
-                cluster.world().reached(RareState.OBSERVER_CAUGHT_UP);
+                cluster.context().reached(RareState.OBSERVER_CAUGHT_UP);
             } else if (!configuration.isVoter(node.id())) {
-                cluster.world().reached(RareState.LEARNER_CAUGHT_UP);
+                cluster.context().reached(RareState.LEARNER_CAUGHT_UP);
             }
         }
     }
 
     private String describe() {
         StringBuilder text = new StringBuilder();
-        text.append(parts.history.acked())
+        text.append(components.history.acked())
                 .append(" acked, ")
                 .append(committed.lastIndex())
                 .append(" committed, lost ")

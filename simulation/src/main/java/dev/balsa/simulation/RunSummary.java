@@ -10,16 +10,16 @@ import java.util.TreeMap;
 
 /** Totals over the seeds of one run. Filled by {@link SimulationRun}, in order of the seeds. */
 public final class RunSummary {
-    /** With so many seeds every rare state has to come up; with fewer some may be missing by chance. */
+    /** A run with at least this many seeds must reach every rare state. */
     public static final int SEEDS_FOR_ALL_RARE_STATES = 500;
 
-    /** More failures than anybody reads; the rest is only counted. */
+    /** Further failures are only counted. */
     private static final int MAX_FAILURES_KEPT = 20;
 
     private final SortedMap<String, Long> marks = new TreeMap<>();
     private final SortedMap<String, Long> rareStates = new TreeMap<>();
     private final List<SeedResult> failures = new ArrayList<>();
-    private final List<SeedResult> poor = new ArrayList<>();
+    private final List<SeedResult> underTested = new ArrayList<>();
     private int seeds;
     private int failed;
     private long events;
@@ -46,8 +46,8 @@ public final class RunSummary {
             if (failures.size() < MAX_FAILURES_KEPT) {
                 failures.add(result);
             }
-        } else if (!SeedFloor.DEFAULT.isReachedBy(result) && poor.size() < MAX_FAILURES_KEPT) {
-            poor.add(result);
+        } else if (!CoverageThreshold.DEFAULT.isReachedBy(result) && underTested.size() < MAX_FAILURES_KEPT) {
+            underTested.add(result);
         }
     }
 
@@ -59,14 +59,14 @@ public final class RunSummary {
         return failed;
     }
 
-    /** The first of them. */
+    /** The first few failures. */
     public List<SeedResult> failures() {
         return Collections.unmodifiableList(failures);
     }
 
-    /** The first of those that passed without having been tested enough. */
-    public List<SeedResult> poor() {
-        return Collections.unmodifiableList(poor);
+    /** The first few seeds that passed without meeting the {@link CoverageThreshold}. */
+    public List<SeedResult> underTested() {
+        return Collections.unmodifiableList(underTested);
     }
 
     public long events() {
@@ -93,10 +93,10 @@ public final class RunSummary {
         return Collections.unmodifiableSortedMap(rareStates);
     }
 
-    /** Whether the run proves anything: no rule broken, no seed tested too little, nothing rare left out. */
+    /** Whether all seeds passed with enough coverage and, in a long run, all rare states were reached. */
     public boolean passed() {
         return failed == 0
-                && poor.isEmpty()
+                && underTested.isEmpty()
                 && (seeds < SEEDS_FOR_ALL_RARE_STATES || unreached().isEmpty());
     }
 

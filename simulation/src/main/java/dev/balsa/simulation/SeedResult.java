@@ -6,17 +6,17 @@ import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What came of one seed.
+ * The result of one seed.
  *
- * @param events steps of the simulation
+ * @param events simulation steps
  * @param commits entries committed
- * @param acked attempts of clients that were acknowledged
- * @param faults faults of the plan that found something to hit
- * @param traceHash equal for two runs of one seed with one set of options, in whichever JVM
- * @param marks rare branches of the core and how often they were taken
- * @param rareStates rare states seen from outside
- * @param plan what was planned to go wrong
- * @param violation null if nothing was
+ * @param acked client attempts acknowledged
+ * @param faults planned faults that were actually injected
+ * @param traceHash identical for the same seed and options, in any JVM
+ * @param marks hit counts of rare branches in the core
+ * @param rareStates hit counts of externally observed rare states
+ * @param plan the fault plan
+ * @param violation null if the seed passed
  */
 public record SeedResult(
         long seed,

@@ -3,8 +3,8 @@ package dev.balsa.simulation;
 import dev.balsa.simulation.cluster.ClusterObserver;
 import dev.balsa.simulation.cluster.Environment;
 import dev.balsa.simulation.cluster.SimCluster;
+import dev.balsa.simulation.cluster.SimContext;
 import dev.balsa.simulation.cluster.SimNode;
-import dev.balsa.simulation.cluster.World;
 import dev.balsa.simulation.engine.Counters;
 import dev.balsa.simulation.engine.EventQueue;
 import dev.balsa.simulation.engine.InvariantViolation;
@@ -24,14 +24,14 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** One run of one seed: a phase with faults in which nothing wrong may happen, then a healed one in which the right must. */
+/** Runs one seed: a safety phase with faults, then a liveness phase after healing. */
 public final class Simulation {
     private static final long MAX_EVENTS = 20_000_000;
 
     private final long seed;
     private final EventQueue queue = new EventQueue(MAX_EVENTS);
     private final Trace trace;
-    private final World world;
+    private final SimContext context;
     private final SimCluster cluster;
     private final CommittedLog committed;
     private final ClientHistory history;
@@ -47,10 +47,10 @@ public final class Simulation {
                 Environment.draw(Randomness.stream(seed, "environment"), options.voters(), options.safetyMs() * 1_000);
         List<ClusterObserver> observers = new ArrayList<>();
         trace = new Trace(queue, options.lines());
-        world = new World(seed, environment, queue, trace, new Counters(), new Counters(), observers);
-        cluster = new SimCluster(world);
-        committed = new CommittedLog(world);
-        history = new ClientHistory(world);
+        context = new SimContext(seed, environment, queue, trace, new Counters(), new Counters(), observers);
+        cluster = new SimCluster(context);
+        committed = new CommittedLog(context);
+        history = new ClientHistory(context);
         committed.addListener(history);
         clients = new Clients(cluster, history, committed);
         ReadHistory reads = new ReadHistory(history, committed);
@@ -66,11 +66,12 @@ public final class Simulation {
                 new FaultPlanner(Randomness.stream(seed, "faults"), environment.nodes(), environment.safetyUs()).plan();
         plan = options.onlyFaults() == null ? full : full.only(options.onlyFaults());
         liveness = new LivenessPhase(
-                new LivenessPhase.Parts(cluster, injector, administrator, clients, readers, history, reads, committed),
+                new LivenessPhase.Components(
+                        cluster, injector, administrator, clients, readers, history, reads, committed),
                 options.minCommits());
     }
 
-    /** Runs a seed to its end or to its first violation. Any number of threads may run seeds at once. */
+    /** Runs a seed to completion or to its first violation. Thread-safe. */
     public static SeedResult run(long seed, SimulationOptions options) {
         return new Simulation(seed, options).run();
     }
@@ -82,7 +83,7 @@ public final class Simulation {
             clients.start();
             readers.start();
             injector.schedule(plan);
-            queue.runUntil(world.environment().safetyUs());
+            queue.runUntil(context.environment().safetyUs());
             liveness.run();
         } catch (InvariantViolation e) {
             violation = new Violation(
@@ -94,16 +95,16 @@ public final class Simulation {
     private SeedResult result(@Nullable Violation violation) {
         return new SeedResult(
                 seed,
-                world.environment().voters(),
-                world.environment().nodes(),
+                context.environment().voters(),
+                context.environment().nodes(),
                 queue.events(),
                 queue.nowUs() / 1_000,
                 committed.lastIndex(),
                 history.acked(),
-                injector.struck(),
+                injector.injectedCount(),
                 trace.hash(),
-                world.marks().view(),
-                world.rareStates().view(),
+                context.marks().view(),
+                context.rareStates().view(),
                 plan,
                 violation);
     }

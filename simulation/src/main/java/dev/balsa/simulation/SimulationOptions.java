@@ -6,14 +6,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is asked of a run besides its seed. All of it but the sink changes the run, so a seed is replayed with the options it
- * failed with.
+ * Options of a simulation. All but {@code lines} affect the run, so replay a seed with the options it failed with.
  *
- * @param voters number of voters, 0 to let the seed decide
- * @param safetyMs shortest simulated time with faults
- * @param minCommits committed entries a run must reach before it ends
- * @param onlyFaults ids of the plan's faults to keep, null for all
- * @param lines given every event in readable form; null for none
+ * @param voters number of voters, or 0 to derive it from the seed
+ * @param safetyMs minimum simulated duration of the fault phase
+ * @param minCommits entries to commit before the run ends
+ * @param onlyFaults ids of the planned faults to keep, or null for all
+ * @param lines receives each event as text; may be null
  */
 public record SimulationOptions(
         int voters,

@@ -7,12 +7,12 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.function.Predicate;
 
-/** Many seeds, one after the other or several at a time. A run's outcome does not depend on the number of threads. */
+/** Runs a range of seeds, optionally in parallel. Results do not depend on the number of threads. */
 public final class SimulationRun {
     private final SimulationOptions options;
     private final int threads;
 
-    /** @param threads how many seeds run at once, at least 1 */
+    /** @param threads number of seeds to run concurrently, at least 1 */
     public SimulationRun(SimulationOptions options, int threads) {
         if (threads < 1) {
             throw new IllegalArgumentException("at least one thread is needed, not " + threads);
@@ -24,23 +24,23 @@ public final class SimulationRun {
     /**
      * Runs seeds {@code from, from + 1, ...}.
      *
-     * @param progress given every result in order of the seeds, on the calling thread; false ends the run early
+     * @param progress receives results in seed order on the calling thread; returns false to stop early
      */
     public RunSummary run(long from, int count, Predicate<SeedResult> progress) throws InterruptedException {
         RunSummary summary = new RunSummary();
         ExecutorService workers = Executors.newFixedThreadPool(threads);
         try {
-            ArrayDeque<Future<SeedResult>> underWay = new ArrayDeque<>();
+            ArrayDeque<Future<SeedResult>> inFlight = new ArrayDeque<>();
             int started = 0;
-            boolean goesOn = true;
-            while (goesOn && (started < count || !underWay.isEmpty())) {
-                while (started < count && underWay.size() < 2 * threads) {
+            boolean shouldContinue = true;
+            while (shouldContinue && (started < count || !inFlight.isEmpty())) {
+                while (started < count && inFlight.size() < 2 * threads) {
                     long seed = from + started++;
-                    underWay.add(workers.submit(() -> Simulation.run(seed, options)));
+                    inFlight.add(workers.submit(() -> Simulation.run(seed, options)));
                 }
-                SeedResult result = resultOf(underWay.remove());
+                SeedResult result = resultOf(inFlight.remove());
                 summary.add(result);
-                goesOn = progress.test(result);
+                shouldContinue = progress.test(result);
             }
         } finally {
             workers.shutdownNow();

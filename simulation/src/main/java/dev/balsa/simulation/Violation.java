@@ -5,11 +5,11 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a run failed.
+ * An invariant violation that failed a run.
  *
- * @param invariant short name of the broken rule: I1 to I15, {@code liveness}, {@code no-throw} ...
- * @param tail the last events before it, oldest first
- * @param cause what was thrown, if the core threw
+ * @param invariant its id, such as {@code I1}, {@code liveness} or {@code no-throw}
+ * @param tail the preceding events, oldest first
+ * @param cause the exception, if the core threw one
  */
 public record Violation(
         String invariant,

@@ -1,6 +1,6 @@
 /**
- * Runs whole Raft clusters in one thread under a seeded schedule of faults and judges every state they reach. One long
- * determines a run down to its last event. Nothing here may read a clock, and no run may share state with another.
+ * Deterministic simulation testing: runs a Raft cluster on one thread with seeded fault injection and checks invariants
+ * in every state. The seed determines every event, so this code must not read a clock or share state between runs.
  */
 @NullMarked
 package dev.balsa.simulation;

@@ -22,24 +22,24 @@ class FaultPlanMinimizerTest {
             new TreeSet<>(IntStream.range(0, 40).boxed().toList());
 
     @Test
-    void keepsExactlyWhatItTakes() {
-        assertEquals(Set.of(3, 17, 31), minimise(ids -> ids.containsAll(List.of(3, 17, 31)), 500));
+    void keepsOnlyRequiredFaults() {
+        assertEquals(Set.of(3, 17, 31), minimize(ids -> ids.containsAll(List.of(3, 17, 31)), 500));
     }
 
     @Test
     void findsThatNoFaultIsNeeded() {
-        assertEquals(Set.of(), minimise(ids -> true, 500));
+        assertEquals(Set.of(), minimize(ids -> true, 500));
     }
 
     @Test
     void keepsEverythingIfEverythingIsNeeded() {
-        assertEquals(ALL, minimise(ids -> ids.size() == ALL.size(), 500));
+        assertEquals(ALL, minimize(ids -> ids.size() == ALL.size(), 500));
     }
 
     @Test
-    void givesUpInTimeWithWhatItHas() {
+    void returnsBestPlanAtRunLimit() {
         int[] runs = {0};
-        Set<Integer> left = minimise(
+        Set<Integer> left = minimize(
                 ids -> {
                     runs[0]++;
                     return ids.containsAll(List.of(3, 4, 5));
@@ -50,25 +50,25 @@ class FaultPlanMinimizerTest {
     }
 
     @Test
-    void anotherViolationIsNotTheSame() {
+    void requiresSameInvariant() {
         SeedResult failing = result(ALL, "I5");
-        FaultPlanMinimizer.Minimised small = FaultPlanMinimizer.minimise(
+        FaultPlanMinimizer.Minimized small = FaultPlanMinimizer.minimize(
                 failing, 500, ids -> result(ids, ids.containsAll(List.of(8, 9)) ? "I5" : "I7"));
         assertEquals(Set.of(8, 9), small.faultIds());
     }
 
     @Test
-    void aRunThatPassedCannotBeMinimised() {
+    void rejectsPassingRun() {
         assertThrows(
                 IllegalArgumentException.class,
-                () -> FaultPlanMinimizer.minimise(
+                () -> FaultPlanMinimizer.minimize(
                         Simulation.run(2, SimulationOptions.DEFAULT.withSafetyMs(2_000)),
                         SimulationOptions.DEFAULT,
                         10));
     }
 
-    private static Set<Integer> minimise(Predicate<SortedSet<Integer>> fails, int maxRuns) {
-        return FaultPlanMinimizer.minimise(result(ALL, "I5"), maxRuns, ids -> result(ids, fails.test(ids) ? "I5" : ""))
+    private static Set<Integer> minimize(Predicate<SortedSet<Integer>> fails, int maxRuns) {
+        return FaultPlanMinimizer.minimize(result(ALL, "I5"), maxRuns, ids -> result(ids, fails.test(ids) ? "I5" : ""))
                 .faultIds();
     }
 

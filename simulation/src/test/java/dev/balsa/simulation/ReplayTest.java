@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A seed says everything: the same events come again, here and in another JVM. */
+/** Tests that a seed reproduces the same events, within and across JVMs. */
 class ReplayTest {
     private static final List<Long> SEEDS = List.of(3L, 10L, 17L);
 
@@ -22,10 +22,10 @@ class ReplayTest {
     }
 
     @Test
-    void listeningDoesNotChangeARun() {
+    void tracingDoesNotChangeRun() {
         List<String> lines = new ArrayList<>();
-        SimulationOptions loud = SimulationOptions.DEFAULT.withLines(lines::add);
-        assertEquals(run(3).toString(), Simulation.run(3, loud).toString());
+        SimulationOptions traced = SimulationOptions.DEFAULT.withLines(lines::add);
+        assertEquals(run(3).toString(), Simulation.run(3, traced).toString());
         assertNotEquals(List.of(), lines);
     }
 
@@ -58,7 +58,7 @@ class ReplayTest {
         return Simulation.run(seed, SimulationOptions.DEFAULT);
     }
 
-    /** What the other JVM does. */
+    /** Entry point of the child JVM. */
     static final class OneRun {
         private OneRun() {}
 

@@ -11,15 +11,15 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Some seeds of the core as it is. {@code -Dbalsa.seeds} and {@code -Dbalsa.seeds.from} ask for others. */
+/** Simulates the unmodified core. {@code -Dbalsa.seeds} and {@code -Dbalsa.seeds.from} select the seeds. */
 class SeedsTest {
     private static final int SEEDS = Integer.getInteger("balsa.seeds", 100);
     private static final long FROM = Long.getLong("balsa.seeds.from", 1);
 
-    /** So rare that this many seeds need not meet them. */
+    /** States too rare to require from this few seeds. */
     private static final Set<String> NEED_MORE_SEEDS = Set.of(
             RareState.CRASH_KEPT_HARD_STATE_ONLY.label(),
-            RareState.CRASH_LOST_RESTART.label(),
+            RareState.CRASH_LOST_SNAPSHOT.label(),
             RareState.TRUNCATED_BEFORE_DURABLE.label());
 
     private static final List<SeedResult> RESULTS = new ArrayList<>();
@@ -31,7 +31,7 @@ class SeedsTest {
     }
 
     @Test
-    void noRuleIsBroken() {
+    void noInvariantIsViolated() {
         assertEquals(
                 List.of(),
                 summary.failures().stream()
@@ -40,10 +40,10 @@ class SeedsTest {
     }
 
     @Test
-    void everySeedIsWorthItsTime() {
+    void everySeedMeetsCoverageThreshold() {
         assertEquals(SEEDS, RESULTS.size());
         assertAll(RESULTS.stream()
-                .map(result -> () -> assertTrue(SeedFloor.DEFAULT.isReachedBy(result), result::toString)));
+                .map(result -> () -> assertTrue(CoverageThreshold.DEFAULT.isReachedBy(result), result::toString)));
     }
 
     @Test

@@ -13,7 +13,7 @@ import java.util.Map;
 /** Three brokers of the built distribution, as {@code balsa up} starts them. */
 final class BalsaCluster implements Cluster {
     private static final int BROKERS = 3;
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final ProcessCluster processes;
 
@@ -44,9 +44,9 @@ final class BalsaCluster implements Cluster {
     public void createTopic(String name, int partitions, Map<String, String> options) throws IOException {
         try (BalsaAdmin admin = admin()) {
             admin.createTopic(new NewTopic(name, partitions, BROKERS));
-            Patience.until(
+            Await.until(
                     "a leader for every partition of " + name,
-                    PATIENCE,
+                    TIMEOUT,
                     () -> admin.describeTopic(name).partitions().stream().allMatch(one -> one.leader() >= 0));
         }
     }

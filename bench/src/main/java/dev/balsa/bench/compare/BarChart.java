@@ -3,7 +3,7 @@ package dev.balsa.bench.compare;
 import java.util.List;
 import java.util.Locale;
 
-/** Horizontal bars as SVG; the first one, which is ours, stands out. Readable on light and dark pages. */
+/** Renders a horizontal SVG bar chart that highlights the first bar (Balsa). Readable on light and dark pages. */
 final class BarChart {
     private static final int WIDTH = 760;
     private static final int LABEL_WIDTH = 250;
@@ -11,12 +11,11 @@ final class BarChart {
     private static final int ROW_HEIGHT = 30;
     private static final int TOP = 46;
 
-    /** One bar. */
     record Bar(String label, double value) {}
 
     private BarChart() {}
 
-    /** @param format how a value is written, for {@link String#format} */
+    /** @param format the {@link String#format} pattern for values */
     static String svg(String title, List<Bar> bars, String format) {
         double largest =
                 Math.max(1e-9, bars.stream().mapToDouble(Bar::value).max().orElse(1));

@@ -21,19 +21,19 @@ import java.util.Map;
 import java.util.stream.IntStream;
 
 /**
- * One load by one client, in a process of its own, so that no run finds code compiled for another:
- * {@code SCENARIO CONTENDER BOOTSTRAP TOPIC WARM_UP_SECONDS SECONDS RESULT_FILE BROKER_PID...}.
+ * Runs one workload with one client in its own JVM, so that runs share no JIT state. Arguments: {@code SCENARIO
+ * CONTENDER BOOTSTRAP TOPIC WARM_UP_SECONDS SECONDS RESULT_FILE BROKER_PID...}.
  */
 final class ClientRun {
-    /** What is to be read gets no larger than this, however long it is read. */
-    private static final double MOST_FILL_SECONDS = 20;
+    /** Caps the warm-up's share of the time spent filling the topic for the consume scenario. */
+    private static final double MAX_FILL_SECONDS = 20;
 
-    /** Of a client that is warm already, with connections that are new. */
+    /** Time for the new connections of a warmed-up client to settle. */
     private static final double SETTLE_SECONDS = 3;
 
     /**
-     * So many clients share the warm-up, one after the other. Compiled code is thrown away when it first meets the end of a connection or a
-     * new one, which must not be the one that is measured.
+     * The warm-up uses several clients in sequence, so that the JIT deoptimization caused by closing and opening
+     * connections happens before the measurement.
      */
     private static final int WARM_UP_CLIENTS = 4;
 
@@ -46,7 +46,7 @@ final class ClientRun {
     private final double warmUpSeconds;
     private final double seconds;
     private final List<ProcessUsage> usage = new ArrayList<>();
-    private final List<MachineTime> machine = new ArrayList<>();
+    private final List<SystemCpuTime> machine = new ArrayList<>();
     private final List<Long> brokers;
 
     private ClientRun(String[] arguments) {
@@ -87,7 +87,7 @@ final class ClientRun {
         Meter meter = new Meter(line -> {}, latencies);
         meter.atBoundaries(() -> {
             usage.add(ProcessUsage.of(brokers));
-            machine.add(MachineTime.sinceBoot());
+            machine.add(SystemCpuTime.sinceBoot());
         });
         return meter;
     }
@@ -97,8 +97,8 @@ final class ClientRun {
     }
 
     /**
-     * One client's part. It settles and counts like the measured load: code that is needed for the first time when the measurement begins would have
-     * everything around it compiled again. Twenty records a second would measure an interpreter, so a slow pace is a faster one here.
+     * One client's share of the warm-up. It has the same phases as the measured load, so that no new code path triggers
+     * recompilation later. Low rates are raised, since 20 records/s would leave the code interpreted.
      */
     private Workload warmUp() {
         double half = warmUpSeconds / WARM_UP_CLIENTS / 2;
@@ -143,9 +143,9 @@ final class ClientRun {
         return meter;
     }
 
-    /** Fills the topic and reads it back: often enough to be warm, and once measured. */
+    /** Fills the topic, reads it repeatedly to warm up, then measures one more read. */
     private Meter consume() throws IOException {
-        double fillSeconds = Math.min(warmUpSeconds, MOST_FILL_SECONDS) + seconds;
+        double fillSeconds = Math.min(warmUpSeconds, MAX_FILL_SECONDS) + seconds;
         long written =
                 produce(workload(0, fillSeconds, 0), unmeasured()).result().records();
         long warmNanos = System.nanoTime() + (long) (warmUpSeconds * 1e9);
@@ -160,12 +160,12 @@ final class ClientRun {
     private void read(long records, Meter meter) throws IOException {
         try (RecordSource source = source(false)) {
             if (!new ConsumeLoad(meter, records, 0).run(source)) {
-                throw new IOException("not all records came back");
+                throw new IOException("not all records were consumed");
             }
         }
     }
 
-    /** Of a load that only warms up or fills: it counts, and nobody reads the brokers' processor time. */
+    /** Returns a meter for warm-up and fill loads, which does not sample broker CPU time. */
     private static Meter unmeasured() {
         return new Meter(line -> {}, ProduceLoad.ACKNOWLEDGED, EndToEndLoad.CONSUMED);
     }
@@ -173,7 +173,7 @@ final class ClientRun {
     private RecordSink sink(RecordSink.Acknowledgements acknowledgements) {
         Map<String, String> options = new LinkedHashMap<>(contender.producerOptions(scenario.tuning()));
         options.put("bootstrap.servers", bootstrap);
-        return switch (contender.maker()) {
+        return switch (contender.product()) {
             case BALSA -> new BalsaSink(options, topic, acknowledgements);
             case KAFKA -> new KafkaSink(options, topic, acknowledgements);
             case NATS -> new NatsSink(bootstrap, topic, scenario.partitions(), acknowledgements);
@@ -182,7 +182,7 @@ final class ClientRun {
 
     private RecordSource source(boolean fromEnd) {
         Map<String, String> options = Map.of("bootstrap.servers", bootstrap);
-        return switch (contender.maker()) {
+        return switch (contender.product()) {
             case BALSA -> {
                 List<TopicPartition> all = IntStream.range(0, scenario.partitions())
                         .mapToObj(partition -> new TopicPartition(topic, partition))
@@ -190,7 +190,7 @@ final class ClientRun {
                 yield new BalsaSource(options, all, fromEnd);
             }
             case KAFKA -> new KafkaSource(options, topic, scenario.partitions(), fromEnd);
-            case NATS -> throw new IllegalStateException("NATS takes part in loads that only send");
+            case NATS -> throw new IllegalStateException("NATS is supported only in produce scenarios");
         };
     }
 }

@@ -10,10 +10,10 @@ interface Cluster extends AutoCloseable {
 
     String bootstrap();
 
-    /** Processes of its brokers. */
+    /** Returns the brokers' process ids. */
     List<Long> pids() throws IOException;
 
-    /** Makes a topic with three replicas and waits until all its partitions have a leader. */
+    /** Creates a topic with three replicas and waits until every partition has a leader. */
     void createTopic(String name, int partitions, Map<String, String> options) throws IOException;
 
     void deleteTopic(String name) throws IOException;

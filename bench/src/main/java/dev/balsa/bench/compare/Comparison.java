@@ -16,30 +16,33 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
-/** {@code bench/compare}: see there. */
+/** Benchmarks Balsa against Kafka and NATS. See {@code bench/compare} for usage. */
 public final class Comparison {
     private static final int KAFKA_PORT = 30_000;
     private static final int NATS_PORT = 30_200;
     private static final Duration SETTLE = Duration.ofSeconds(2);
-    private static final long RUN_PATIENCE_SECONDS = 300;
+    private static final long RUN_TIMEOUT_SECONDS = 300;
 
     /**
-     * Loads whose code is compiled late in brokers: readers keep few threads busy, and a thousand partitions leave compilers no
-     * processor. Ten are warmed up alike, since the two are compared with each other.
+     * Scenarios with slow JIT warm-up on the broker: reads keep few threads busy, and 1,000 partitions starve the
+     * compiler of CPU. TEN is included because it is the baseline for THOUSAND.
      */
     private static final Set<Scenario> SLOW_TO_WARM = EnumSet.of(Scenario.READ, Scenario.TEN, Scenario.THOUSAND);
 
-    /** They keep code busy that large batches for few partitions hardly use: at a steady pace every record is a request and a sync. */
+    /**
+     * Scenarios whose hot paths the default warm-up misses. At a steady rate, for example, every record is a request
+     * and an fsync.
+     */
     private static final Set<Scenario> NEED_OWN_WARM_UP = EnumSet.of(Scenario.THOUSAND, Scenario.STEADY, Scenario.READ);
 
-    private static final int LONGER_WARM_UP = 3;
+    private static final int WARM_UP_FACTOR = 3;
 
-    /** Checkpoints come every few seconds with a thousand partitions, and take as long. They have to be in it as often as in the long run. */
-    private static final Set<Scenario> OVER_CHECKPOINTS = EnumSet.of(Scenario.TEN, Scenario.THOUSAND);
+    /** With 1,000 partitions, checkpoints start every few seconds and last as long, so the run must span several. */
+    private static final Set<Scenario> SPAN_CHECKPOINTS = EnumSet.of(Scenario.TEN, Scenario.THOUSAND);
 
-    private static final int LONGER_RUN = 3;
+    private static final int DURATION_FACTOR = 3;
 
-    /** How long and how often. */
+    /** The scenarios, durations and number of rounds. */
     private record Plan(
             String name,
             int rounds,
@@ -61,14 +64,14 @@ public final class Comparison {
             return new Plan(name, rounds, brokerWarmUpSeconds, warmUpSeconds, seconds, wanted);
         }
 
-        Plan inRounds(int count) {
+        Plan withRounds(int count) {
             return new Plan(name, count, brokerWarmUpSeconds, warmUpSeconds, seconds, scenarios);
         }
     }
 
     private final Plan plan;
     private final Path work;
-    private final Findings found = new Findings();
+    private final ComparisonResults results = new ComparisonResults();
 
     private Comparison(Plan plan, Path work) {
         this.plan = plan;
@@ -84,7 +87,7 @@ public final class Comparison {
         }
         int rounds = given.indexOf("--rounds");
         if (rounds >= 0) {
-            plan = plan.inRounds(Integer.parseInt(given.get(rounds + 1)));
+            plan = plan.withRounds(Integer.parseInt(given.get(rounds + 1)));
         }
         Path work = Path.of(System.getProperty("compare.work"));
         Comparison comparison = new Comparison(plan, work);
@@ -92,7 +95,7 @@ public final class Comparison {
         String slowSync = System.getenv("SLOW_SYNC_US");
         String title = plan.name() + " run"
                 + (slowSync == null ? "" : ", every sync of both systems slowed down by " + slowSync + " us");
-        MarkdownReport report = new MarkdownReport(comparison.found, title);
+        MarkdownReport report = new MarkdownReport(comparison.results, title);
         String text = String.join(System.lineSeparator(), report.lines());
         System.out.println(text);
         Files.writeString(work.resolve("report.md"), text);
@@ -105,13 +108,13 @@ public final class Comparison {
         }
     }
 
-    /** Ends the process if one of them is unknown. */
+    /** Exits the process if a name is unknown. */
     private static List<Scenario> scenarios(String names) {
         List<String> wanted = List.of(names.split(",", -1));
         List<String> known =
                 Arrays.stream(Scenario.values()).map(Scenario::name).toList();
         if (!known.containsAll(wanted)) {
-            System.err.println("error: --only takes names out of " + String.join(",", known) + ", not " + names);
+            System.err.println("error: --only accepts " + String.join(",", known) + ", not " + names);
             System.exit(2);
         }
         return wanted.stream().map(Scenario::valueOf).toList();
@@ -122,24 +125,24 @@ public final class Comparison {
         try (Cluster balsa = new BalsaCluster(work.resolve("balsa").toAbsolutePath());
                 Cluster kafka = new KafkaCluster(work.resolve("kafka").toAbsolutePath(), kafkaJars, KAFKA_PORT);
                 Cluster nats = new NatsCluster(work.resolve("nats").toAbsolutePath(), NATS_PORT)) {
-            found.add(Probes.take(work));
+            results.add(Probes.take(work));
             balsa.start();
             kafka.start();
-            Map<Contender.Maker, Cluster> clusters = new EnumMap<>(Contender.Maker.class);
-            clusters.put(Contender.Maker.BALSA, balsa);
-            clusters.put(Contender.Maker.KAFKA, kafka);
+            Map<Contender.Product, Cluster> clusters = new EnumMap<>(Contender.Product.class);
+            clusters.put(Contender.Product.BALSA, balsa);
+            clusters.put(Contender.Product.KAFKA, kafka);
             boolean wantsNats = plan.scenarios().stream()
                     .anyMatch(scenario -> scenario.contenders().contains(Contender.NATS));
             if (wantsNats && NatsCluster.isInstalled()) {
                 nats.start();
-                clusters.put(Contender.Maker.NATS, nats);
+                clusters.put(Contender.Product.NATS, nats);
             } else if (wantsNats) {
-                System.err.println("NATS is left out: no nats-server is on the PATH;"
-                        + " Debian's package of that name puts it into /usr/sbin");
+                System.err.println(
+                        "Skipping NATS: nats-server is not on the PATH (the Debian package installs it in /usr/sbin)");
             }
-            Patience.pause(SETTLE);
+            Await.pause(SETTLE);
             for (Contender contender : List.of(Contender.BALSA, Contender.KAFKA, Contender.NATS)) {
-                Cluster cluster = clusters.get(contender.maker());
+                Cluster cluster = clusters.get(contender.product());
                 if (cluster != null) {
                     warmUp(cluster, contender);
                 }
@@ -151,18 +154,18 @@ public final class Comparison {
                         Collections.reverse(order);
                     }
                     for (Contender contender : order) {
-                        Cluster cluster = clusters.get(contender.maker());
+                        Cluster cluster = clusters.get(contender.product());
                         if (cluster != null) {
                             measure(round, scenario, contender, cluster);
                         }
                     }
                 }
-                found.add(Probes.take(work));
+                results.add(Probes.take(work));
             }
         }
     }
 
-    /** Brokers whose code is not compiled yet would be measured as what they are not. */
+    /** Warms up the brokers' JIT, so that results reflect the steady state. */
     private void warmUp(Cluster cluster, Contender contender) throws IOException {
         List<Scenario> loads = new ArrayList<>(List.of(Scenario.KIB, Scenario.SMALL));
         NEED_OWN_WARM_UP.stream().filter(plan.scenarios()::contains).forEach(loads::add);
@@ -170,40 +173,40 @@ public final class Comparison {
         for (Scenario scenario : loads) {
             String topic = ("warm-up-" + scenario.name() + "-" + contender.name()).toLowerCase(Locale.ROOT);
             cluster.createTopic(topic, scenario.partitions(), contender.topicOptions());
-            client(
+            runClient(
                     scenario,
                     contender,
                     cluster,
                     topic,
                     work.resolve(topic + ".properties"),
-                    plan.brokerWarmUpSeconds() * (SLOW_TO_WARM.contains(scenario) ? LONGER_WARM_UP : 1),
+                    plan.brokerWarmUpSeconds() * (SLOW_TO_WARM.contains(scenario) ? WARM_UP_FACTOR : 1),
                     1);
             cluster.deleteTopic(topic);
-            Patience.pause(SETTLE);
+            Await.pause(SETTLE);
         }
     }
 
-    /** A run that fails leaves a gap in the table and says so; the others still count. */
+    /** A failed run is reported and leaves a gap in the table; the comparison continues. */
     private void measure(int round, Scenario scenario, Contender contender, Cluster cluster) throws IOException {
         String topic = (scenario.name() + "-" + contender.name() + "-" + round).toLowerCase(Locale.ROOT);
-        emptyCaches();
-        found.addLoad(ManagementFactory.getOperatingSystemMXBean().getSystemLoadAverage());
+        flushPageCache();
+        results.addLoad(ManagementFactory.getOperatingSystemMXBean().getSystemLoadAverage());
         cluster.createTopic(topic, scenario.partitions(), contender.topicOptions());
         Path file = work.resolve(topic + ".properties");
         Files.deleteIfExists(file);
-        int exit = client(
+        int exit = runClient(
                 scenario,
                 contender,
                 cluster,
                 topic,
                 file,
-                // At full speed compilers get little of two processors, and are a third of what a client takes after
-                // twenty seconds.
-                plan.warmUpSeconds() * (scenario.isPaced() ? 1 : LONGER_WARM_UP),
-                plan.seconds() * (OVER_CHECKPOINTS.contains(scenario) ? LONGER_RUN : 1));
+                // At full load on two cores, the JIT still accounts for a third of the client's CPU time after 20
+                // seconds.
+                plan.warmUpSeconds() * (scenario.isPaced() ? 1 : WARM_UP_FACTOR),
+                plan.seconds() * (SPAN_CHECKPOINTS.contains(scenario) ? DURATION_FACTOR : 1));
         if (exit == 0 && Files.exists(file)) {
             RunResult result = RunResult.read(file);
-            found.add(scenario, contender, result);
+            results.add(scenario, contender, result);
             System.err.printf(
                     Locale.ROOT,
                     "round %d  %-12s %-20s %,9.0f records/s  p50 %8.2f ms  p99 %8.2f ms  CPU s/GB: brokers %.1f, client %.1f  stolen %.1f %%%n",
@@ -220,18 +223,18 @@ public final class Comparison {
             System.err.printf("round %d  %s %s failed, see %s.log%n", round + 1, scenario, contender, topic);
         }
         cluster.deleteTopic(topic);
-        Patience.pause(SETTLE);
+        Await.pause(SETTLE);
     }
 
     /**
-     * What the run before left in memory gets to the disk. Otherwise gigabytes of it, Kafka's above all, would be written while
-     * the next contender waits for its syncs.
+     * Flushes the previous run's dirty pages. Writing back gigabytes, mostly Kafka's, would otherwise slow the next
+     * run's fsyncs.
      */
-    private static void emptyCaches() throws IOException {
+    private static void flushPageCache() throws IOException {
         Process sync = new ProcessBuilder("sync").inheritIO().start();
         try {
-            if (!sync.waitFor(RUN_PATIENCE_SECONDS, TimeUnit.SECONDS) || sync.exitValue() != 0) {
-                throw new IOException("the disk does not get to an end with what is to be written");
+            if (!sync.waitFor(RUN_TIMEOUT_SECONDS, TimeUnit.SECONDS) || sync.exitValue() != 0) {
+                throw new IOException("sync failed or timed out");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -241,7 +244,7 @@ public final class Comparison {
         }
     }
 
-    private int client(
+    private int runClient(
             Scenario scenario,
             Contender contender,
             Cluster cluster,
@@ -274,7 +277,7 @@ public final class Comparison {
                 .redirectOutput(work.resolve(topic + ".log").toFile())
                 .start();
         try {
-            if (!process.waitFor(RUN_PATIENCE_SECONDS, TimeUnit.SECONDS)) {
+            if (!process.waitFor(RUN_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 process.destroyForcibly();
                 return -1;
             }

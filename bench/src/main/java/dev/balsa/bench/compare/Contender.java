@@ -3,30 +3,30 @@ package dev.balsa.bench.compare;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** What is compared: a system, how its topics sync, and how its client is set. */
+/** A configuration under test: a system, its fsync policy and its client tuning. */
 enum Contender {
-    BALSA("Balsa", Maker.BALSA, false, true),
-    KAFKA("Kafka, tuned", Maker.KAFKA, false, true),
-    KAFKA_FSYNC("Kafka, tuned, flush.messages=1", Maker.KAFKA, true, true),
-    KAFKA_DEFAULT("Kafka, defaults", Maker.KAFKA, false, false),
-    KAFKA_DEFAULT_FSYNC("Kafka, defaults, flush.messages=1", Maker.KAFKA, true, false),
-    NATS("NATS JetStream", Maker.NATS, false, false);
+    BALSA("Balsa", Product.BALSA, false, true),
+    KAFKA("Kafka, tuned", Product.KAFKA, false, true),
+    KAFKA_FSYNC("Kafka, tuned, flush.messages=1", Product.KAFKA, true, true),
+    KAFKA_DEFAULT("Kafka, defaults", Product.KAFKA, false, false),
+    KAFKA_DEFAULT_FSYNC("Kafka, defaults, flush.messages=1", Product.KAFKA, true, false),
+    NATS("NATS JetStream", Product.NATS, false, false);
 
-    /** Whose brokers and clients they are. */
-    enum Maker {
+    /** The system that supplies the brokers and the client. */
+    enum Product {
         BALSA,
         KAFKA,
         NATS
     }
 
     private final String label;
-    private final Maker maker;
+    private final Product product;
     private final boolean synced;
     private final boolean tuned;
 
-    Contender(String label, Maker maker, boolean synced, boolean tuned) {
+    Contender(String label, Product product, boolean synced, boolean tuned) {
         this.label = label;
-        this.maker = maker;
+        this.product = product;
         this.synced = synced;
         this.tuned = tuned;
     }
@@ -35,16 +35,15 @@ enum Contender {
         return label;
     }
 
-    Maker maker() {
-        return maker;
+    Product product() {
+        return product;
     }
 
-    /** Options of its topics. */
     Map<String, String> topicOptions() {
         return synced ? Map.of("flush.messages", "1", "min.insync.replicas", "2") : Map.of();
     }
 
-    /** Options of its producer: what the scenario says, for those that are tuned. */
+    /** Returns the producer options, with the scenario's tuning if this contender is tuned. */
     Map<String, String> producerOptions(Map<String, String> tuning) {
         Map<String, String> options = new LinkedHashMap<>();
         options.put("acks", "all");

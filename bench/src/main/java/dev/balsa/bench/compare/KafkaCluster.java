@@ -22,13 +22,13 @@ import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.Uuid;
 
 /**
- * Three Kafka brokers in KRaft mode, each a process that is broker and controller, with Kafka's own defaults except for what
- * three replicas on one machine need.
+ * Three combined broker and controller processes in KRaft mode. Uses Kafka's defaults except as needed for three
+ * replicas on one machine.
  */
 public final class KafkaCluster implements Cluster {
     private static final int BROKERS = 3;
-    private static final int CONTROLLER_PORT_DISTANCE = 100;
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final int CONTROLLER_PORT_OFFSET = 100;
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     private final Path directory;
     private final String classPath;
@@ -36,12 +36,12 @@ public final class KafkaCluster implements Cluster {
     private final String clusterId = Uuid.randomUuid().toString();
     private final Map<Integer, Process> processes = new ConcurrentSkipListMap<>();
 
-    /** @param port and the two behind it, and as many 100 higher */
+    /** @param port base port: brokers use the next three ports, controllers the same plus 100 */
     public KafkaCluster(Path directory, String classPath, int port) {
         this.directory = directory;
         this.classPath = classPath;
         this.port = port;
-        // Its brokers are no daemons: somebody who ends the comparison must not have to look for them.
+        // Do not leave broker processes running if the comparison is interrupted.
         Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(this::close));
     }
 
@@ -71,7 +71,7 @@ public final class KafkaCluster implements Cluster {
             start(id);
         }
         try (Admin admin = admin()) {
-            Patience.until("three Kafka brokers", PATIENCE, () -> brokersSeenBy(admin) == BROKERS);
+            Await.until("three Kafka brokers", TIMEOUT, () -> brokersSeenBy(admin) == BROKERS);
         }
     }
 
@@ -91,7 +91,7 @@ public final class KafkaCluster implements Cluster {
     public void signal(String name, int id) throws IOException {
         String pid = Long.toString(process(id).pid());
         if (new ProcessBuilder("kill", "-" + name, pid).start().onExit().join().exitValue() != 0) {
-            throw new IOException("no SIG" + name + " for Kafka's broker " + id);
+            throw new IOException("failed to send SIG" + name + " to Kafka broker " + id);
         }
     }
 
@@ -103,11 +103,10 @@ public final class KafkaCluster implements Cluster {
         return process;
     }
 
-    /** Waits until every broker is there and has every partition of this topic. */
+    /** Waits until all brokers are registered and in the ISR of every partition of the topic. */
     public void awaitInSync(String topic) throws IOException {
         try (Admin admin = admin()) {
-            Patience.until(
-                    "Kafka in sync", PATIENCE, () -> brokersSeenBy(admin) == BROKERS && hasLeaders(admin, topic));
+            Await.until("Kafka in sync", TIMEOUT, () -> brokersSeenBy(admin) == BROKERS && hasLeaders(admin, topic));
         }
     }
 
@@ -124,14 +123,14 @@ public final class KafkaCluster implements Cluster {
 
     private List<String> configuration(int id, Path home) {
         String voters = IntStream.rangeClosed(1, BROKERS)
-                .mapToObj(voter -> voter + "@127.0.0.1:" + (port + CONTROLLER_PORT_DISTANCE + voter))
+                .mapToObj(voter -> voter + "@127.0.0.1:" + (port + CONTROLLER_PORT_OFFSET + voter))
                 .collect(Collectors.joining(","));
         return List.of(
                 "process.roles=broker,controller",
                 "node.id=" + id,
                 "controller.quorum.voters=" + voters,
                 "listeners=PLAINTEXT://127.0.0.1:" + (port + id) + ",CONTROLLER://127.0.0.1:"
-                        + (port + CONTROLLER_PORT_DISTANCE + id),
+                        + (port + CONTROLLER_PORT_OFFSET + id),
                 "controller.listener.names=CONTROLLER",
                 "log.dirs=" + home.resolve("data"),
                 "default.replication.factor=3",
@@ -139,11 +138,11 @@ public final class KafkaCluster implements Cluster {
                 "offsets.topic.replication.factor=3",
                 "transaction.state.log.replication.factor=3",
                 "group.initial.rebalance.delay.ms=0",
-                // By itself it removes gigabytes a minute later, when something else is measured.
+                // By default Kafka deletes gigabytes a minute later, during another measurement.
                 "log.segment.delete.delay.ms=100");
     }
 
-    /** The flags of Kafka's own start script, with the heap that Balsa's brokers get. */
+    /** Uses the JVM flags of Kafka's start script and the same heap size as Balsa. */
     private ProcessBuilder java(Path home, String name, String... arguments) {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -182,9 +181,9 @@ public final class KafkaCluster implements Cluster {
             admin.createTopics(List.of(new NewTopic(name, partitions, (short) BROKERS).configs(configs)))
                     .all()
                     .get(60, TimeUnit.SECONDS);
-            Patience.until("leader for every partition of " + name, PATIENCE, () -> hasLeaders(admin, name));
+            Await.until("leader for every partition of " + name, TIMEOUT, () -> hasLeaders(admin, name));
         } catch (ExecutionException | java.util.concurrent.TimeoutException e) {
-            throw new IOException("Kafka did not make topic " + name, e);
+            throw new IOException("failed to create Kafka topic " + name, e);
         } catch (InterruptedException e) {
             throw interrupted(e);
         }
@@ -201,7 +200,7 @@ public final class KafkaCluster implements Cluster {
                             .allMatch(partition -> partition.leader() != null
                                     && partition.isr().size() == BROKERS);
         } catch (ExecutionException | java.util.concurrent.TimeoutException e) {
-            // Not known everywhere yet.
+            // The metadata has not propagated yet.
             return false;
         } catch (InterruptedException e) {
             throw interrupted(e);
@@ -224,7 +223,7 @@ public final class KafkaCluster implements Cluster {
     public void deleteTopic(String name) throws IOException {
         try (Admin admin = admin()) {
             admin.deleteTopics(List.of(name)).all().get(60, TimeUnit.SECONDS);
-            Patience.until("end of the files of " + name, PATIENCE, () -> !hasFiles(name));
+            Await.until("deletion of the files of " + name, TIMEOUT, () -> !hasFiles(name));
         } catch (ExecutionException | java.util.concurrent.TimeoutException e) {
             throw new IOException("Kafka did not delete topic " + name, e);
         } catch (InterruptedException e) {

@@ -9,7 +9,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
 
-/** A producer of Kafka's own client. */
+/** A record sink backed by Kafka's Java producer. */
 final class KafkaSink implements RecordSink {
     private final KafkaProducer<byte[], byte[]> producer;
     private final String topic;
@@ -31,7 +31,7 @@ final class KafkaSink implements RecordSink {
     }
 
     @Override
-    public void close(Duration patience) {
-        producer.close(patience);
+    public void close(Duration timeout) {
+        producer.close(timeout);
     }
 }

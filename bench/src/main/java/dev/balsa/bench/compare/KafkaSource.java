@@ -11,7 +11,7 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
-/** A consumer of Kafka's own client, of all partitions of a topic. */
+/** A record source that reads all partitions of a topic with Kafka's Java consumer. */
 final class KafkaSource implements RecordSource {
     private final KafkaConsumer<byte[], byte[]> consumer;
 
@@ -27,7 +27,7 @@ final class KafkaSource implements RecordSource {
         } else {
             consumer.seekToBeginning(all);
         }
-        // Positions are looked up when they are first asked for.
+        // Seeks are lazy, so resolve them now.
         all.forEach(consumer::position);
     }
 

@@ -9,14 +9,13 @@ import java.util.Locale;
 import java.util.OptionalDouble;
 import java.util.function.ToDoubleFunction;
 
-/** The findings as tables, and plots beside them. */
+/** Renders the results as Markdown tables and SVG plots. */
 final class MarkdownReport {
-    private final Findings found;
+    private final ComparisonResults results;
     private final String title;
 
-    /** @param title what run this was, as a heading */
-    MarkdownReport(Findings found, String title) {
-        this.found = found;
+    MarkdownReport(ComparisonResults results, String title) {
+        this.results = results;
         this.title = title;
     }
 
@@ -30,21 +29,21 @@ final class MarkdownReport {
                         + " a gRPC echo %.2f ms (after pauses of 50 ms %.2f and %.2f ms), copying in memory %.1f GB/s, CRC32C %.1f GB/s,"
                         + " three writers that sync each MiB %.0f MB/s together.",
                 Runtime.getRuntime().availableProcessors(),
-                found.load().orElse(0),
-                found.probe(Probes::syncMs).orElse(0),
-                found.probe(Probes::echoMs).orElse(0),
-                found.probe(Probes::idleSyncMs).orElse(0),
-                found.probe(Probes::idleEchoMs).orElse(0),
-                found.probe(Probes::copyGbPerSecond).orElse(0),
-                found.probe(Probes::checksumGbPerSecond).orElse(0),
-                found.probe(Probes::diskMbPerSecond).orElse(0)));
+                results.load().orElse(0),
+                results.probe(Probes::syncMs).orElse(0),
+                results.probe(Probes::echoMs).orElse(0),
+                results.probe(Probes::idleSyncMs).orElse(0),
+                results.probe(Probes::idleEchoMs).orElse(0),
+                results.probe(Probes::copyGbPerSecond).orElse(0),
+                results.probe(Probes::checksumGbPerSecond).orElse(0),
+                results.probe(Probes::diskMbPerSecond).orElse(0)));
         lines.add("");
-        lines.add("| ratio | measured | wanted | aim | holds |");
+        lines.add("| ratio | measured | target | stretch goal | met |");
         lines.add("|---|---|---|---|---|");
-        Ratio.all(found).forEach(ratio -> lines.add(ratio.row()));
+        Ratio.all(results).forEach(ratio -> lines.add(ratio.row()));
         for (Scenario scenario : Scenario.values()) {
             if (scenario.contenders().stream()
-                    .allMatch(contender -> found.runs(scenario, contender).isEmpty())) {
+                    .allMatch(contender -> results.runs(scenario, contender).isEmpty())) {
                 continue;
             }
             lines.add("");
@@ -74,14 +73,14 @@ final class MarkdownReport {
                 + " |";
     }
 
-    private String text(Scenario scenario, Contender contender, ToDoubleFunction<RunResult> figure, String format) {
-        OptionalDouble value = found.median(scenario, contender, figure);
+    private String text(Scenario scenario, Contender contender, ToDoubleFunction<RunResult> metric, String format) {
+        OptionalDouble value = results.median(scenario, contender, metric);
         return value.isEmpty() || value.getAsDouble() == 0
                 ? "-"
                 : String.format(Locale.ROOT, format, value.getAsDouble());
     }
 
-    /** Replaces what stands between the two marks of this name in a document. */
+    /** Replaces the text between the named begin and end markers of a document. */
     void writeInto(Path document, String mark) throws IOException {
         String begin = "<!-- " + mark + ": begin -->";
         String end = "<!-- " + mark + ": end -->";
@@ -97,22 +96,23 @@ final class MarkdownReport {
                         + text.substring(to));
     }
 
-    /** One plot of throughput or latency for each scenario that several took part in. */
+    /** Writes a throughput or latency plot for each scenario with several contenders. */
     void writePlots(Path directory) throws IOException {
         for (Scenario scenario : Scenario.values()) {
-            ToDoubleFunction<RunResult> figure = scenario.isPaced() ? RunResult::ackP99 : RunResult::recordsPerSecond;
+            ToDoubleFunction<RunResult> metric = scenario.isPaced() ? RunResult::ackP99 : RunResult::recordsPerSecond;
             List<BarChart.Bar> bars = new ArrayList<>();
             for (Contender contender : scenario.contenders()) {
-                found.median(scenario, contender, figure)
+                results.median(scenario, contender, metric)
                         .ifPresent(value -> bars.add(new BarChart.Bar(contender.label(), value)));
             }
             if (bars.size() > 1) {
-                String what = scenario.isPaced() ? "p99 of the acknowledgement, ms" : "records/s";
+                String description = scenario.isPaced() ? "p99 of the acknowledgement, ms" : "records/s";
                 Path file = directory.resolve(
                         "benchmarks-" + scenario.name().toLowerCase(Locale.ROOT).replace('_', '-') + ".svg");
                 Files.writeString(
                         file,
-                        BarChart.svg(scenario.label() + ": " + what, bars, scenario.isPaced() ? "%.1f" : "%,.0f"));
+                        BarChart.svg(
+                                scenario.label() + ": " + description, bars, scenario.isPaced() ? "%.1f" : "%,.0f"));
             }
         }
     }

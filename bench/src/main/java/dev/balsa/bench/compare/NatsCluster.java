@@ -19,18 +19,18 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Three servers of NATS with JetStream, as they come. What is a partition elsewhere is a stream with three replicas here. */
+/** Three NATS JetStream servers with default settings. Each partition maps to a stream with three replicas. */
 final class NatsCluster implements Cluster {
     private static final String PROGRAM = "nats-server";
     private static final int SERVERS = 3;
-    private static final int ROUTE_PORT_DISTANCE = 10;
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final int ROUTE_PORT_OFFSET = 10;
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final Path directory;
     private final int port;
     private final List<Process> processes = new ArrayList<>();
 
-    /** @param port and the two behind it, and as many 10 higher */
+    /** @param port base port: servers use the next three ports, routes the same plus 10 */
     NatsCluster(Path directory, int port) {
         this.directory = directory;
         this.port = port;
@@ -42,7 +42,7 @@ final class NatsCluster implements Cluster {
                 .anyMatch(place -> Files.isExecutable(Path.of(place, PROGRAM)));
     }
 
-    /** Where messages for a stream go. */
+    /** Returns the subject of a partition's stream. */
     static String subject(String topic, int partition) {
         return topic + "." + partition;
     }
@@ -59,8 +59,8 @@ final class NatsCluster implements Cluster {
                     .redirectOutput(home.resolve("server.log").toFile())
                     .start());
         }
-        // It makes streams as soon as its servers have found each other.
-        Patience.until("three NATS servers (their logs are in " + directory + ")", PATIENCE, () -> {
+        // Stream creation succeeds once the servers have formed a cluster.
+        Await.until("three NATS servers (their logs are in " + directory + ")", TIMEOUT, () -> {
             try {
                 createTopic("first", 1, Map.of());
                 return true;
@@ -76,8 +76,8 @@ final class NatsCluster implements Cluster {
                 "server_name: server-" + id,
                 "listen: 127.0.0.1:" + (port + id),
                 "jetstream { store_dir: \"" + home.resolve("data") + "\" }",
-                "cluster { name: compared, listen: 127.0.0.1:" + (port + ROUTE_PORT_DISTANCE + id) + ", routes: ["
-                        + addresses(port + ROUTE_PORT_DISTANCE) + "] }");
+                "cluster { name: compared, listen: 127.0.0.1:" + (port + ROUTE_PORT_OFFSET + id) + ", routes: ["
+                        + addresses(port + ROUTE_PORT_OFFSET) + "] }");
     }
 
     private static String addresses(int firstPort) {
@@ -134,8 +134,8 @@ final class NatsCluster implements Cluster {
             } finally {
                 connection.close();
             }
-        } catch (JetStreamApiException refused) {
-            throw new IOException(refused);
+        } catch (JetStreamApiException rejected) {
+            throw new IOException(rejected);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted", e);

@@ -10,17 +10,17 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A publisher of NATS' own client, which sends to one stream after the other. One thread. */
+/** Publishes round-robin to the streams with the NATS Java client. Not thread-safe. */
 final class NatsSink implements RecordSink {
-    /** Less than what the client holds back before it refuses more. */
-    private static final int MOST_UNDER_WAY = 4_000;
+    /** Below the client's queue limit, at which it rejects publishes. */
+    private static final int MAX_IN_FLIGHT = 4_000;
 
     private final Connection connection;
     private final JetStream streams;
     private final String topic;
     private final int partitions;
     private final Acknowledgements acknowledgements;
-    private final Semaphore room = new Semaphore(MOST_UNDER_WAY);
+    private final Semaphore permits = new Semaphore(MAX_IN_FLIGHT);
     private int next;
 
     NatsSink(String bootstrap, String topic, int partitions, Acknowledgements acknowledgements) {
@@ -40,19 +40,19 @@ final class NatsSink implements RecordSink {
 
     @Override
     public void send(byte @Nullable [] key, byte[] value, long dueNanos) {
-        room.acquireUninterruptibly();
+        permits.acquireUninterruptibly();
         next = (next + 1) % partitions;
         var _ = streams.publishAsync(NatsCluster.subject(topic, next), value).whenComplete((stored, failure) -> {
             acknowledgements.ended(dueNanos, value.length, failure == null ? null : new IOException(failure));
-            room.release();
+            permits.release();
         });
     }
 
     @Override
-    public void close(Duration patience) {
+    public void close(Duration timeout) {
         try {
-            // What is not acknowledged by then fails with the connection.
-            boolean _ = room.tryAcquire(MOST_UNDER_WAY, patience.toMillis(), TimeUnit.MILLISECONDS);
+            // Publishes that are still unacknowledged fail when the connection closes.
+            boolean _ = permits.tryAcquire(MAX_IN_FLIGHT, timeout.toMillis(), TimeUnit.MILLISECONDS);
             connection.close();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -32,15 +32,15 @@ import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
 /**
- * What the machine can do at the moment, without any broker.
+ * Baseline measurements of the machine, without brokers.
  *
- * @param syncMs median of writing 4 KiB into a file that has its size, and syncing it
- * @param echoMs median of an empty gRPC call over the loopback interface
- * @param idleSyncMs the same sync, twenty times a second: a machine that was asleep takes longer, also for its disk
- * @param idleEchoMs the same call at that pace
- * @param copyGbPerSecond copying 64 MiB in memory
- * @param checksumGbPerSecond CRC32C of 64 KiB, which stays in the cache: how fast one core is
- * @param diskMbPerSecond of three writers together, each of which appends to a file and syncs after every MiB
+ * @param syncMs median latency of a 4 KiB write and fsync to a preallocated file
+ * @param echoMs median latency of a gRPC echo over loopback
+ * @param idleSyncMs the same fsync at 20 per second; an idle machine and disk respond more slowly
+ * @param idleEchoMs the same echo at 20 per second
+ * @param copyGbPerSecond throughput of a 64 MiB memory copy
+ * @param checksumGbPerSecond CRC32C throughput over 64 KiB in cache, a measure of single-core speed
+ * @param diskMbPerSecond total throughput of three appenders that fsync after every MiB
  */
 record Probes(
         double syncMs,
@@ -72,7 +72,7 @@ record Probes(
                 disk(directory));
     }
 
-    /** How often, and how long nothing happens before each time. */
+    /** The number of samples and the pause before each. */
     private record Pace(int rounds, Duration pause) {
         void await() {
             long endNanos = System.nanoTime() + pause.toNanos();
@@ -91,10 +91,10 @@ record Probes(
             long[] nanos = new long[pace.rounds()];
             for (int i = 0; i < nanos.length; i++) {
                 pace.await();
-                long beganNanos = System.nanoTime();
+                long startNanos = System.nanoTime();
                 channel.write(block.clear(), (long) i * BLOCK_BYTES % FILE_BYTES);
                 channel.force(false);
-                nanos[i] = System.nanoTime() - beganNanos;
+                nanos[i] = System.nanoTime() - startNanos;
             }
             return medianMs(nanos);
         } finally {
@@ -115,7 +115,7 @@ record Probes(
     }
 
     private static long appendNanos(Path directory) {
-        // A virtual disk may take zeros faster than records.
+        // A virtual disk may write zeros faster than real data.
         byte[] noise = new byte[APPEND_BYTES];
         new Random(1).nextBytes(noise);
         ByteBuffer bytes = ByteBuffer.allocateDirect(APPEND_BYTES).put(noise);
@@ -123,12 +123,12 @@ record Probes(
                 Files.createTempFile(directory, "probe", ".bin"),
                 StandardOpenOption.WRITE,
                 StandardOpenOption.DELETE_ON_CLOSE)) {
-            long beganNanos = System.nanoTime();
+            long startNanos = System.nanoTime();
             for (int i = 0; i < APPENDS; i++) {
                 channel.write(bytes.clear());
                 channel.force(false);
             }
-            return System.nanoTime() - beganNanos;
+            return System.nanoTime() - startNanos;
         } catch (IOException e) {
             throw new UncheckedIOException("the disk of " + directory + " cannot be probed", e);
         }
@@ -142,9 +142,9 @@ record Probes(
         Server server = NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
                 .directExecutor()
                 .addService(ServerServiceDefinition.builder("probe")
-                        .addMethod(method, ServerCalls.asyncUnaryCall((request, answer) -> {
-                            answer.onNext(request);
-                            answer.onCompleted();
+                        .addMethod(method, ServerCalls.asyncUnaryCall((request, response) -> {
+                            response.onNext(request);
+                            response.onCompleted();
                         }))
                         .build())
                 .build()
@@ -159,10 +159,10 @@ record Probes(
                 if (i >= 0) {
                     pace.await();
                 }
-                long beganNanos = System.nanoTime();
-                byte[] answer = ClientCalls.blockingUnaryCall(channel, method, CallOptions.DEFAULT, request);
-                if (i >= 0 && answer.length == request.length) {
-                    nanos[i] = System.nanoTime() - beganNanos;
+                long startNanos = System.nanoTime();
+                byte[] response = ClientCalls.blockingUnaryCall(channel, method, CallOptions.DEFAULT, request);
+                if (i >= 0 && response.length == request.length) {
+                    nanos[i] = System.nanoTime() - startNanos;
                 }
             }
             return medianMs(nanos);
@@ -177,9 +177,9 @@ record Probes(
         byte[] to = new byte[COPY_BYTES];
         long best = Long.MAX_VALUE;
         for (int i = 0; i < 10; i++) {
-            long beganNanos = System.nanoTime();
+            long startNanos = System.nanoTime();
             System.arraycopy(from, 0, to, 0, COPY_BYTES);
-            best = Math.min(best, System.nanoTime() - beganNanos);
+            best = Math.min(best, System.nanoTime() - startNanos);
         }
         return (double) COPY_BYTES / best;
     }
@@ -189,13 +189,13 @@ record Probes(
         CRC32C crc = new CRC32C();
         long best = Long.MAX_VALUE;
         for (int round = 0; round < 200; round++) {
-            long beganNanos = System.nanoTime();
+            long startNanos = System.nanoTime();
             for (int i = 0; i < 16; i++) {
                 crc.update(bytes);
-                // Depends on what was computed, so that none of it can be left out.
+                // The data dependency prevents dead-code elimination.
                 bytes[i] = (byte) crc.getValue();
             }
-            best = Math.min(best, System.nanoTime() - beganNanos);
+            best = Math.min(best, System.nanoTime() - startNanos);
         }
         return 16.0 * CACHED_BYTES / best;
     }

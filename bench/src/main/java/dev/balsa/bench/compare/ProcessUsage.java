@@ -7,20 +7,20 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * What processes have used together, as the kernel accounts it.
+ * The combined resource usage of several processes, read from {@code /proc}.
  *
- * @param cpuSeconds user and system
- * @param writtenBytes to files; what goes through the page cache counts when it gets there, and may reach the disk much later
+ * @param cpuSeconds user plus system time
+ * @param writtenBytes file writes, counted on entering the page cache rather than on reaching the disk
  */
 record ProcessUsage(double cpuSeconds, long writtenBytes) {
-    /** What {@code /proc} counts in; the same on every Linux. */
+    /** USER_HZ, the unit of CPU times in {@code /proc}. */
     private static final double TICKS_PER_SECOND = 100;
 
     private static final int USER_FIELD = 11;
     private static final int SYSTEM_FIELD = 12;
     private static final String WRITTEN = "write_bytes: ";
 
-    /** Since they began. */
+    /** Returns the usage since the processes started. */
     static ProcessUsage of(List<Long> pids) {
         long ticks = 0;
         long bytes = 0;
@@ -41,12 +41,12 @@ record ProcessUsage(double cpuSeconds, long writtenBytes) {
 
     private static long ticksOf(long pid) throws IOException {
         String stat = Files.readString(Path.of("/proc/" + pid + "/stat"));
-        // The name, in brackets, may hold blanks.
+        // The parenthesized command name may contain spaces.
         String[] fields = stat.substring(stat.lastIndexOf(')') + 2).strip().split(" ", -1);
         return Long.parseLong(fields[USER_FIELD]) + Long.parseLong(fields[SYSTEM_FIELD]);
     }
 
-    /** 0 with a kernel that does not count it. */
+    /** Returns 0 if the kernel has no I/O accounting. */
     private static long writtenBy(long pid) throws IOException {
         Path counters = Path.of("/proc/" + pid + "/io");
         if (!Files.exists(counters)) {

@@ -11,61 +11,62 @@ import java.util.OptionalDouble;
 import java.util.function.ToDoubleFunction;
 
 /**
- * One promise and what became of it.
+ * A performance target and its measured value.
  *
- * @param measured empty if it was not measured this time
+ * @param measured empty if not measured in this run
  * @param atLeast whether larger is better
  */
-record Ratio(String what, OptionalDouble measured, boolean atLeast, double wanted, String aim) {
-    static List<Ratio> all(Findings found) {
+record Ratio(String description, OptionalDouble measured, boolean atLeast, double target, String stretchGoal) {
+    static List<Ratio> all(ComparisonResults results) {
         return List.of(
-                over(
-                        found,
+                throughputRatio(
+                        results,
                         "1 KiB, 6 partitions: records/s, Balsa (durable) : Kafka without fsync",
                         Scenario.KIB,
                         KAFKA,
                         1.2,
                         "2"),
-                over(found, "the same : Kafka with fsync", Scenario.KIB, KAFKA_FSYNC, 2.5, ""),
-                under(
-                        found,
+                throughputRatio(results, "the same : Kafka with fsync", Scenario.KIB, KAFKA_FSYNC, 2.5, ""),
+                costRatio(
+                        results,
                         "1 KiB: CPU of the brokers per GB, Balsa : Kafka without fsync",
                         Scenario.KIB,
                         RunResult::brokerCpuPerGb,
                         0.8,
                         "0.5"),
-                under(
-                        found,
+                costRatio(
+                        results,
                         "1 KiB: CPU of the client per GB, Balsa : Kafka",
                         Scenario.KIB,
                         RunResult::clientCpuPerGb,
                         0.8,
                         "0.5"),
-                over(found, "100 B: records/s, Balsa : Kafka without fsync", Scenario.SMALL, KAFKA, 1.2, "1.5"),
-                over(
-                        found,
+                throughputRatio(
+                        results, "100 B: records/s, Balsa : Kafka without fsync", Scenario.SMALL, KAFKA, 1.2, "1.5"),
+                throughputRatio(
+                        results,
                         "300 partitions, random keys: records/s, Balsa : Kafka with fsync",
                         Scenario.MANY,
                         KAFKA_FSYNC,
                         5,
                         ""),
-                over(found, "the same : Kafka without fsync", Scenario.MANY, KAFKA, 2, ""),
+                throughputRatio(results, "the same : Kafka without fsync", Scenario.MANY, KAFKA, 2, ""),
                 atLeast(
                         "records/s with 1,000 partitions : with 10",
                         quotient(
-                                found.median(Scenario.THOUSAND, BALSA, RunResult::recordsPerSecond),
-                                found.median(Scenario.TEN, BALSA, RunResult::recordsPerSecond)),
+                                results.median(Scenario.THOUSAND, BALSA, RunResult::recordsPerSecond),
+                                results.median(Scenario.TEN, BALSA, RunResult::recordsPerSecond)),
                         0.7,
                         ""),
-                under(
-                        found,
+                costRatio(
+                        results,
                         "5,000 records/s: p50 of the acknowledgement, Balsa : Kafka without fsync",
                         Scenario.STEADY,
                         RunResult::ackP50,
                         1,
                         ""),
-                under(
-                        found,
+                costRatio(
+                        results,
                         "5,000 records/s: p99, Balsa : Kafka without fsync",
                         Scenario.STEADY,
                         RunResult::ackP99,
@@ -73,82 +74,87 @@ record Ratio(String what, OptionalDouble measured, boolean atLeast, double wante
                         ""),
                 atMost(
                         "5,000 records/s: p50 of the acknowledgement, Balsa : NATS JetStream",
-                        toNats(found, RunResult::ackP50),
+                        toNats(results, RunResult::ackP50),
                         1,
                         ""),
-                atMost("5,000 records/s: p99, Balsa : NATS JetStream", toNats(found, RunResult::ackP99), 1, ""),
+                atMost("5,000 records/s: p99, Balsa : NATS JetStream", toNats(results, RunResult::ackP99), 1, ""),
                 atMost(
                         "idle: p50 of the acknowledgement : one sync and two gRPC echoes at the same pace",
-                        idle(found),
+                        idle(results),
                         2.5,
                         ""),
                 atLeast(
                         "consume: MB/s, Balsa : Kafka",
                         quotient(
-                                found.median(Scenario.READ, BALSA, RunResult::megabytesPerSecond),
-                                found.median(Scenario.READ, KAFKA, RunResult::megabytesPerSecond)),
+                                results.median(Scenario.READ, BALSA, RunResult::megabytesPerSecond),
+                                results.median(Scenario.READ, KAFKA, RunResult::megabytesPerSecond)),
                         1,
                         ""),
-                under(
-                        found,
+                costRatio(
+                        results,
                         "consume: CPU of brokers and client per GB, Balsa : Kafka",
                         Scenario.READ,
-                        Ratio::bothSides,
+                        Ratio::totalCpuPerGb,
                         1,
                         ""),
                 atMost(
                         "end to end p50 : p50 of the acknowledgement, Balsa",
                         quotient(
-                                found.median(Scenario.END_TO_END, BALSA, RunResult::endToEndP50),
-                                found.median(Scenario.END_TO_END, BALSA, RunResult::ackP50)),
+                                results.median(Scenario.END_TO_END, BALSA, RunResult::endToEndP50),
+                                results.median(Scenario.END_TO_END, BALSA, RunResult::ackP50)),
                         1.3,
                         ""));
     }
 
-    private static double bothSides(RunResult result) {
+    private static double totalCpuPerGb(RunResult result) {
         return result.brokerCpuPerGb() + result.clientCpuPerGb();
     }
 
-    private static OptionalDouble toNats(Findings found, ToDoubleFunction<RunResult> figure) {
-        return quotient(found.median(Scenario.STEADY, BALSA, figure), found.median(Scenario.STEADY, NATS, figure));
+    private static OptionalDouble toNats(ComparisonResults results, ToDoubleFunction<RunResult> metric) {
+        return quotient(results.median(Scenario.STEADY, BALSA, metric), results.median(Scenario.STEADY, NATS, metric));
     }
 
-    private static OptionalDouble idle(Findings found) {
-        OptionalDouble sync = found.probe(Probes::idleSyncMs);
-        OptionalDouble echo = found.probe(Probes::idleEchoMs);
+    private static OptionalDouble idle(ComparisonResults results) {
+        OptionalDouble sync = results.probe(Probes::idleSyncMs);
+        OptionalDouble echo = results.probe(Probes::idleEchoMs);
         return sync.isEmpty() || echo.isEmpty()
                 ? OptionalDouble.empty()
                 : quotient(
-                        found.median(Scenario.IDLE, BALSA, RunResult::ackP50),
+                        results.median(Scenario.IDLE, BALSA, RunResult::ackP50),
                         OptionalDouble.of(sync.getAsDouble() + 2 * echo.getAsDouble()));
     }
 
-    private static Ratio over(
-            Findings found, String what, Scenario scenario, Contender other, double wanted, String aim) {
-        OptionalDouble measured = quotient(
-                found.median(scenario, BALSA, RunResult::recordsPerSecond),
-                found.median(scenario, other, RunResult::recordsPerSecond));
-        return atLeast(what, measured, wanted, aim);
-    }
-
-    private static Ratio under(
-            Findings found,
-            String what,
+    private static Ratio throughputRatio(
+            ComparisonResults results,
+            String description,
             Scenario scenario,
-            ToDoubleFunction<RunResult> figure,
-            double wanted,
-            String aim) {
+            Contender other,
+            double target,
+            String stretchGoal) {
+        OptionalDouble measured = quotient(
+                results.median(scenario, BALSA, RunResult::recordsPerSecond),
+                results.median(scenario, other, RunResult::recordsPerSecond));
+        return atLeast(description, measured, target, stretchGoal);
+    }
+
+    private static Ratio costRatio(
+            ComparisonResults results,
+            String description,
+            Scenario scenario,
+            ToDoubleFunction<RunResult> metric,
+            double target,
+            String stretchGoal) {
         OptionalDouble measured =
-                quotient(found.median(scenario, BALSA, figure), found.median(scenario, KAFKA, figure));
-        return atMost(what, measured, wanted, aim);
+                quotient(results.median(scenario, BALSA, metric), results.median(scenario, KAFKA, metric));
+        return atMost(description, measured, target, stretchGoal);
     }
 
-    private static Ratio atLeast(String what, OptionalDouble measured, double wanted, String aim) {
-        return new Ratio(what, measured, true, wanted, aim);
+    private static Ratio atLeast(String description, OptionalDouble measured, double target, String stretchGoal) {
+        return new Ratio(description, measured, true, target, stretchGoal);
     }
 
-    private static Ratio atMost(String what, OptionalDouble measured, double wanted, String aim) {
-        return new Ratio(what, measured, false, wanted, aim);
+    private static Ratio atMost(String description, OptionalDouble measured, double target, String stretchGoal) {
+        return new Ratio(description, measured, false, target, stretchGoal);
     }
 
     private static OptionalDouble quotient(OptionalDouble ours, OptionalDouble theirs) {
@@ -157,16 +163,16 @@ record Ratio(String what, OptionalDouble measured, boolean atLeast, double wante
                 : OptionalDouble.of(ours.getAsDouble() / theirs.getAsDouble());
     }
 
-    /** A row of a Markdown table: what, measured, wanted, aim, verdict. */
+    /** Formats the ratio as a Markdown table row. */
     String row() {
-        String bound = String.format(Locale.ROOT, "%s %s", atLeast ? ">=" : "<=", number(wanted));
+        String bound = String.format(Locale.ROOT, "%s %s", atLeast ? ">=" : "<=", number(target));
         if (measured.isEmpty()) {
-            return "| " + what + " | not measured | " + bound + " | " + aim + " | |";
+            return "| " + description + " | not measured | " + bound + " | " + stretchGoal + " | |";
         }
         double value = measured.getAsDouble();
-        boolean holds = atLeast ? value >= wanted : value <= wanted;
-        return "| " + what + " | " + number(value) + " | " + bound + " | " + aim + " | " + (holds ? "yes" : "**no**")
-                + " |";
+        boolean met = atLeast ? value >= target : value <= target;
+        return "| " + description + " | " + number(value) + " | " + bound + " | " + stretchGoal + " | "
+                + (met ? "yes" : "**no**") + " |";
     }
 
     private static String number(double value) {

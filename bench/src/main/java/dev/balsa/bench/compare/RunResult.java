@@ -12,12 +12,12 @@ import java.nio.file.Path;
 import java.util.Properties;
 
 /**
- * What one client process has measured.
+ * The measurements of one client run.
  *
- * @param brokerCpuPerGb CPU seconds of all brokers together for 10^9 bytes of keys and values
- * @param writtenMegabytesPerSecond to files, by all brokers together
- * @param stolenPercent of the time of all processors, which the host of a virtual machine has kept from it
- * @param ackP50 milliseconds; 0 if there are none
+ * @param brokerCpuPerGb total broker CPU seconds per 10^9 bytes of keys and values
+ * @param writtenMegabytesPerSecond total file write rate of the brokers
+ * @param stolenPercent CPU steal time as a percentage of total CPU time
+ * @param ackP50 in milliseconds; 0 if there are no samples
  */
 record RunResult(
         double recordsPerSecond,
@@ -31,7 +31,7 @@ record RunResult(
         double ackP999,
         double endToEndP50,
         double endToEndP99) {
-    static RunResult of(PerfResult perf, ProcessUsage brokers, MachineTime machine) {
+    static RunResult of(PerfResult perf, ProcessUsage brokers, SystemCpuTime machine) {
         LatencySummary ack = perf.latencies().get(ProduceLoad.ACKNOWLEDGED);
         LatencySummary consumed = perf.latencies().get(EndToEndLoad.CONSUMED);
         return new RunResult(

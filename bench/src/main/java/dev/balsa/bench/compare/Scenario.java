@@ -4,11 +4,11 @@ import dev.balsa.cli.perf.Payloads;
 import java.util.List;
 import java.util.Map;
 
-/** One load that every one of its contenders gets. */
+/** A workload that is run against each of its contenders. */
 @SuppressWarnings("ImmutableEnumChecker") // The collections are made by Map.of and List.of.
 enum Scenario {
     KIB(
-            "1 KiB, 6 partitions, as fast as it goes",
+            "1 KiB, 6 partitions, unthrottled",
             Kind.PRODUCE,
             6,
             1024,
@@ -16,9 +16,9 @@ enum Scenario {
             0,
             0,
             Common.BATCHING,
-            Common.FIVE),
+            Common.ALL_KAFKA_VARIANTS),
     SMALL(
-            "100 B, 6 partitions, as fast as it goes",
+            "100 B, 6 partitions, unthrottled",
             Kind.PRODUCE,
             6,
             100,
@@ -26,9 +26,9 @@ enum Scenario {
             0,
             0,
             Common.BATCHING,
-            Common.THREE),
+            Common.WITH_KAFKA_FSYNC),
     TEXT(
-            "1 KiB of text, lz4, 6 partitions, as fast as it goes",
+            "1 KiB of text, lz4, 6 partitions, unthrottled",
             Kind.PRODUCE,
             6,
             1024,
@@ -36,9 +36,9 @@ enum Scenario {
             0,
             0,
             Map.of("batch.size", "65536", "linger.ms", "5", "compression.type", "lz4"),
-            Common.TWO),
+            Common.WITH_KAFKA),
     MANY(
-            "1 KiB, 300 partitions, random keys, as fast as it goes",
+            "1 KiB, 300 partitions, random keys, unthrottled",
             Kind.PRODUCE,
             300,
             1024,
@@ -46,9 +46,9 @@ enum Scenario {
             0,
             100_000,
             Common.BATCHING,
-            Common.THREE),
+            Common.WITH_KAFKA_FSYNC),
     TEN(
-            "1 KiB, 10 partitions, random keys, as fast as it goes",
+            "1 KiB, 10 partitions, random keys, unthrottled",
             Kind.PRODUCE,
             10,
             1024,
@@ -58,7 +58,7 @@ enum Scenario {
             Common.BATCHING,
             List.of(Contender.BALSA)),
     THOUSAND(
-            "1 KiB, 1,000 partitions, random keys, as fast as it goes",
+            "1 KiB, 1,000 partitions, random keys, unthrottled",
             Kind.PRODUCE,
             1_000,
             1024,
@@ -75,7 +75,7 @@ enum Scenario {
             Payloads.Kind.RANDOM,
             5_000,
             0,
-            Common.AT_ONCE,
+            Common.NO_LINGER,
             Common.WITH_NATS),
     IDLE(
             "1 KiB, 1 partition, 20 records/s, linger 0",
@@ -85,8 +85,8 @@ enum Scenario {
             Payloads.Kind.RANDOM,
             20,
             0,
-            Common.AT_ONCE,
-            Common.THREE),
+            Common.NO_LINGER,
+            Common.WITH_KAFKA_FSYNC),
     END_TO_END(
             "1 KiB, 6 partitions, 1,000 records/s, linger 0, to the consumer",
             Kind.END_TO_END,
@@ -95,8 +95,8 @@ enum Scenario {
             Payloads.Kind.RANDOM,
             1_000,
             0,
-            Common.AT_ONCE,
-            Common.TWO),
+            Common.NO_LINGER,
+            Common.WITH_KAFKA),
     READ(
             "consume 1 KiB records from the page cache, 6 partitions",
             Kind.CONSUME,
@@ -106,7 +106,7 @@ enum Scenario {
             0,
             0,
             Common.BATCHING,
-            Common.TWO);
+            Common.WITH_KAFKA);
 
     enum Kind {
         PRODUCE,
@@ -114,18 +114,19 @@ enum Scenario {
         CONSUME
     }
 
-    /** Apart, because constants of an enum are made before its static fields. */
+    /** A holder class, because enum constants are initialized before the enum's static fields. */
     private static final class Common {
         private static final Map<String, String> BATCHING = Map.of("batch.size", "65536", "linger.ms", "5");
-        private static final Map<String, String> AT_ONCE = Map.of("batch.size", "65536", "linger.ms", "0");
-        private static final List<Contender> FIVE = List.of(
+        private static final Map<String, String> NO_LINGER = Map.of("batch.size", "65536", "linger.ms", "0");
+        private static final List<Contender> ALL_KAFKA_VARIANTS = List.of(
                 Contender.BALSA,
                 Contender.KAFKA,
                 Contender.KAFKA_FSYNC,
                 Contender.KAFKA_DEFAULT,
                 Contender.KAFKA_DEFAULT_FSYNC);
-        private static final List<Contender> TWO = List.of(Contender.BALSA, Contender.KAFKA);
-        private static final List<Contender> THREE = List.of(Contender.BALSA, Contender.KAFKA, Contender.KAFKA_FSYNC);
+        private static final List<Contender> WITH_KAFKA = List.of(Contender.BALSA, Contender.KAFKA);
+        private static final List<Contender> WITH_KAFKA_FSYNC =
+                List.of(Contender.BALSA, Contender.KAFKA, Contender.KAFKA_FSYNC);
         private static final List<Contender> WITH_NATS =
                 List.of(Contender.BALSA, Contender.KAFKA, Contender.KAFKA_FSYNC, Contender.NATS);
     }
@@ -181,7 +182,7 @@ enum Scenario {
         return payload;
     }
 
-    /** 0 for as many as are taken. */
+    /** Returns the target record rate; 0 means unthrottled. */
     double perSecond() {
         return perSecond;
     }
@@ -198,7 +199,7 @@ enum Scenario {
         return contenders;
     }
 
-    /** Whether latency is what the scenario is about, and not throughput. */
+    /** Returns whether the scenario measures latency rather than throughput. */
     boolean isPaced() {
         return perSecond > 0;
     }

@@ -1,7 +1,6 @@
 /**
- * The comparison with Kafka, and with NATS where latency counts, run by {@code bench/compare}: all clusters on this machine,
- * the same loads in turn, each by a client process of its own, and a table of ratios. Nothing here asserts anything; a ratio
- * that is missed is written down as it is.
+ * The {@code bench/compare} benchmark against Kafka and, for latency, NATS. All clusters run on this machine and
+ * receive the same workloads in turn, each from its own client process. Missed targets are reported, not asserted.
  */
 @NullMarked
 package dev.balsa.bench.compare;

@@ -13,7 +13,7 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 
-/** A member that reads nothing: joins, confirms whatever it is told, and lives. */
+/** A group member that sends heartbeats and acknowledges every assignment, but consumes nothing. */
 final class BenchMember implements StreamObserver<GroupHeartbeatResponse> {
     private static final int HEARTBEAT_MS = 3_000;
     private static final int SESSION_MS = 45_000;

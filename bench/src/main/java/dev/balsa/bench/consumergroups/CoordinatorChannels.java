@@ -14,20 +14,20 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.locks.LockSupport;
 
-/** Connections to coordinators. A connection carries a limited number of calls, hence several to each. */
+/** Keeps several connections per coordinator, since each allows a limited number of concurrent calls. */
 final class CoordinatorChannels implements AutoCloseable {
     private static final int CONNECTIONS = 4;
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final String endpoint;
     private final Map<String, List<ManagedChannel>> channels = new TreeMap<>();
 
-    /** @param endpoint of any broker */
+    /** @param endpoint any broker's host:port */
     CoordinatorChannels(String endpoint) {
         this.endpoint = endpoint;
     }
 
-    /** @param number of the caller, which spreads callers over the connections */
+    /** @param number the caller's index, used to pick a connection */
     Channel to(String group, int number) {
         return channel(coordinator(group), number);
     }
@@ -47,7 +47,7 @@ final class CoordinatorChannels implements AutoCloseable {
     }
 
     private String coordinator(String group) {
-        long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
+        long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
         while (true) {
             try {
                 LeaderHint hint = GroupServiceGrpc.newBlockingStub(channel(endpoint, 0))

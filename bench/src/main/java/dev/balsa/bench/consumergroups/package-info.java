@@ -1,6 +1,6 @@
 /**
- * What consumer groups cost: commits, rebalances of large groups, and many idle ones, on real broker processes. Speaks the wire
- * contract directly, so that the figures are the servers'.
+ * Consumer group benchmarks on real broker processes. They use gRPC directly, so the results exclude the client
+ * library.
  */
 @NullMarked
 package dev.balsa.bench.consumergroups;

@@ -18,8 +18,8 @@ import org.HdrHistogram.Histogram;
 import org.HdrHistogram.Recorder;
 
 /**
- * Sends one small record to every partition at a steady pace and notes when each partition acknowledged something. The pace
- * does not wait for answers, so a gap between acknowledgements is a gap of the cluster.
+ * An open-loop load that sends small records to every partition at a fixed rate, so any gap between acknowledgements is
+ * cluster unavailability.
  */
 final class PacedLoad implements AutoCloseable {
     private static final long PACE_MS = 5;
@@ -31,7 +31,7 @@ final class PacedLoad implements AutoCloseable {
     private final Recorder latencies = new Recorder(3);
     private final AtomicLong failures = new AtomicLong();
 
-    /** When one partition acknowledged; written by the producer's thread. */
+    /** One partition's acknowledgement times, written by the sender thread. */
     private static final class AckTimes {
         private long[] nanos = new long[1 << 12];
         private int count;
@@ -95,12 +95,12 @@ final class PacedLoad implements AutoCloseable {
         return acks.get(partition).longestGap(fromNanos, toNanos);
     }
 
-    /** Nanoseconds from sending to acknowledgement, of what was acknowledged since the call before. */
+    /** Returns the acknowledgement latencies since the previous call, in nanoseconds. */
     Histogram latencies() {
         return latencies.getIntervalHistogram();
     }
 
-    /** Records that the producer gave up. */
+    /** Returns the number of failed records. */
     long failures() {
         return failures.get();
     }

@@ -5,7 +5,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 
-/** Measured values of one figure. */
+/** The samples of one metric. */
 final class Samples {
     private final String name;
     private final String unit;
@@ -14,8 +14,8 @@ final class Samples {
     private final List<Double> values = new ArrayList<>();
 
     /**
-     * @param target what is aimed at, in words
-     * @param peers what others reach, in words
+     * @param target the goal, as text
+     * @param peers results of other systems, as text
      */
     Samples(String name, String unit, String target, String peers) {
         this.name = name;

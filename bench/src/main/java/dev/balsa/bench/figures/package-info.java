@@ -1,6 +1,6 @@
 /**
- * Figures of a whole cluster of real processes: how fast it starts, how long a fault is felt, what it costs when idle. Each
- * is measured by the command {@code bench/figures}; nothing here asserts anything.
+ * The {@code bench/figures} benchmarks on real broker processes: startup time, fault recovery and idle overhead.
+ * Results are reported, not asserted.
  */
 @NullMarked
 package dev.balsa.bench.figures;

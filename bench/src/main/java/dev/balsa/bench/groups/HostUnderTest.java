@@ -17,10 +17,10 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.LongStream;
 
-/** One broker's host with the settings a broker uses, and the processor time of its loop. */
+/** One multi-Raft host with production settings. Tracks the CPU time of its event loop. */
 final class HostUnderTest implements AutoCloseable {
     private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
-    private static final BareEntries ENTRIES = new BareEntries();
+    private static final EmptyEntryFactory ENTRIES = new EmptyEntryFactory();
     private static final int EARLY_TICKS = 2;
 
     private final ReplicaId self;
@@ -55,7 +55,7 @@ final class HostUnderTest implements AutoCloseable {
         return link;
     }
 
-    /** Starts this broker's replica of a group; each broker is the first choice of a share of them. */
+    /** Starts this broker's replica of a group. Preferred leaders are spread over the brokers. */
     void start(int group, List<ReplicaId> voters, CountDownLatch ready, LongAdder roleChanges) {
         boolean isFirst = voters.get(group % voters.size()).equals(self);
         RaftSettings settings = RaftSettings.DEFAULT.withFirstElectionTicks(isFirst ? EARLY_TICKS : 0);
@@ -64,7 +64,7 @@ final class HostUnderTest implements AutoCloseable {
         host.start(store.newLog(descriptor), settings, ENTRIES, 0, handle -> new IdleListener(ready, roleChanges));
     }
 
-    /** Processor time of the loop so far. */
+    /** Returns the event loop's cumulative CPU time. */
     long loopNanos() {
         return LongStream.of(loops).map(THREADS::getThreadCpuTime).sum();
     }

@@ -13,18 +13,18 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.ToLongFunction;
 
 /**
- * {@code bench/groups [COUNT...]}: hosts so many idle groups on three brokers in one process and prints what they cost. Ticks,
- * heartbeats and timeouts are those of a broker; disk and network are left out.
+ * {@code bench/groups [COUNT...]}: measures the overhead of idle Raft groups on three in-process hosts. Timers have
+ * production values; disk and network are stubbed.
  */
 public final class IdleGroups {
     private static final int BROKERS = 3;
     private static final int WARM_UP_SECONDS = 20;
     private static final int MEASURED_SECONDS = 30;
-    private static final int PATIENCE_SECONDS = 300;
-    private static final int STARTED_AT_ONCE = 500;
+    private static final int TIMEOUT_SECONDS = 300;
+    private static final int START_BATCH_SIZE = 500;
 
-    /** What all brokers have used or sent since the start. */
-    private record Reading(
+    /** Cumulative counters of all brokers. */
+    private record Counters(
             long processNanos, List<Long> loopNanos, long frames, long messages, long heartbeats, long dropped) {}
 
     private final OperatingSystemMXBean system = (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
@@ -61,25 +61,25 @@ public final class IdleGroups {
         hosts.forEach(from -> hosts.stream().filter(to -> to != from).forEach(from::connect));
         long emptyBytes = usedBytes();
         LongAdder roleChanges = new LongAdder();
-        for (int first = 1; first <= groups; first += STARTED_AT_ONCE) {
-            startSome(first, Math.min(groups, first + STARTED_AT_ONCE - 1), voters, roleChanges);
+        for (int first = 1; first <= groups; first += START_BATCH_SIZE) {
+            startBatch(first, Math.min(groups, first + START_BATCH_SIZE - 1), voters, roleChanges);
         }
-        pass(WARM_UP_SECONDS);
+        sleepSeconds(WARM_UP_SECONDS);
         long changesBefore = roleChanges.sum();
-        Reading before = read();
+        Counters before = read();
         long startedNanos = System.nanoTime();
-        pass(MEASURED_SECONDS);
-        Reading after = read();
+        sleepSeconds(MEASURED_SECONDS);
+        Counters after = read();
         double seconds = (System.nanoTime() - startedNanos) / 1e9;
         long changes = roleChanges.sum() - changesBefore;
-        // After the measurement: collecting everything takes processor time.
+        // Measured last, because a full GC would distort the CPU time.
         long replicaBytes = (usedBytes() - emptyBytes) / ((long) groups * BROKERS);
         hosts.forEach(HostUnderTest::close);
         return row(before, after, seconds, replicaBytes, changes);
     }
 
-    /** A share at a time, as topics are created: the elections of all at once are another question than what idling costs. */
-    private void startSome(int first, int last, List<ReplicaId> voters, LongAdder roleChanges)
+    /** Starts groups in batches, as topic creation does. Mass elections are not the subject here. */
+    private void startBatch(int first, int last, List<ReplicaId> voters, LongAdder roleChanges)
             throws InterruptedException {
         CountDownLatch ready = new CountDownLatch((last - first + 1) * BROKERS);
         for (int group = first; group <= last; group++) {
@@ -87,13 +87,13 @@ public final class IdleGroups {
                 host.start(group, voters, ready, roleChanges);
             }
         }
-        if (!ready.await(PATIENCE_SECONDS, TimeUnit.SECONDS)) {
+        if (!ready.await(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
             throw new IllegalStateException(
                     ready.getCount() + " replicas of groups " + first + " to " + last + " have committed nothing");
         }
     }
 
-    private String row(Reading before, Reading after, double seconds, long replicaBytes, long changes) {
+    private String row(Counters before, Counters after, double seconds, long replicaBytes, long changes) {
         double worstLoop = 0;
         for (int i = 0; i < BROKERS; i++) {
             worstLoop = Math.max(worstLoop, (after.loopNanos.get(i) - before.loopNanos.get(i)) / 1e9 / seconds);
@@ -112,8 +112,8 @@ public final class IdleGroups {
                 changes);
     }
 
-    private Reading read() {
-        return new Reading(
+    private Counters read() {
+        return new Counters(
                 system.getProcessCpuTime(),
                 hosts.stream().map(HostUnderTest::loopNanos).toList(),
                 sum(MemoryLink::frames),
@@ -126,16 +126,16 @@ public final class IdleGroups {
         return hosts.stream().map(HostUnderTest::link).mapToLong(counter).sum();
     }
 
-    /** Lets time go by; nobody counts the latch down. */
-    private static void pass(int seconds) throws InterruptedException {
+    /** Sleeps on a latch that is never released. */
+    private static void sleepSeconds(int seconds) throws InterruptedException {
         boolean isCounted = new CountDownLatch(1).await(seconds, TimeUnit.SECONDS);
         if (isCounted) {
-            throw new IllegalStateException("somebody counted");
+            throw new IllegalStateException("the latch was released unexpectedly");
         }
     }
 
     private static long usedBytes() {
-        // Twice: what the first leaves to finalization and reference processing, the second frees.
+        // The second GC frees objects that the first left to reference processing.
         System.gc();
         System.gc();
         Runtime runtime = Runtime.getRuntime();

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.LongAdder;
 
-/** An application that does nothing; says when its replica has seen a first entry commit, and counts changes of role. */
+/** A no-op state machine that signals its first commit and counts role changes. */
 final class IdleListener implements GroupListener {
     private final CountDownLatch ready;
     private final LongAdder roleChanges;
@@ -20,21 +20,21 @@ final class IdleListener implements GroupListener {
     }
 
     @Override
-    public void roleChanged(RaftStatus status) {
+    public void onRoleChanged(RaftStatus status) {
         roleChanges.increment();
     }
 
     @Override
-    public void proposed(long token, long firstIndex, int term) {}
+    public void onProposed(long token, long firstIndex, int term) {}
 
     @Override
-    public void rejected(long token, RejectReason reason) {}
+    public void onRejected(long token, RejectReason reason) {}
 
     @Override
-    public void durable(long durableIndex) {}
+    public void onDurable(long durableIndex) {}
 
     @Override
-    public void committed(List<Entry> entries) {
+    public void onCommitted(List<Entry> entries) {
         if (!isReady) {
             isReady = true;
             ready.countDown();
@@ -42,16 +42,16 @@ final class IdleListener implements GroupListener {
     }
 
     @Override
-    public void tick(long nowNanos) {}
+    public void onTick(long nowNanos) {}
 
-    /** As a partition that nobody uses. */
+    /** Behaves like an unused partition. */
     @Override
-    public boolean isAtRest() {
+    public boolean isIdle() {
         return true;
     }
 
     @Override
-    public void halted(String reason) {
+    public void onHalted(String reason) {
         throw new IllegalStateException("a replica halted: " + reason);
     }
 }

@@ -11,11 +11,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * One broker's way to the others: a call. Counts what a network would have to carry, and drops what a peer is too far behind
- * to take, as a network's bounded queues do: a peer that is given more than it can take would never get to what is new.
+ * An in-memory peer transport that counts traffic. Like a real bounded queue, it drops messages for an overloaded peer,
+ * which would otherwise never catch up.
  */
 final class MemoryLink implements PeerTransport {
-    /** Messages handed to one peer that it has not taken yet. */
+    /** The limit on unprocessed messages per peer. */
     private static final int MAX_WAITING = 50_000;
 
     private record Peer(PeerListener listener, AtomicInteger waiting) {}
@@ -49,10 +49,10 @@ final class MemoryLink implements PeerTransport {
                 heartbeats.increment();
             }
         }
-        peer.listener.received(sent, () -> peer.waiting.addAndGet(-size));
+        peer.listener.onMessages(sent, () -> peer.waiting.addAndGet(-size));
     }
 
-    /** What one turn has for one broker is one frame. */
+    /** A frame holds one event loop iteration's messages for one broker. */
     long frames() {
         return frames.sum();
     }

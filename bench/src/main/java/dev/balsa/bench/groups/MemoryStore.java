@@ -15,7 +15,10 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A store that keeps nothing and is never late, so that what is measured is the host's own cost. For hosts of one loop. */
+/**
+ * A store that discards writes and acknowledges them immediately, isolating the host's overhead. Supports one event
+ * loop.
+ */
 final class MemoryStore implements LogStore, LogJournal {
     private @Nullable WriterListener listener;
 
@@ -54,7 +57,7 @@ final class MemoryStore implements LogStore, LogJournal {
 
     private void stored(GroupLog log, long index) {
         if (listener != null) {
-            listener.stored(log, index);
+            listener.onStored(log, index);
         }
     }
 
@@ -71,7 +74,7 @@ final class MemoryStore implements LogStore, LogJournal {
 
         @Override
         public long append(GroupLog log, Persist write) {
-            loop.durable(++tickets);
+            loop.onDurable(++tickets);
             return tickets;
         }
     }
@@ -83,7 +86,7 @@ final class MemoryStore implements LogStore, LogJournal {
         }
 
         @Override
-        public void committed(long commitIndex) {
+        public void onCommitted(long commitIndex) {
             store.stored(this, commitIndex);
         }
 
@@ -94,7 +97,7 @@ final class MemoryStore implements LogStore, LogJournal {
 
         @Override
         public List<Entry> read(long fromIndex, int maxBytes) throws IOException {
-            throw new IOException("nothing is kept");
+            throw new IOException("this store retains no entries");
         }
     }
 }

@@ -1,6 +1,6 @@
 /**
- * What many idle groups cost: three hosts in one process, joined by memory instead of a network, with nothing to store. Measured
- * by the command {@code bench/groups}; nothing here asserts anything or may be used by a broker.
+ * The {@code bench/groups} benchmark: the overhead of idle Raft groups, with in-memory transport and no storage. Not
+ * for use by brokers.
  */
 @NullMarked
 package dev.balsa.bench.groups;

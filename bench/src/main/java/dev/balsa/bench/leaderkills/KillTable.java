@@ -9,28 +9,28 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** What all blows to one system say, as rows of a Markdown table. */
+/** Summarizes one system's trials as Markdown table rows. */
 final class KillTable {
     static final List<String> HEAD = List.of(
             "| | | times | its partitions: p50 | p99 | worst | partitions led by others: p50 | p99 | worst |",
             "|---|---|---|---|---|---|---|---|---|");
 
     private final String system;
-    private final Map<Blow.Kind, List<Blow>> blows = new EnumMap<>(Blow.Kind.class);
+    private final Map<Trial.Kind, List<Trial>> trials = new EnumMap<>(Trial.Kind.class);
 
     KillTable(String system) {
         this.system = system;
     }
 
-    void add(Blow blow) {
-        blows.computeIfAbsent(blow.kind(), kind -> new ArrayList<>()).add(blow);
+    void add(Trial trial) {
+        trials.computeIfAbsent(trial.kind(), kind -> new ArrayList<>()).add(trial);
     }
 
     List<String> rows() {
         List<String> rows = new ArrayList<>();
-        blows.forEach((kind, all) -> rows.add(row(kind.text(), all)));
-        List<Blow> kills = Stream.of(Blow.Kind.LEADER, Blow.Kind.LEADER_AND_CONTROLLER)
-                .flatMap(kind -> blows.getOrDefault(kind, List.of()).stream())
+        trials.forEach((kind, all) -> rows.add(row(kind.text(), all)));
+        List<Trial> kills = Stream.of(Trial.Kind.LEADER, Trial.Kind.LEADER_AND_CONTROLLER)
+                .flatMap(kind -> trials.getOrDefault(kind, List.of()).stream())
                 .toList();
         if (!kills.isEmpty()) {
             rows.add(row("all kills", kills));
@@ -38,19 +38,19 @@ final class KillTable {
         return rows;
     }
 
-    private String row(String what, List<Blow> all) {
-        return "| " + system + " | " + what + " | " + all.size() + " | " + figures(gaps(all, Blow::ownGapsMs)) + " | "
-                + figures(gaps(all, Blow::otherGapsMs)) + " |";
+    private String row(String description, List<Trial> all) {
+        return "| " + system + " | " + description + " | " + all.size() + " | "
+                + percentiles(gaps(all, Trial::ownGapsMs)) + " | " + percentiles(gaps(all, Trial::otherGapsMs)) + " |";
     }
 
-    private static List<Double> gaps(List<Blow> blows, Function<Blow, List<Double>> of) {
+    private static List<Double> gaps(List<Trial> trials, Function<Trial, List<Double>> of) {
         List<Double> gaps = new ArrayList<>();
-        blows.forEach(blow -> gaps.addAll(of.apply(blow)));
+        trials.forEach(trial -> gaps.addAll(of.apply(trial)));
         Collections.sort(gaps);
         return gaps;
     }
 
-    private static String figures(List<Double> sortedMs) {
+    private static String percentiles(List<Double> sortedMs) {
         if (sortedMs.isEmpty()) {
             return "- | - | -";
         }
@@ -58,7 +58,7 @@ final class KillTable {
                 + text(sortedMs.getLast());
     }
 
-    /** Nearest rank. */
+    /** Uses the nearest-rank method. */
     static double percentile(List<Double> sorted, int percent) {
         int rank = (int) Math.ceil(percent / 100.0 * sorted.size());
         return sorted.get(Math.max(0, rank - 1));

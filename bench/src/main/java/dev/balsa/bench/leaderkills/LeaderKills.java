@@ -1,8 +1,8 @@
 package dev.balsa.bench.leaderkills;
 
 import dev.balsa.bench.WorkDirectory;
+import dev.balsa.bench.compare.Await;
 import dev.balsa.bench.compare.KafkaCluster;
-import dev.balsa.bench.compare.Patience;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
@@ -15,32 +15,33 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * {@code bench/leader-kills N [--kafka M] [--minutes T] [--output FILE]}: three brokers, twelve partitions, and a client that sends one record after the
- * other to each of them with acks=all. Brokers that lead are killed N times, every fourth time the active controller, and frozen once for
- * every ten kills, as long as time is left for each system; unavailability of a partition is its longest time between two acknowledgements around
- * that. As often as a broker is frozen nothing is done at all, and looked at for as long.
+ * {@code bench/leader-kills N [--kafka M] [--minutes T] [--output FILE]}: measures failover with three brokers and
+ * twelve partitions, each written sequentially with acks=all. Kills a leader N times or until the time limit; every
+ * fourth victim is the active controller. Every ten kills add one freeze and one control trial. A partition's
+ * unavailability is its longest gap between acknowledgements.
  */
 public final class LeaderKills {
     private static final int PARTITIONS = 12;
     private static final int KAFKA_PORT = 24_292;
-    /** Until the machine is not busy any more with what clients and brokers do for the first time. */
+    /** Lets client and broker startup work finish. */
     private static final Duration WARM_UP = Duration.ofSeconds(30);
-    /** Traffic before each blow, and behind the recovery from it. */
-    private static final Duration CALM = Duration.ofMillis(700);
+    /** Steady traffic before each fault and after recovery. */
+    private static final Duration STEADY_PERIOD = Duration.ofMillis(700);
 
-    /** As long as partitions of a leader that was killed are mostly looked at. */
-    private static final Duration NOTHING_DONE = CALM.multipliedBy(2).plusMillis(400);
+    /** Matches the typical observation window of a kill. */
+    private static final Duration CONTROL_DURATION =
+            STEADY_PERIOD.multipliedBy(2).plusMillis(400);
 
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-    private final Contestant contestant;
-    private final List<Pulse> pulses = new ArrayList<>();
+    private final ClusterUnderTest cluster;
+    private final List<PartitionProbe> probes = new ArrayList<>();
     private final KillTable table;
     private final PrintStream progress = System.err;
 
-    private LeaderKills(Contestant contestant) {
-        this.contestant = contestant;
-        this.table = new KillTable(contestant.name());
+    private LeaderKills(ClusterUnderTest cluster) {
+        this.cluster = cluster;
+        this.table = new KillTable(cluster.name());
     }
 
     public static void main(String[] arguments) throws IOException {
@@ -59,13 +60,13 @@ public final class LeaderKills {
         List<String> lines = new ArrayList<>(KillTable.HEAD);
         try (WorkDirectory work = WorkDirectory.temporary("balsa-leader-kills")) {
             if (kills > 0) {
-                lines.addAll(rows(new BalsaContestant(work.path().resolve("balsa")), kills, minutes));
+                lines.addAll(rows(new BalsaUnderTest(work.path().resolve("balsa")), kills, minutes));
             }
             if (kafkaKills > 0) {
                 String jars = Files.readString(Path.of(System.getProperty("kafka.classpath", "kafka.classpath")))
                         .strip();
                 Path home = work.path().resolve("kafka");
-                lines.addAll(rows(new KafkaContestant(new KafkaCluster(home, jars, KAFKA_PORT)), kafkaKills, minutes));
+                lines.addAll(rows(new KafkaUnderTest(new KafkaCluster(home, jars, KAFKA_PORT)), kafkaKills, minutes));
             }
         }
         String text = String.join(System.lineSeparator(), lines) + System.lineSeparator();
@@ -75,124 +76,125 @@ public final class LeaderKills {
         }
     }
 
-    private static List<String> rows(Contestant contestant, int kills, int minutes) throws IOException {
-        try (contestant) {
-            LeaderKills run = new LeaderKills(contestant);
+    private static List<String> rows(ClusterUnderTest cluster, int kills, int minutes) throws IOException {
+        try (cluster) {
+            LeaderKills run = new LeaderKills(cluster);
             run.measure(kills, minutes);
             return run.table.rows();
         }
     }
 
     private void measure(int kills, int minutes) throws IOException {
-        contestant.start(PARTITIONS);
+        cluster.start(PARTITIONS);
         try {
             for (int partition = 0; partition < PARTITIONS; partition++) {
-                pulses.add(new Pulse(partition, contestant));
+                probes.add(new PartitionProbe(partition, cluster));
             }
-            Patience.pause(WARM_UP);
+            Await.pause(WARM_UP);
             long deadlineNanos = System.nanoTime() + TimeUnit.MINUTES.toNanos(minutes);
             for (int number = 0; number < kills && System.nanoTime() - deadlineNanos < 0; number++) {
                 if (number % 10 == 4) {
-                    doNothing(number + 1);
+                    runControl(number + 1);
                 }
                 int victim = number % 4 == 3 ? controller() : leaderOf(number % PARTITIONS);
-                blow(number + 1, victim, false);
+                runTrial(number + 1, victim, false);
                 if (number % 10 == 9) {
-                    blow(number + 1, leaderOf(number % PARTITIONS), true);
+                    runTrial(number + 1, leaderOf(number % PARTITIONS), true);
                 }
             }
         } finally {
-            pulses.forEach(Pulse::close);
+            probes.forEach(PartitionProbe::close);
         }
     }
 
     private int controller() throws IOException {
-        Patience.until("active controller", PATIENCE, () -> contestant.controller() > 0);
-        return contestant.controller();
+        Await.until("active controller", TIMEOUT, () -> cluster.controller() > 0);
+        return cluster.controller();
     }
 
     private int leaderOf(int partition) throws IOException {
-        Patience.until(
+        Await.until(
                 "leader of partition " + partition,
-                PATIENCE,
-                () -> contestant.leaders().containsKey(partition));
-        return contestant.leaders().getOrDefault(partition, -1);
+                TIMEOUT,
+                () -> cluster.leaders().containsKey(partition));
+        return cluster.leaders().getOrDefault(partition, -1);
     }
 
-    private void blow(int number, int victim, boolean isFreeze) throws IOException {
-        Map<Integer, Integer> leaders = contestant.leaders();
-        boolean isController = contestant.controller() == victim;
-        pulses.forEach(Pulse::begin);
-        Patience.pause(CALM);
-        long beganNanos = System.nanoTime();
+    private void runTrial(int number, int victim, boolean isFreeze) throws IOException {
+        Map<Integer, Integer> leaders = cluster.leaders();
+        boolean isController = cluster.controller() == victim;
+        probes.forEach(PartitionProbe::reset);
+        Await.pause(STEADY_PERIOD);
+        long startNanos = System.nanoTime();
         if (isFreeze) {
-            contestant.freeze(victim);
+            cluster.freeze(victim);
         } else {
-            contestant.kill(victim);
+            cluster.kill(victim);
         }
-        // What was on its way when the process ended may still arrive.
-        long goneNanos = System.nanoTime();
-        Patience.until("acknowledgement of every partition", PATIENCE, () -> haveAllBeaten(goneNanos));
-        Patience.pause(CALM);
-        Blow blow = judged(kind(isFreeze, isController), victim, leaders);
+        // In-flight responses may still arrive after the process has stopped.
+        long faultNanos = System.nanoTime();
+        Await.until("acknowledgement of every partition", TIMEOUT, () -> allAckedAfter(faultNanos));
+        Await.pause(STEADY_PERIOD);
+        Trial trial = collectGaps(kind(isFreeze, isController), victim, leaders);
         if (isFreeze) {
-            contestant.thaw(victim);
+            cluster.thaw(victim);
         } else {
-            contestant.startAgain(victim);
+            cluster.restart(victim);
         }
-        contestant.awaitBack(victim);
-        table.add(blow);
+        cluster.awaitRecovery(victim);
+        table.add(trial);
         progress.printf(
                 Locale.ROOT,
-                "%s %d: broker %d, %s: %d partitions without it for up to %.0f ms, %d others for up to %.0f ms; whole after %.1f s%n",
-                contestant.name(),
+                "%s %d: broker %d, %s: its %d partitions unavailable for up to %.0f ms, %d others for up "
+                        + "to %.0f ms; recovered after %.1f s%n",
+                cluster.name(),
                 number,
                 victim,
-                blow.kind().text(),
-                blow.ownGapsMs().size(),
-                blow.ownWorstMs(),
-                blow.otherGapsMs().size(),
-                blow.otherWorstMs(),
-                (System.nanoTime() - beganNanos) / 1e9);
+                trial.kind().text(),
+                trial.ownGapsMs().size(),
+                trial.ownWorstMs(),
+                trial.otherGapsMs().size(),
+                trial.otherWorstMs(),
+                (System.nanoTime() - startNanos) / 1e9);
     }
 
-    private void doNothing(int number) throws IOException {
-        pulses.forEach(Pulse::begin);
-        Patience.pause(NOTHING_DONE);
-        Blow nothing = new Blow(
-                Blow.Kind.NOTHING,
+    private void runControl(int number) throws IOException {
+        probes.forEach(PartitionProbe::reset);
+        Await.pause(CONTROL_DURATION);
+        Trial control = new Trial(
+                Trial.Kind.CONTROL,
                 List.of(),
-                pulses.stream().map(Pulse::longestGapMs).toList());
-        table.add(nothing);
+                probes.stream().map(PartitionProbe::longestGapMs).toList());
+        table.add(control);
         progress.printf(
                 Locale.ROOT,
-                "%s %d: nothing done, %d partitions for up to %.0f ms%n",
-                contestant.name(),
+                "%s %d: control, %d partitions with gaps of up to %.0f ms%n",
+                cluster.name(),
                 number,
-                nothing.otherGapsMs().size(),
-                nothing.otherWorstMs());
+                control.otherGapsMs().size(),
+                control.otherWorstMs());
     }
 
-    private static Blow.Kind kind(boolean isFreeze, boolean isController) {
+    private static Trial.Kind kind(boolean isFreeze, boolean isController) {
         if (isFreeze) {
-            return Blow.Kind.FROZEN;
+            return Trial.Kind.FROZEN;
         }
-        return isController ? Blow.Kind.LEADER_AND_CONTROLLER : Blow.Kind.LEADER;
+        return isController ? Trial.Kind.LEADER_AND_CONTROLLER : Trial.Kind.LEADER;
     }
 
-    private Blow judged(Blow.Kind kind, int victim, Map<Integer, Integer> leaders) {
+    private Trial collectGaps(Trial.Kind kind, int victim, Map<Integer, Integer> leaders) {
         List<Double> own = new ArrayList<>();
         List<Double> others = new ArrayList<>();
         for (int partition = 0; partition < PARTITIONS; partition++) {
             boolean isOwn = leaders.getOrDefault(partition, -1) == victim;
-            (isOwn ? own : others).add(pulses.get(partition).longestGapMs());
+            (isOwn ? own : others).add(probes.get(partition).longestGapMs());
         }
-        return new Blow(kind, own, others);
+        return new Trial(kind, own, others);
     }
 
-    private boolean haveAllBeaten(long sinceNanos) {
-        return pulses.stream().allMatch(pulse -> {
-            Long last = pulse.lastNanos();
+    private boolean allAckedAfter(long sinceNanos) {
+        return probes.stream().allMatch(probe -> {
+            Long last = probe.lastNanos();
             return last != null && last - sinceNanos > 0;
         });
     }

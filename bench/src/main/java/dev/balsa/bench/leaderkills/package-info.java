@@ -1,6 +1,5 @@
 /**
- * How long partitions take no records when a broker is killed or hangs, for Balsa and for Kafka by the same tool. It knows both systems
- * only as brokers that lead partitions, and a client that sends one record after the other.
+ * Measures write unavailability after a broker is killed or frozen, with the same black-box method for Balsa and Kafka.
  */
 @NullMarked
 package dev.balsa.bench.leaderkills;

@@ -1,4 +1,4 @@
-/** How long a broker that was killed takes to serve again, measured on real processes; nothing here asserts anything. */
+/** Measures a broker's restart time after a crash, on real processes. */
 @NullMarked
 package dev.balsa.bench.restart;
 

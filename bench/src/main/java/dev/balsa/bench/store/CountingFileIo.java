@@ -10,7 +10,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** The machine's disk with counters of what a program asks it to write and sync. */
+/** Real file I/O that counts written bytes and fsyncs. */
 final class CountingFileIo extends ForwardingFileIo {
     final AtomicLong bytes = new AtomicLong();
     final AtomicLong syncs = new AtomicLong();
@@ -27,12 +27,12 @@ final class CountingFileIo extends ForwardingFileIo {
     }
 
     @Override
-    public FileHandle openForBlocks(Path path) throws IOException {
-        return inFrontOf(path, disk.openForBlocks(path));
+    public FileHandle openDirect(Path path) throws IOException {
+        return wrap(path, disk.openDirect(path));
     }
 
     @Override
-    protected FileHandle inFrontOf(Path path, FileHandle file) {
+    protected FileHandle wrap(Path path, FileHandle file) {
         return new ForwardingFileHandle(file) {
             @Override
             public void write(ByteBuffer source, long position) throws IOException {

@@ -27,7 +27,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.zip.CRC32C;
 import org.HdrHistogram.Histogram;
 
-/** A store on the machine's disk and groups that write to it, each a new entry as soon as its last one is durable. */
+/** A closed-loop load on a real log store: each group appends an entry as soon as its previous one is durable. */
 final class StoreLoad implements AutoCloseable {
     private static final ReplicaId SELF = new ReplicaId(1, new UUID(1, 1));
     private static final int BATCH_HEADER_BYTES = 61;
@@ -40,15 +40,15 @@ final class StoreLoad implements AutoCloseable {
     private final ByteBuffer batch;
     private final LogWriter writer;
     private final LinkedBlockingQueue<Long> durable = new LinkedBlockingQueue<>();
-    /** Of the tickets that are under way, by ticket; each group waits for one. */
+    /** Maps in-flight tickets to groups; each group has one. */
     private final int[] groupOfTicket;
-    /** The entry that each group writes next: made while the disk is busy, since whoever writes has his records before that. */
+    /** Each group's next entry, built while the disk is busy so that encoding is not measured. */
     private final Entry[] next;
 
-    private long told;
+    private long acknowledged;
     private long seq;
 
-    /** What a run amounts to. */
+    /** The measurements of one run. */
     record Result(
             long entries, double seconds, long frames, long syncs, long entryBytes, long diskBytes, Histogram nanos) {
         static final Result NONE = new Result(0, 0, 0, 0, 0, 0, new Histogram(3));
@@ -102,21 +102,21 @@ final class StoreLoad implements AutoCloseable {
         batch = batch(Math.max(BATCH_HEADER_BYTES, entryBytes - EntryFrame.HEADER_BYTES));
         writer = store.openWriter(new WriterListener() {
             @Override
-            public void durable(long ticket) {
+            public void onDurable(long ticket) {
                 durable.add(ticket);
             }
 
             @Override
-            public void stored(GroupLog log, long index) {}
+            public void onStored(GroupLog log, long index) {}
 
             @Override
-            public void failed(String cause) {
+            public void onFailed(String cause) {
                 throw new IllegalStateException(cause);
             }
         });
     }
 
-    /** One record's worth of bytes in the layout that the store checks; what is in it is nobody's business here. */
+    /** Builds a one-record batch with a valid header and checksum, and a meaningless payload. */
     private static ByteBuffer batch(int bytes) {
         ByteBuffer batch = ByteBuffer.allocate(bytes);
         batch.putInt(8, bytes - 12).put(16, (byte) 2).putLong(27, 1).putLong(35, 1);
@@ -144,59 +144,58 @@ final class StoreLoad implements AutoCloseable {
     }
 
     void warmUp(int seconds) throws InterruptedException {
-        long begun = System.nanoTime();
-        while (System.nanoTime() - begun < TimeUnit.SECONDS.toNanos(seconds)) {
+        long runStartNanos = System.nanoTime();
+        while (System.nanoTime() - runStartNanos < TimeUnit.SECONDS.toNanos(seconds)) {
             run(100L * logs.size());
         }
     }
 
-    /** Runs until so many entries are durable. Not to be interrupted. */
+    /** Runs until the given number of entries is durable. Must not be interrupted. */
     Result run(long entries) throws InterruptedException {
         Histogram nanos = new Histogram(3);
         long framesBefore = store.stats().frames();
         long syncsBefore = io.syncs.get();
         long bytesBefore = io.bytes.get();
-        long begun = System.nanoTime();
-        long handed = 0;
+        long runStartNanos = System.nanoTime();
+        long submitted = 0;
         for (int group = 0; group < logs.size(); group++) {
             prepare(group);
         }
-        for (int group = 0; group < logs.size() && handed < entries; group++, handed++) {
+        for (int group = 0; group < logs.size() && submitted < entries; group++, submitted++) {
             submit(group, System.nanoTime());
         }
-        long prepared = told;
+        long prepared = acknowledged;
         long done = 0;
         while (done < entries) {
             for (; prepared < seq; prepared++) {
                 int group = groupOfTicket[(int) (prepared % groupOfTicket.length)];
-                // As in a broker: logs hear what is committed after the next writes were handed in.
-                logs.get(group).committed(lastIndex[group] - 1);
+                // As in a broker, the commit index advances after the next writes are submitted.
+                logs.get(group).onCommitted(lastIndex[group] - 1);
                 prepare(group);
             }
             long ticket = durable.take();
             long now = System.nanoTime();
-            // Whoever was told together mostly began together: to count each alone would take longer than to hand in
-            // its next write.
+            // Record equal latencies in bulk: recording each one would cost more than submitting the next write.
             long started = now;
-            int together = 0;
-            for (; told < ticket; told++, done++) {
-                int group = groupOfTicket[(int) (told % groupOfTicket.length)];
-                if (startedNanos[group] != started && together > 0) {
-                    nanos.recordValueWithCount(now - started, together);
-                    together = 0;
+            int count = 0;
+            for (; acknowledged < ticket; acknowledged++, done++) {
+                int group = groupOfTicket[(int) (acknowledged % groupOfTicket.length)];
+                if (startedNanos[group] != started && count > 0) {
+                    nanos.recordValueWithCount(now - started, count);
+                    count = 0;
                 }
                 started = startedNanos[group];
-                together++;
-                if (handed < entries) {
+                count++;
+                if (submitted < entries) {
                     submit(group, now);
-                    handed++;
+                    submitted++;
                 }
             }
-            nanos.recordValueWithCount(now - started, together);
+            nanos.recordValueWithCount(now - started, count);
         }
-        double seconds = (System.nanoTime() - begun) / 1e9;
+        double seconds = (System.nanoTime() - runStartNanos) / 1e9;
         for (int group = 0; group < logs.size(); group++) {
-            logs.get(group).committed(lastIndex[group]);
+            logs.get(group).onCommitted(lastIndex[group]);
         }
         awaitStored();
         long entryBytes = entries * (long) (EntryFrame.HEADER_BYTES + batch.capacity());
@@ -210,14 +209,14 @@ final class StoreLoad implements AutoCloseable {
                 nanos);
     }
 
-    /** Waits until all files of the journal have been made, which is done once and at leisure. */
+    /** Waits for the background preallocation of all journal files. */
     void awaitJournalFiles(int files) {
         while (store.stats().journalFiles() < files) {
             LockSupport.parkNanos(10_000_000);
         }
     }
 
-    /** Brings a checkpoint about unless there is much room before the next one, and lets it end. */
+    /** If a checkpoint is near, triggers it and waits for it to finish. */
     void awaitCheckpoint() throws InterruptedException {
         long before = store.stats().checkpoints();
         if (store.stats().journalFill() < 0.3) {
@@ -231,7 +230,7 @@ final class StoreLoad implements AutoCloseable {
         }
     }
 
-    /** What is in memory reaches the segments within the next rounds of the segment writer. */
+    /** Waits until the segment writer has written all entries. */
     private void awaitStored() {
         for (int group = 0; group < logs.size(); group++) {
             while (logs.get(group).storedIndex() < lastIndex[group]) {

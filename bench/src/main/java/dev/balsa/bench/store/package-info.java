@@ -1,7 +1,4 @@
-/**
- * Benchmarks of the log store alone: journal, segments, checkpoints, recovery, index. They count syncs and bytes, which are the
- * same on every machine, and measure times, which are not.
- */
+/** Benchmarks of the log store in isolation. The fsync and byte counts are machine-independent; the timings are not. */
 @NullMarked
 package dev.balsa.bench.store;
 

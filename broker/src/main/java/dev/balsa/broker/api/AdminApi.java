@@ -75,7 +75,7 @@ public final class AdminApi {
     }
     /** Returns the default values of the options that the topic does not override. */
     public Map<String, String> defaultConfigs(TopicImage topic) {
-        return defaults.besides(topic.configs());
+        return defaults.defaultsFor(topic.configs());
     }
     /**
      * @param pageSize capped at 1,000, which is also the default for 0
@@ -98,10 +98,10 @@ public final class AdminApi {
     }
     /** Records a partition's target assignment. The partition's leader moves the replicas afterwards. */
     public CompletableFuture<PartitionImage> reassignPartition(
-            RequestContext context, ControllerCommand.MovePartition command) {
+            RequestContext context, ControllerCommand.ReassignPartition command) {
         return controller
                 .submit(command, context.timeoutNanos())
-                .thenApply(result -> ((CommandResult.PartitionMoving) result).partition());
+                .thenApply(result -> ((CommandResult.ReassignmentAccepted) result).partition());
     }
     /**
      * Transfers leadership and returns the new leader epoch. Served by the partition's leader.

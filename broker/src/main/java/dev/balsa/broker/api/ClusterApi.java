@@ -107,8 +107,8 @@ public final class ClusterApi {
     }
 
     private static Directory directory(JournaledLogStore store) {
-        int corruptRanges = store.damagedLogs().stream()
-                .mapToInt(log -> log.upkeep().damage().size())
+        int corruptRanges = store.corruptLogs().stream()
+                .mapToInt(log -> log.maintenance().corruption().size())
                 .sum();
         return new Directory(
                 store.directory(),

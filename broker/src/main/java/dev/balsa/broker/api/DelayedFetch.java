@@ -42,7 +42,7 @@ final class DelayedFetch {
         void discardBatches() {
             if (found != null) {
                 found.memory().close();
-                found = found.without(request.offset());
+                found = found.withoutBatches(request.offset());
             }
         }
     }
@@ -161,12 +161,12 @@ final class DelayedFetch {
         context.memory().releaseResponses();
         CommitWaiter waiter = new CommitWaiter(missingBytes, waitUntilNanos, new CommitWaiter.Listener() {
             @Override
-            public void ready() {
+            public void onReady() {
                 readFrom(0);
             }
 
             @Override
-            public void refused(Failure failure) {
+            public void onRejected(Failure failure) {
                 results.completeExceptionally(failure.toException());
             }
         });

@@ -41,7 +41,7 @@ public final class GroupApi {
             if (group.members().isEmpty()) {
                 return EMPTY;
             }
-            return group.isSettled() ? STABLE : RECONCILING;
+            return group.isReconciled() ? STABLE : RECONCILING;
         }
     }
     /** @param partition the partition of the group topic that stores the group */
@@ -137,7 +137,7 @@ public final class GroupApi {
                 (coordinator, snapshot) -> CompletableFuture.completedFuture(new Description(
                         GroupRouter.existing(snapshot.state(), group),
                         router.leader(coordinator.partition()),
-                        snapshot.silentMs())));
+                        snapshot.heartbeatAgeMs())));
     }
     /**
      * Lists groups. Every coordinator returns its first groups after the page token, and these are merged by name.

@@ -79,14 +79,15 @@ public final class GroupRouter {
     }
     /** Processes the result of a linearizable read, off the event loop. */
     interface Reader<T> {
-        CompletableFuture<T> read(GroupCoordinator coordinator, GroupCoordinator.Look snapshot) throws FailureException;
+        CompletableFuture<T> read(GroupCoordinator coordinator, GroupCoordinator.ReadResult snapshot)
+                throws FailureException;
     }
 
     <T> CompletableFuture<T> read(String group, long deadlineNanos, Reader<T> reader) throws FailureException {
         return route(
                 group,
                 coordinator -> coordinator
-                        .look(group, deadlineNanos)
+                        .read(group, deadlineNanos)
                         .thenComposeAsync(
                                 snapshot -> {
                                     try {
@@ -103,7 +104,7 @@ public final class GroupRouter {
         return coordinator == null
                 ? noCoordinator()
                 : coordinator
-                        .look("", deadlineNanos)
+                        .read("", deadlineNanos)
                         .thenApplyAsync(snapshot -> reader.apply(snapshot.state()), executor);
     }
     /** The number of partitions of the group topic, or 0 if this broker does not know the topic yet. */

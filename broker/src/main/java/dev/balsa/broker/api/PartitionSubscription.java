@@ -84,12 +84,12 @@ final class PartitionSubscription implements CommitWaiter.Listener {
     }
 
     @Override
-    public void ready() {
+    public void onReady() {
         read();
     }
 
     @Override
-    public void refused(Failure failure) {
+    public void onRejected(Failure failure) {
         fail(failure);
     }
 

@@ -7,7 +7,7 @@ import dev.balsa.broker.partition.CheckedBatch;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.ProduceOutcome;
 import dev.balsa.broker.partition.ProduceWrite;
-import dev.balsa.broker.partition.WriteLane;
+import dev.balsa.broker.partition.WritePipeline;
 import dev.balsa.broker.topic.PartitionId;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.nio.ByteBuffer;
@@ -95,7 +95,7 @@ public final class ProduceApi {
         if (!budget.tryAcquire(share, request.sizeBytes())) {
             throw overBudget().toException();
         }
-        Map<PartitionId, WriteLane> queues = new HashMap<>();
+        Map<PartitionId, WritePipeline> queues = new HashMap<>();
         try {
             return router.<Write, ProduceOutcome.Appended>fanOut(
                             request.writes(),
@@ -103,7 +103,8 @@ public final class ProduceApi {
                             forwarding,
                             timeoutNanos,
                             (write, replica, onValue, onFailure) -> {
-                                WriteLane queue = queues.computeIfAbsent(write.partition(), _ -> new WriteLane());
+                                WritePipeline queue =
+                                        queues.computeIfAbsent(write.partition(), _ -> new WritePipeline());
                                 Consumer<ProduceOutcome> done =
                                         outcome -> result(outcome, router).match(onValue, onFailure);
                                 try {
@@ -134,7 +135,7 @@ public final class ProduceApi {
     static Result<ProduceOutcome.Appended> result(ProduceOutcome outcome, PartitionRouter router) {
         return switch (outcome) {
             case ProduceOutcome.Appended appended -> new Result.Ok<>(appended);
-            case ProduceOutcome.Refused(Failure failure) -> router.failed(failure);
+            case ProduceOutcome.Rejected(Failure failure) -> router.failed(failure);
         };
     }
 

@@ -7,7 +7,7 @@ import dev.balsa.broker.partition.CheckedBatch;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.ProduceOutcome;
 import dev.balsa.broker.partition.ProduceWrite;
-import dev.balsa.broker.partition.WriteLane;
+import dev.balsa.broker.partition.WritePipeline;
 import dev.balsa.broker.topic.PartitionId;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.ArrayDeque;
@@ -72,7 +72,7 @@ public final class ProduceSession {
     private record Response(InFlight request, WriteResult result) {}
     /** A routed and validated write, ready to be queued after the earlier writes to its partition. */
     private interface PreparedWrite {
-        void start(WriteLane queue, Consumer<ProduceOutcome> done);
+        void start(WritePipeline queue, Consumer<ProduceOutcome> done);
     }
 
     private final PartitionRouter router;
@@ -157,7 +157,7 @@ public final class ProduceSession {
         } catch (FailureException e) {
             return (queue, done) -> {
                 queue.fail();
-                done.accept(new ProduceOutcome.Refused(e.failure()));
+                done.accept(new ProduceOutcome.Rejected(e.failure()));
             };
         }
         try {
@@ -169,7 +169,7 @@ public final class ProduceSession {
                     batch, request.acks, write.leaderEpoch(), request.deadlineNanos, queue, write.resume(), done));
         } catch (FailureException e) {
             // The rejection goes through the replica's queue, so that it does not fail earlier writes.
-            return (queue, done) -> replica.refuse(queue, e.failure(), request.deadlineNanos, done);
+            return (queue, done) -> replica.reject(queue, e.failure(), request.deadlineNanos, done);
         }
     }
 

@@ -1,6 +1,6 @@
 package dev.balsa.broker.api;
 
-import dev.balsa.broker.partition.WriteLane;
+import dev.balsa.broker.partition.WritePipeline;
 import java.util.ArrayDeque;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -15,10 +15,10 @@ final class ResponseOrder<R> {
         private @Nullable R response;
     }
 
-    private final WriteLane queue = new WriteLane();
+    private final WritePipeline queue = new WritePipeline();
     private final ArrayDeque<Slot<R>> pending = new ArrayDeque<>();
 
-    WriteLane queue() {
+    WritePipeline queue() {
         return queue;
     }
 

@@ -364,7 +364,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
             store.flush();
         } catch (IOException e) {
             // Copy-on-write file systems need space even to overwrite. The next flush retries.
-            LOG.debug("No space to update {}", HistoryFile.NAME, DiskFull.required(e));
+            LOG.debug("No space to update {}", HistoryFile.NAME, DiskFull.rethrowUnlessFull(e));
         }
     }
 }

@@ -7,9 +7,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 
-/** A configuration that was read: every option has a valid value, and it is known where it came from. */
+/** A parsed broker configuration: a valid value and its source for every option. */
 public final class BrokerConfig {
-    /** @param text as it was written */
+    /** @param text the unparsed value */
     private record Setting(Object value, String text, ConfigSource source) {}
 
     private final Map<String, Setting> settings;
@@ -22,7 +22,7 @@ public final class BrokerConfig {
     static final class Builder {
         private final Map<String, Setting> settings = new TreeMap<>();
 
-        /** @throws IllegalArgumentException if the text is no value of this option */
+        /** @throws IllegalArgumentException if the text is not a valid value for the option */
         <T> void set(ConfigKey<T> key, String text, ConfigSource source) {
             Object value = Objects.requireNonNull(key.parse(text));
             settings.put(key.name(), new Setting(value, text, source));
@@ -33,7 +33,7 @@ public final class BrokerConfig {
         }
     }
 
-    // The builder puts under a key's name only what that key's parser returned.
+    // The cast is safe: the builder stores only values returned by the key's own parser.
     @SuppressWarnings("unchecked")
     public <T> T get(ConfigKey<T> key) {
         return (T) setting(key).value();
@@ -47,12 +47,12 @@ public final class BrokerConfig {
         return setting(key).source();
     }
 
-    /** Those of {@code log.dirs}, or that of {@code log.dir}; empty if neither is set. */
+    /** Returns {@code log.dirs}, or else {@code log.dir}; empty if neither is set. */
     public List<Path> dataDirectories() {
         List<String> names = new ArrayList<>(get(BrokerKeys.LOG_DIRS));
-        String alone = get(BrokerKeys.LOG_DIR);
-        if (names.isEmpty() && !alone.isEmpty()) {
-            names.add(alone);
+        String logDir = get(BrokerKeys.LOG_DIR);
+        if (names.isEmpty() && !logDir.isEmpty()) {
+            names.add(logDir);
         }
         return names.stream().filter(name -> !name.isEmpty()).map(Path::of).toList();
     }
@@ -60,7 +60,7 @@ public final class BrokerConfig {
     private Setting setting(ConfigKey<?> key) {
         Setting setting = settings.get(key.name());
         if (setting == null) {
-            throw new IllegalArgumentException(key.name() + " is not in the table of options");
+            throw new IllegalArgumentException(key.name() + " is not a known option");
         }
         return setting;
     }

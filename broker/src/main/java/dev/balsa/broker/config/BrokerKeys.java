@@ -3,7 +3,7 @@ package dev.balsa.broker.config;
 import java.util.List;
 import java.util.Optional;
 
-/** Every option of a broker. */
+/** Defines all broker configuration options. */
 public final class BrokerKeys {
     public static final ConfigKey<Optional<Integer>> NODE_ID = new ConfigKey<>(
             "node.id",
@@ -19,8 +19,8 @@ public final class BrokerKeys {
             "process.roles",
             ConfigType.list(ConfigType.choice(ProcessRole.class)),
             "",
-            "What this process does: controller, broker or both. Empty: hosts partitions, and votes if node.id"
-                    + " is one of controller.quorum.voters.");
+            "Roles of this process: controller, broker or both. If empty, it is a broker, and also a "
+                    + "controller if node.id is in controller.quorum.voters.");
     public static final ConfigKey<String> LOG_DIR = new ConfigKey<>(
             "log.dir", ConfigType.text(4_096), "", "The data directory. An empty one is formatted at start.");
     public static final ConfigKey<List<String>> LOG_DIRS = new ConfigKey<>(
@@ -28,20 +28,23 @@ public final class BrokerKeys {
             ConfigType.list(ConfigType.text(4_096)),
             "",
             "Data directories that were formatted together, each with its journal. Either this or log.dir must be set.");
-    public static final ConfigKey<Endpoint> LISTENER =
-            new ConfigKey<>("listener", ConfigType.endpoint(), "127.0.0.1:9092", "Where clients connect.");
+    public static final ConfigKey<Endpoint> LISTENER = new ConfigKey<>(
+            "listener", ConfigType.endpoint(), "127.0.0.1:9092", "Address to listen on for client connections.");
     public static final ConfigKey<Optional<Endpoint>> ADVERTISED_LISTENER = new ConfigKey<>(
             "advertised.listener",
             ConfigType.optional(ConfigType.endpoint()),
             "",
-            "Where clients are told to connect, if not to the listener's own address.");
-    public static final ConfigKey<Endpoint> PEER_LISTENER =
-            new ConfigKey<>("peer.listener", ConfigType.endpoint(), "127.0.0.1:9192", "Where other brokers connect.");
+            "Address advertised to clients. Defaults to listener.");
+    public static final ConfigKey<Endpoint> PEER_LISTENER = new ConfigKey<>(
+            "peer.listener",
+            ConfigType.endpoint(),
+            "127.0.0.1:9192",
+            "Address to listen on for connections from other brokers.");
     public static final ConfigKey<Optional<Endpoint>> ADVERTISED_PEER_LISTENER = new ConfigKey<>(
             "advertised.peer.listener",
             ConfigType.optional(ConfigType.endpoint()),
             "",
-            "Where other brokers are told to connect, if not to the peer listener's own address.");
+            "Address advertised to other brokers. Defaults to peer.listener.");
     public static final ConfigKey<List<String>> QUORUM_VOTERS = new ConfigKey<>(
             "controller.quorum.voters",
             ConfigType.list(ConfigType.text(300)),
@@ -57,123 +60,133 @@ public final class BrokerKeys {
             ConfigType.list(ConfigType.text(300)),
             "",
             "Deprecated: id@host:port of controllers that have moved. controller.quorum.voters takes precedence.");
-    public static final ConfigKey<String> RACK =
-            new ConfigKey<>("broker.rack", ConfigType.text(128), "", "Where this broker stands; shown, not yet used.");
+    public static final ConfigKey<String> RACK = new ConfigKey<>(
+            "broker.rack",
+            ConfigType.text(128),
+            "",
+            "Rack of this broker. Informational; replica placement ignores it.");
 
     public static final ConfigKey<Integer> NUM_PARTITIONS = new ConfigKey<>(
-            "num.partitions", ConfigType.number(1, 2_000), "1", "Partitions of a topic whose creator names no number.");
+            "num.partitions", ConfigType.number(1, 2_000), "1", "Default number of partitions for a new topic.");
     public static final ConfigKey<Integer> DEFAULT_REPLICATION_FACTOR = new ConfigKey<>(
             "default.replication.factor",
             ConfigType.number(0, 7),
             "0",
-            "Replicas of a topic whose creator names no number. 0: 3, or the number of brokers if that is lower.");
+            "Default replication factor for a new topic. 0 means 3, or the number of brokers if that is lower.");
     public static final ConfigKey<Integer> MESSAGE_MAX_BYTES = new ConfigKey<>(
             "message.max.bytes",
             ConfigType.bytes(1_024, 8 << 20),
             "1MiB",
-            "Largest record batch a producer may send, as it is stored.");
+            "Largest record batch a producer may send, after compression.");
 
     public static final ConfigKey<Integer> JOURNAL_FILE_BYTES = new ConfigKey<>(
             "journal.file.bytes",
             ConfigType.bytes(1 << 20, 1 << 30),
             "32MiB",
-            "Size of one journal file. Written once with zeros when it is made.");
+            "Size of each journal file. Files are preallocated with zeros.");
     public static final ConfigKey<Integer> JOURNAL_FILES = new ConfigKey<>(
-            "journal.files", ConfigType.number(3, 1_024), "16", "Journal files, which are used in turn.");
+            "journal.files",
+            ConfigType.number(3, 1_024),
+            "16",
+            "Number of journal files, which are reused in rotation.");
     public static final ConfigKey<Integer> SEGMENT_BYTES = new ConfigKey<>(
             "segment.bytes",
             ConfigType.bytes(1 << 20, 1 << 30),
             "128MiB",
-            "Size after which a segment is closed and the next one begun, for topics that set no segment.bytes. Partitions led by"
-                    + " this broker use it; better the same on all brokers.");
+            "Size at which a segment rolls, unless the topic sets segment.bytes. The partition "
+                    + "leader's value applies, so use the same on all brokers.");
     public static final ConfigKey<Integer> RETENTION_CHECK_INTERVAL_MS = new ConfigKey<>(
             "log.retention.check.interval.ms",
             ConfigType.number(50, 3_600_000),
             "10000",
-            "How often the leader of a partition looks whether records have expired or are too many.");
+            "Interval at which a partition leader checks the retention time and size limits.");
     public static final ConfigKey<Integer> METADATA_SEGMENT_BYTES = new ConfigKey<>(
             "metadata.log.segment.bytes",
             ConfigType.bytes(4 << 10, 1 << 30),
             "4MiB",
-            "Size after which a segment of the metadata log is closed. The controllers' leader decides.");
+            "Size at which a metadata log segment rolls. The active controller's value applies.");
     public static final ConfigKey<Integer> METADATA_RETENTION_BYTES = new ConfigKey<>(
             "metadata.max.retention.bytes",
             ConfigType.bytes(4 << 10, 1 << 30),
             "16MiB",
-            "How much of the metadata log is kept. Brokers that were away for longer get the whole image instead.");
+            "Amount of metadata log to retain. A broker that lags further receives a snapshot.");
 
     public static final ConfigKey<Integer> GROUP_TOPIC_PARTITIONS = new ConfigKey<>(
             "offsets.topic.num.partitions",
             ConfigType.number(1, 1_000),
             "16",
-            "Partitions of the internal topic that keeps consumer groups, when it is made. Cannot be changed later.");
+            "Number of partitions of the internal consumer group topic. Cannot be changed once the " + "topic exists.");
     public static final ConfigKey<Integer> GROUP_TOPIC_REPLICATION_FACTOR = new ConfigKey<>(
             "offsets.topic.replication.factor",
             ConfigType.number(0, 7),
             "0",
-            "Replicas of the internal topic that keeps consumer groups. 0: one per broker, growing with the cluster up to 3.");
+            "Replication factor of the internal consumer group topic. 0 means one replica per broker,"
+                    + " growing with the cluster up to 3.");
     public static final ConfigKey<Integer> GROUP_MIN_SESSION_TIMEOUT_MS = new ConfigKey<>(
             "group.min.session.timeout.ms",
             ConfigType.number(100, 3_600_000),
             "6000",
-            "Shortest session timeout that members of consumer groups may ask for.");
+            "Minimum session timeout that a consumer may request.");
     public static final ConfigKey<Integer> GROUP_MAX_SESSION_TIMEOUT_MS = new ConfigKey<>(
             "group.max.session.timeout.ms",
             ConfigType.number(100, 86_400_000),
             "1800000",
-            "Longest session timeout that members of consumer groups may ask for.");
-    public static final ConfigKey<Integer> GROUP_MAX_SIZE =
-            new ConfigKey<>("group.max.size", ConfigType.number(1, 10_000), "2000", "Members that one group may have.");
+            "Maximum session timeout that a consumer may request.");
+    public static final ConfigKey<Integer> GROUP_MAX_SIZE = new ConfigKey<>(
+            "group.max.size", ConfigType.number(1, 10_000), "2000", "Maximum number of members in a consumer group.");
     public static final ConfigKey<Integer> OFFSETS_RETENTION_MINUTES = new ConfigKey<>(
             "offsets.retention.minutes",
             ConfigType.number(1, 10_000_000),
             "10080",
-            "Committed offsets of a group without members are forgotten after this time.");
+            "Time after which the committed offsets of an empty group expire.");
 
     public static final ConfigKey<Integer> MAX_CONNECTIONS = new ConfigKey<>(
             "max.connections",
             ConfigType.number(1, 1_000_000),
             "4000",
-            "Client connections that may be open at once; each takes up to 50 KiB of the heap.");
+            "Maximum number of client connections. Each uses up to 50 KiB of heap.");
     public static final ConfigKey<Integer> MAX_CALLS_PER_CONNECTION = new ConfigKey<>(
             "max.calls.per.connection",
             ConfigType.number(1, 10_000),
             "256",
-            "Calls and streams that one client connection may have open at once.");
+            "Maximum number of concurrent calls and streams per client connection.");
 
     public static final ConfigKey<Integer> RAFT_LOOPS = new ConfigKey<>(
             "raft.loops",
             ConfigType.number(0, 64),
             "0",
-            "Threads that drive the partitions. 0: half of the cores, at least 1. With fewer than four cores a single one serves the network, too.");
+            "Number of Raft event loop threads. 0 means half the cores, at least 1. With fewer than "
+                    + "four cores, a single loop also handles network I/O.");
     public static final ConfigKey<Integer> ELECTION_TIMEOUT_MS = new ConfigKey<>(
             "election.timeout.ms",
             ConfigType.number(200, 60_000),
             "1000",
-            "A leader that hangs is replaced after this time to twice this time. One that is killed is replaced sooner.");
+            "An unresponsive leader is replaced after one to two times this timeout. A crashed leader"
+                    + " is replaced sooner.");
     public static final ConfigKey<Integer> HEARTBEAT_INTERVAL_MS = new ConfigKey<>(
             "broker.heartbeat.interval.ms",
             ConfigType.number(50, 10_000),
             "500",
-            "How often a broker tells the controller that it lives.");
+            "Interval between a broker's heartbeats to the controller.");
     public static final ConfigKey<Integer> SESSION_TIMEOUT_MS = new ConfigKey<>(
             "broker.session.timeout.ms",
             ConfigType.number(200, 120_000),
             "3000",
-            "A broker that has been silent for this long gets new partitions only if too few others are alive.");
+            "A broker without a heartbeat for this long is considered down, and gets new partitions "
+                    + "only if too few others are alive.");
     public static final ConfigKey<Integer> SHUTDOWN_TIMEOUT_MS = new ConfigKey<>(
             "shutdown.timeout.ms",
             ConfigType.number(0, 120_000),
             "1000",
-            "Calls that are under way when the broker stops get this long to end; streams are cut after it.");
+            "Time that in-flight calls get to finish at shutdown, after which remaining streams are cancelled.");
 
     public static final ConfigKey<Boolean> FAULT_INJECTION_ENABLE = new ConfigKey<>(
             "fault.injection.enable",
             ConfigType.flag(),
             "false",
-            "Lets whoever reaches this broker break it on purpose for a while, by balsa chaos fault. For tests only.");
+            "Allows any client to inject temporary faults with balsa chaos fault. For testing only.");
 
-    /** All of them, in the order they are shown in. */
+    /** All options, in display order. */
     public static final List<ConfigKey<?>> ALL = List.of(
             NODE_ID,
             CLUSTER_ID,

@@ -2,7 +2,7 @@ package dev.balsa.broker.config;
 
 import java.util.List;
 
-/** A configuration that cannot be used; names everything that is wrong with it at once. */
+/** Reports an invalid configuration, listing all of its problems. */
 public final class ConfigException extends Exception {
     private static final long serialVersionUID = 1L;
 
@@ -17,7 +17,7 @@ public final class ConfigException extends Exception {
         this(List.of(problem));
     }
 
-    /** At least one. */
+    /** Never empty. */
     public List<String> problems() {
         return problems;
     }

@@ -1,18 +1,18 @@
 package dev.balsa.broker.config;
 
 /**
- * One option.
+ * The definition of one configuration option.
  *
- * @param defaultText what stands when nobody sets it
- * @param doc what it does, for people
+ * @param defaultText the unparsed default value
+ * @param doc the description shown to operators
  */
 public record ConfigKey<T>(String name, ConfigType<T> type, String defaultText, String doc) {
-    /** What is allowed, for people. */
+    /** Describes the valid values. */
     public String range() {
         return type.range();
     }
 
-    /** The environment variable that sets it. */
+    /** Returns the environment variable that sets this option. */
     public String environmentName() {
         return EnvironmentNames.of(name);
     }

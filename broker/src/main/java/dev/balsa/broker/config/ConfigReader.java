@@ -32,7 +32,7 @@ public final class ConfigReader {
         }
     }
 
-    /** Takes a file in the format of Java properties, UTF-8. */
+    /** Loads a UTF-8 Java properties file. */
     public ConfigReader file(Path path) {
         Properties properties = new Properties() {
             private static final long serialVersionUID = 1L;
@@ -40,7 +40,7 @@ public final class ConfigReader {
             @Override
             public synchronized Object put(Object key, Object value) {
                 if (containsKey(key)) {
-                    problems.add(path + ": " + key + " is set twice; leave one of them");
+                    problems.add(path + ": " + key + " is set twice; remove one of them");
                 }
                 return super.put(key, value);
             }
@@ -60,7 +60,10 @@ public final class ConfigReader {
         return this;
     }
 
-    /** Takes the variables that begin with {@code BALSA_} and name an option; other programs may have some of their own. */
+    /**
+     * Loads the {@code BALSA_*} variables that match an option. Others are not errors, since they may belong to other
+     * programs.
+     */
     public ConfigReader environment(Map<String, String> environment) {
         Map<String, String> names = new TreeMap<>();
         keys.keySet().forEach(key -> names.put(EnvironmentNames.of(key), key));
@@ -70,25 +73,25 @@ public final class ConfigReader {
                 set(key, variable.getValue(), ConfigSource.ENVIRONMENT, variable.getKey() + ": ");
             } else if (variable.getKey().startsWith(EnvironmentNames.PREFIX)) {
                 Suggestion.closest(variable.getKey(), names.keySet())
-                        .ifPresent(close ->
-                                warnings.add(variable.getKey() + " sets nothing; did you mean " + close + "?"));
+                        .ifPresent(suggestion -> warnings.add(
+                                variable.getKey() + " matches no option; did you mean " + suggestion + "?"));
             }
         }
         return this;
     }
 
-    /** Takes values from the command line. */
+    /** Applies command-line overrides. */
     public ConfigReader overrides(Map<String, String> overrides) {
         overrides.forEach((name, text) -> set(name, text, ConfigSource.OVERRIDE, ""));
         return this;
     }
 
-    /** What is odd but no error. */
+    /** Returns non-fatal problems, such as misspelled environment variables. */
     public List<String> warnings() {
         return List.copyOf(warnings);
     }
 
-    /** @throws ConfigException if anything that was taken is wrong */
+    /** @throws ConfigException if any source was invalid */
     public BrokerConfig read() throws ConfigException {
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);
@@ -96,19 +99,20 @@ public final class ConfigReader {
         return values.build();
     }
 
-    private void set(String name, String text, ConfigSource source, String where) {
+    private void set(String name, String text, ConfigSource source, String errorPrefix) {
         ConfigKey<?> key = keys.get(name);
         if (key == null) {
-            Optional<String> close = Suggestion.closest(name, keys.keySet());
-            problems.add(where + "unknown option '" + name + "'"
-                    + close.map(known -> "; did you mean " + known + "?")
+            Optional<String> suggestion = Suggestion.closest(name, keys.keySet());
+            problems.add(errorPrefix + "unknown option '" + name + "'"
+                    + suggestion
+                            .map(known -> "; did you mean " + known + "?")
                             .orElse("; remove it, or see the list of options"));
             return;
         }
         try {
             values.set(key, text.strip(), source);
         } catch (IllegalArgumentException e) {
-            problems.add(where + name + ": " + e.getMessage() + "; allowed: " + key.range());
+            problems.add(errorPrefix + name + ": " + e.getMessage() + "; allowed: " + key.range());
         }
     }
 }

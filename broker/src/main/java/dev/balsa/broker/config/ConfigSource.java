@@ -1,6 +1,6 @@
 package dev.balsa.broker.config;
 
-/** Where a value comes from; later ones win. */
+/** The origin of a configuration value, in increasing precedence. */
 public enum ConfigSource {
     DEFAULT,
     FILE,

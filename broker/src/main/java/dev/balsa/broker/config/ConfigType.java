@@ -6,10 +6,10 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * How the text of an option becomes a value.
+ * Parses and validates the value of an option.
  *
- * @param range what is allowed, for people
- * @param parser throws {@link IllegalArgumentException} with what is wrong with the text
+ * @param range describes the valid values
+ * @param parser throws {@link IllegalArgumentException} for invalid text
  */
 record ConfigType<T>(String range, Parser<T> parser) {
     @FunctionalInterface
@@ -18,25 +18,25 @@ record ConfigType<T>(String range, Parser<T> parser) {
     }
 
     static ConfigType<Integer> number(int min, int max) {
-        return new ConfigType<>(min + " to " + max, text -> within(parseLong(text), min, max));
+        return new ConfigType<>(min + " to " + max, text -> checkRange(parseLong(text), min, max));
     }
 
-    /** A count of bytes: a number, or a number with KiB, MiB or GiB behind it. */
+    /** A size in bytes, with an optional KiB, MiB or GiB suffix. */
     static ConfigType<Integer> bytes(int min, int max) {
         return new ConfigType<>(
-                min + " to " + max + " bytes, also as KiB, MiB or GiB", text -> within(parseBytes(text), min, max));
+                min + " to " + max + " bytes, also as KiB, MiB or GiB", text -> checkRange(parseBytes(text), min, max));
     }
 
     static ConfigType<String> text(int maxLength) {
         return new ConfigType<>("up to " + maxLength + " characters", text -> {
             if (text.length() > maxLength || text.chars().anyMatch(Character::isISOControl)) {
-                throw new IllegalArgumentException("it has over " + maxLength + " or unprintable characters");
+                throw new IllegalArgumentException(
+                        "the value must have at most " + maxLength + " characters, all printable");
             }
             return text;
         });
     }
 
-    /** true or false. */
     static ConfigType<Boolean> flag() {
         return new ConfigType<>("true or false", text -> switch (text.toLowerCase(Locale.ROOT)) {
             case "true" -> true;
@@ -49,7 +49,7 @@ record ConfigType<T>(String range, Parser<T> parser) {
         return new ConfigType<>("host:port", Endpoint::parse);
     }
 
-    /** May be left empty. */
+    /** Also accepts the empty string. */
     static <T> ConfigType<Optional<T>> optional(ConfigType<T> type) {
         return new ConfigType<>(
                 type.range() + ", or empty",
@@ -58,14 +58,14 @@ record ConfigType<T>(String range, Parser<T> parser) {
                         : Optional.of(type.parser().parse(text)));
     }
 
-    /** Separated by commas. */
+    /** A comma-separated list without duplicates. */
     static <T> ConfigType<List<T>> list(ConfigType<T> type) {
         return new ConfigType<>(type.range() + ", separated by commas", text -> {
             List<T> values = new ArrayList<>();
             for (String part : text.isEmpty() ? new String[0] : text.split(",", -1)) {
                 T value = type.parser().parse(part.strip());
                 if (values.contains(value)) {
-                    throw new IllegalArgumentException("'" + part.strip() + "' stands there twice");
+                    throw new IllegalArgumentException("'" + part.strip() + "' is listed twice");
                 }
                 values.add(value);
             }
@@ -93,7 +93,7 @@ record ConfigType<T>(String range, Parser<T> parser) {
         return constant.name().toLowerCase(Locale.ROOT);
     }
 
-    private static int within(long value, int min, int max) {
+    private static int checkRange(long value, int min, int max) {
         if (value < min || value > max) {
             throw new IllegalArgumentException(value + " is not in " + min + " to " + max);
         }

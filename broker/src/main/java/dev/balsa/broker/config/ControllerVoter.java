@@ -6,38 +6,38 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * One of the cluster's first controllers, as formatting writes it into every data directory: {@code id@host:port:incarnation}.
+ * An initial controller of the cluster, stored in every data directory as {@code id@host:port:incarnation}.
  *
- * @param endpoint of its listener for other brokers
+ * @param endpoint the address of its peer listener
  */
 public record ControllerVoter(int brokerId, Endpoint endpoint, UUID incarnation) {
-    /** @throws IllegalArgumentException with what is wrong and what it should look like */
+    /** @throws IllegalArgumentException if the text is malformed */
     public static ControllerVoter parse(String text) {
         int at = text.indexOf('@');
         int colon = text.lastIndexOf(':');
         if (at < 1 || colon < at) {
-            throw wrong(text, "it is not id@host:port:incarnation");
+            throw invalid(text, "expected id@host:port:incarnation");
         }
         try {
             int brokerId = Integer.parseInt(text.substring(0, at));
             Endpoint endpoint = Endpoint.parse(text.substring(at + 1, colon));
             UUID incarnation = UUID.fromString(text.substring(colon + 1));
             if (brokerId < 0 || endpoint.port() == 0) {
-                throw wrong(text, "broker id and port must be positive");
+                throw invalid(text, "broker id and port must be positive");
             }
             return new ControllerVoter(brokerId, endpoint, incarnation);
         } catch (NumberFormatException e) {
-            throw wrong(text, "the broker id is not a number");
+            throw invalid(text, "the broker id is not a number");
         }
     }
 
-    /** @throws IllegalArgumentException if one cannot be read, an id appears twice, or there are none */
+    /** @throws IllegalArgumentException if the list is empty or has a malformed entry or duplicate id */
     public static List<ControllerVoter> parseAll(List<String> texts) {
         List<ControllerVoter> voters = new ArrayList<>();
         for (String text : texts) {
             ControllerVoter voter = parse(text);
             if (voters.stream().anyMatch(other -> other.brokerId() == voter.brokerId())) {
-                throw wrong(text, "broker " + voter.brokerId() + " stands in the list twice");
+                throw invalid(text, "broker " + voter.brokerId() + " is listed twice");
             }
             voters.add(voter);
         }
@@ -57,7 +57,7 @@ public record ControllerVoter(int brokerId, Endpoint endpoint, UUID incarnation)
         return brokerId + "@" + endpoint + ":" + incarnation;
     }
 
-    private static IllegalArgumentException wrong(String text, String why) {
-        return new IllegalArgumentException("'" + text + "' does not name a controller: " + why);
+    private static IllegalArgumentException invalid(String text, String reason) {
+        return new IllegalArgumentException("'" + text + "' is not a valid controller: " + reason);
     }
 }

@@ -2,7 +2,7 @@ package dev.balsa.broker.config;
 
 import java.util.Locale;
 
-/** How options are called in the environment: {@code log.dir} is {@code BALSA_LOG_DIR}. */
+/** Maps option names to environment variables: {@code log.dir} becomes {@code BALSA_LOG_DIR}. */
 final class EnvironmentNames {
     static final String PREFIX = "BALSA_";
 

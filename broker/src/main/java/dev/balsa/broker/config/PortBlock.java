@@ -6,9 +6,8 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 
 /**
- * Ports of 127.0.0.1 for brokers that are to run beside others: {@value #SIZE} in a row, free when taken, and nobody else
- * who asks here gets them until this is closed, not in another process either. They lie below those that systems give to
- * outgoing connections: one of these would otherwise take the port of a broker that is just down.
+ * Reserves {@value #SIZE} consecutive free loopback ports against other users of this class, in any process. The ports
+ * lie below the ephemeral range, so an outgoing connection cannot take the port of a restarting broker.
  */
 public final class PortBlock implements AutoCloseable {
     public static final int SIZE = 256;
@@ -16,7 +15,7 @@ public final class PortBlock implements AutoCloseable {
     private static final int END = 32_768;
 
     private final int first;
-    /** On the last port. The system lets it go when this process ends, however it ends. */
+    /** Bound to the last port as a lock, which the OS releases even if the process crashes. */
     private final ServerSocket guard;
 
     private PortBlock(int first, ServerSocket guard) {
@@ -24,22 +23,22 @@ public final class PortBlock implements AutoCloseable {
         this.guard = guard;
     }
 
-    /** @throws IOException if there is no such row of free ports */
-    public static PortBlock take() throws IOException {
+    /** @throws IOException if no block is free */
+    public static PortBlock reserve() throws IOException {
         for (int first = FIRST; first + SIZE <= END; first += SIZE) {
             ServerSocket guard;
             try {
                 guard = listen(first + SIZE - 1);
             } catch (IOException _) {
-                continue; // somebody's
+                continue; // already reserved
             }
             if (isFree(first)) {
                 return new PortBlock(first, guard);
             }
             release(guard);
         }
-        throw new IOException("no " + SIZE + " free ports in a row on 127.0.0.1 between " + FIRST + " and " + END
-                + "; end what listens there");
+        throw new IOException("no " + SIZE + " consecutive free ports on 127.0.0.1 between " + FIRST + " and " + END
+                + "; stop the processes that use them");
     }
 
     private static boolean isFree(int first) {
@@ -59,7 +58,7 @@ public final class PortBlock implements AutoCloseable {
         return new ServerSocket(port, 1, InetAddress.getLoopbackAddress());
     }
 
-    /** The first port; the {@value #SIZE} - 2 that follow are free, too. */
+    /** Returns the first of the {@value #SIZE} - 1 usable ports. */
     public int first() {
         return first;
     }

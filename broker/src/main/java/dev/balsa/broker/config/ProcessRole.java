@@ -1,6 +1,6 @@
 package dev.balsa.broker.config;
 
-/** What a process does for its cluster. */
+/** A value of {@code process.roles}. */
 public enum ProcessRole {
     /** Votes in the metadata group. */
     CONTROLLER,

@@ -3,11 +3,11 @@ package dev.balsa.broker.config;
 import java.util.Collection;
 import java.util.Optional;
 
-/** Finds the name somebody may have meant. */
+/** Suggests a correction for a misspelled name. */
 public final class Suggestion {
     private Suggestion() {}
 
-    /** The known name with the fewest letters to change, if there are few enough of them. */
+    /** Returns the known name with the smallest edit distance, if it is close enough. */
     public static Optional<String> closest(String name, Collection<String> known) {
         int allowed = Math.max(2, name.length() / 4);
         String best = null;
@@ -22,7 +22,7 @@ public final class Suggestion {
         return Optional.ofNullable(best);
     }
 
-    /** Letters to insert, delete or replace (Levenshtein). */
+    /** Returns the Levenshtein distance. */
     private static int distance(String one, String other) {
         int[] previous = new int[other.length() + 1];
         for (int j = 0; j <= other.length(); j++) {

@@ -1,6 +1,6 @@
 /**
- * What an operator may set: one table of options with type, default, range and meaning, and the strict reading of it from
- * files, the environment and the command line. It must not know what the values are used for.
+ * Defines the broker options and parses them strictly from files, the environment and the command line. Does not depend
+ * on the components that use them.
  */
 @NullMarked
 package dev.balsa.broker.config;

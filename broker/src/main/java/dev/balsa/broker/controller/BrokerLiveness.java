@@ -1,31 +1,32 @@
 package dev.balsa.broker.controller;
 
-import dev.balsa.broker.session.BrokerVitals;
+import dev.balsa.broker.session.BrokerStats;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Soft state of the controller's leader: when each broker was last heard. Never written to the log, so that losing a broker
- * costs no write. Any thread.
+ * Tracks broker heartbeats on the active controller. This state is not replicated, so a broker failure costs no log
+ * write. Thread-safe.
  */
 public final class BrokerLiveness implements LiveBrokers {
     /**
-     * @param vitals how it is, as it says
-     * @param metadataVersion metadata log index it has applied, as it says
+     * A broker's latest heartbeat.
+     *
+     * @param metadataVersion the metadata log index that the broker has applied
      */
-    public record Contact(long nanos, BrokerVitals vitals, long metadataVersion) {}
+    public record Contact(long nanos, BrokerStats stats, long metadataVersion) {}
 
-    /** Of a broker that has done no more than register. */
-    public static final BrokerVitals NOTHING_SAID = new BrokerVitals(0, "", 0, 0);
+    /** Placeholder for a broker that has registered but sent no heartbeat. */
+    public static final BrokerStats NO_STATS = new BrokerStats(0, "", 0, 0);
 
     private final ConcurrentMap<Integer, Contact> contacts = new ConcurrentHashMap<>();
     private final MonotonicClock clock;
     private final long timeoutNanos;
     private volatile long leadingSinceNanos;
 
-    /** @param timeoutNanos a broker not heard for longer is not alive */
+    /** @param timeoutNanos a broker without a heartbeat for this long is considered down */
     public BrokerLiveness(MonotonicClock clock, long timeoutNanos) {
         this.clock = clock;
         this.timeoutNanos = timeoutNanos;
@@ -33,16 +34,15 @@ public final class BrokerLiveness implements LiveBrokers {
     }
 
     /**
-     * Begins anew: a new leader has heard nobody yet, and until each broker had time to speak it must not call the cluster
-     * dead.
+     * Starts a grace period in which all brokers count as alive, since a new controller has received no heartbeats yet.
      */
-    void beganToLead() {
+    void onBecomeLeader() {
         contacts.clear();
         leadingSinceNanos = clock.nanos();
     }
 
-    public void heard(int brokerId, BrokerVitals vitals, long metadataVersion) {
-        contacts.put(brokerId, new Contact(clock.nanos(), vitals, metadataVersion));
+    public void onHeartbeat(int brokerId, BrokerStats stats, long metadataVersion) {
+        contacts.put(brokerId, new Contact(clock.nanos(), stats, metadataVersion));
     }
 
     @Override
@@ -52,18 +52,18 @@ public final class BrokerLiveness implements LiveBrokers {
         return clock.nanos() - sinceNanos < timeoutNanos;
     }
 
-    /** The broker's last sign of life at this leader; null if there was none. */
+    /** Returns the broker's last contact with this controller, or null. */
     public @Nullable Contact contact(int brokerId) {
         return contacts.get(brokerId);
     }
 
-    /** How the broker last said it is; {@link #NOTHING_SAID} if it did not. */
-    public BrokerVitals vitals(int brokerId) {
+    /** Returns the broker's last reported statistics, or {@link #NO_STATS}. */
+    public BrokerStats stats(int brokerId) {
         Contact contact = contacts.get(brokerId);
-        return contact == null ? NOTHING_SAID : contact.vitals();
+        return contact == null ? NO_STATS : contact.stats();
     }
 
-    /** Milliseconds since the broker was last heard, -1 if never. */
+    /** Returns the milliseconds since the broker's last contact, or -1 if there was none. */
     public long lastContactMs(int brokerId) {
         Contact contact = contacts.get(brokerId);
         return contact == null ? -1 : (clock.nanos() - contact.nanos()) / 1_000_000;

@@ -7,8 +7,8 @@ import dev.balsa.broker.controller.ControllerCommand.CreateInternalTopic;
 import dev.balsa.broker.controller.ControllerCommand.CreateTopic;
 import dev.balsa.broker.controller.ControllerCommand.DeleteTopic;
 import dev.balsa.broker.controller.ControllerCommand.FenceDirectories;
-import dev.balsa.broker.controller.ControllerCommand.MovePartition;
 import dev.balsa.broker.controller.ControllerCommand.RaiseFeatureLevel;
+import dev.balsa.broker.controller.ControllerCommand.ReassignPartition;
 import dev.balsa.broker.controller.ControllerCommand.RegisterBroker;
 import dev.balsa.broker.controller.ControllerCommand.ReportReplicas;
 import dev.balsa.broker.error.ErrorReason;
@@ -16,15 +16,15 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.ImageBuilder;
-import dev.balsa.broker.metadata.MetadataFact;
-import dev.balsa.broker.metadata.MetadataFact.BrokerRegistered;
-import dev.balsa.broker.metadata.MetadataFact.DirectoriesFenced;
-import dev.balsa.broker.metadata.MetadataFact.PartitionCreated;
-import dev.balsa.broker.metadata.MetadataFact.ProducerIdsAllocated;
-import dev.balsa.broker.metadata.MetadataFact.TopicConfigured;
-import dev.balsa.broker.metadata.MetadataFact.TopicCreated;
-import dev.balsa.broker.metadata.MetadataFact.TopicDeleted;
 import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecord.BrokerRegistered;
+import dev.balsa.broker.metadata.MetadataRecord.DirectoriesFenced;
+import dev.balsa.broker.metadata.MetadataRecord.PartitionCreated;
+import dev.balsa.broker.metadata.MetadataRecord.ProducerIdsAllocated;
+import dev.balsa.broker.metadata.MetadataRecord.TopicConfigured;
+import dev.balsa.broker.metadata.MetadataRecord.TopicCreated;
+import dev.balsa.broker.metadata.MetadataRecord.TopicDeleted;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.topic.TopicName;
@@ -38,33 +38,33 @@ import java.util.UUID;
 import java.util.function.Supplier;
 
 /**
- * Turns a command into facts, or refuses it. Everything that is chosen is chosen here, once, at the leader, and written
- * down as a fact.
+ * Validates a controller command and turns it into metadata records. Only the leader makes choices such as ids and
+ * placement; the records carry the results.
  */
 final class CommandEvaluator {
     private final ControllerSettings settings;
     private final LiveBrokers live;
     private final Supplier<UUID> topicIds;
     private final List<Integer> initialControllers;
-    private final PartitionMoves moves;
+    private final ReassignmentControl reassignments;
 
-    /** @param initialControllers broker ids; they count as brokers until they have registered and said otherwise */
+    /** @param initialControllers ids of nodes that count as brokers until they register as controller-only */
     CommandEvaluator(
             ControllerSettings settings, LiveBrokers live, Supplier<UUID> topicIds, List<Integer> initialControllers) {
         this.settings = settings;
         this.live = live;
         this.topicIds = topicIds;
         this.initialControllers = List.copyOf(initialControllers);
-        this.moves = new PartitionMoves(live);
+        this.reassignments = new ReassignmentControl(live);
     }
 
     /**
-     * @param image with everything applied that is in the log, committed or not
-     * @throws FailureException if the command cannot be carried out; nothing changes then
+     * @param image includes uncommitted records
+     * @throws FailureException if the command is rejected; nothing changes
      */
     Decision evaluate(MetadataImage image, ControllerCommand command) throws FailureException {
         Decision decision = decide(image, command);
-        FeatureControl.checkEnabled(image, decision.facts());
+        FeatureControl.checkEnabled(image, decision.records());
         return decision;
     }
 
@@ -77,8 +77,8 @@ final class CommandEvaluator {
             case AlterTopic alter -> alterTopic(image, alter);
             case DeleteTopic delete -> deleteTopic(image, delete.name());
             case AllocateProducerIds allocate -> allocateProducerIds(image, allocate.brokerId());
-            case MovePartition move -> moves.move(image, move);
-            case ReportReplicas report -> PartitionMoves.reported(image, report);
+            case ReassignPartition reassign -> reassignments.reassign(image, reassign);
+            case ReportReplicas report -> ReassignmentControl.complete(image, report);
             case RaiseFeatureLevel raise -> FeatureControl.raise(image, raise.level());
             case FenceDirectories fence -> fence(image, fence.directories());
         };
@@ -92,104 +92,103 @@ final class CommandEvaluator {
                 new CommandResult.ClusterChanged());
     }
 
-    private Decision register(MetadataImage image, BrokerRegistration wanted) throws FailureException {
-        if (image.fenced().contains(wanted.replicaId())) {
+    private Decision register(MetadataImage image, BrokerRegistration requested) throws FailureException {
+        if (image.fenced().contains(requested.replicaId())) {
             throw failure(
                     ErrorReason.INVALID_CONFIG,
-                    "`balsa cluster recover` declared this data directory of broker " + wanted.id()
+                    "`balsa cluster recover` declared this data directory of broker " + requested.id()
                             + " lost; move it aside and start the broker with an empty one");
         }
-        List<MetadataFact> records = new ArrayList<>(FeatureControl.admit(image, wanted));
-        BrokerRegistration known = image.broker(wanted.id());
-        List<MetadataFact> growth =
-                settings.growsInternalTopics() ? PartitionMoves.growInternalTopics(image, wanted) : List.of();
-        if (wanted.equals(known)) {
+        List<MetadataRecord> records = new ArrayList<>(FeatureControl.admit(image, requested));
+        BrokerRegistration known = image.broker(requested.id());
+        List<MetadataRecord> growth =
+                settings.growsInternalTopics() ? ReassignmentControl.growInternalTopics(image, requested) : List.of();
+        if (requested.equals(known)) {
             return new Decision(growth, new CommandResult.BrokerRegistered());
         }
-        if (known != null && !known.incarnation().equals(wanted.incarnation()) && live.isAlive(wanted.id())) {
+        if (known != null && !known.incarnation().equals(requested.incarnation()) && live.isAlive(requested.id())) {
             throw failure(
                     ErrorReason.INVALID_CONFIG,
-                    "broker id " + wanted.id() + " is in use by a broker at " + known.peerEndpoint()
-                            + " with another data directory; give this broker an id of its own, or stop the other one");
+                    "broker id " + requested.id() + " is in use by a broker at " + known.peerEndpoint()
+                            + " with another data directory; use a unique node.id, or stop the other broker");
         }
-        records.add(new BrokerRegistered(wanted));
+        records.add(new BrokerRegistered(requested));
         records.addAll(growth);
         return new Decision(records, new CommandResult.BrokerRegistered());
     }
 
-    private Decision createTopic(MetadataImage image, CreateTopic wanted) throws FailureException {
-        TopicName.checkForUsers(wanted.name());
-        SortedMap<String, String> configs = TopicOptions.check(wanted.configs());
-        int partitions = wanted.partitions() == 0 ? settings.defaultPartitions() : wanted.partitions();
+    private Decision createTopic(MetadataImage image, CreateTopic requested) throws FailureException {
+        TopicName.checkForUsers(requested.name());
+        SortedMap<String, String> configs = TopicOptions.check(requested.configs());
+        int partitions = requested.partitions() == 0 ? settings.defaultPartitions() : requested.partitions();
         checkPartitionCount(image, partitions, partitions);
-        if (image.topic(wanted.name()) != null) {
+        if (image.topic(requested.name()) != null) {
             throw failure(
                     ErrorReason.TOPIC_EXISTS,
-                    "topic " + wanted.name() + " exists already; choose another name or delete it first");
+                    "topic " + requested.name() + " exists already; choose another name or delete it first");
         }
-        Decision made =
-                make(image, wanted.name(), partitions, replicationFactor(image, wanted.replicationFactor()), configs);
-        return wanted.validateOnly() ? new Decision(List.of(), made.result()) : made;
+        Decision decision = newTopic(
+                image, requested.name(), partitions, replicationFactor(image, requested.replicationFactor()), configs);
+        return requested.validateOnly() ? new Decision(List.of(), decision.result()) : decision;
     }
 
-    private Decision createInternalTopic(MetadataImage image, CreateInternalTopic wanted) throws FailureException {
-        TopicImage present = image.topic(wanted.name());
+    private Decision createInternalTopic(MetadataImage image, CreateInternalTopic requested) throws FailureException {
+        TopicImage present = image.topic(requested.name());
         if (present != null) {
             return new Decision(List.of(), new CommandResult.TopicChanged(present, List.of()));
         }
-        checkPartitionCount(image, wanted.partitions(), wanted.partitions());
-        int replicationFactor = wanted.replicationFactor() == 0
-                ? asManyAsUsual(image, false)
-                : replicationFactor(image, wanted.replicationFactor());
-        return make(image, wanted.name(), wanted.partitions(), replicationFactor, new TreeMap<>());
+        checkPartitionCount(image, requested.partitions(), requested.partitions());
+        int replicationFactor = requested.replicationFactor() == 0
+                ? automaticReplicationFactor(image, false)
+                : replicationFactor(image, requested.replicationFactor());
+        return newTopic(image, requested.name(), requested.partitions(), replicationFactor, new TreeMap<>());
     }
 
-    private Decision make(
+    private Decision newTopic(
             MetadataImage image, String name, int partitions, int replicationFactor, SortedMap<String, String> configs)
             throws FailureException {
         PlacementCandidates brokers = PlacementCandidates.select(image, live, unregistered(image), replicationFactor);
         TopicCreated created = new TopicCreated(name, topicIds.get(), replicationFactor, configs);
-        List<MetadataFact> facts = new ArrayList<>(List.of(created));
-        facts.addAll(place(image, brokers, topicAfter(image, facts, name), partitions));
-        TopicImage topic = topicAfter(image, facts, name);
-        return new Decision(facts, new CommandResult.TopicChanged(topic, TopicWarnings.of(image, topic, brokers)));
+        List<MetadataRecord> records = new ArrayList<>(List.of(created));
+        records.addAll(placePartitions(image, brokers, topicAfter(image, records, name), partitions));
+        TopicImage topic = topicAfter(image, records, name);
+        return new Decision(records, new CommandResult.TopicChanged(topic, TopicWarnings.of(image, topic, brokers)));
     }
 
-    private Decision addPartitions(MetadataImage image, AddPartitions wanted) throws FailureException {
-        TopicImage topic = existing(image, wanted.name());
+    private Decision addPartitions(MetadataImage image, AddPartitions requested) throws FailureException {
+        TopicImage topic = requireUserTopic(image, requested.name());
         int present = topic.partitions().size();
-        if (wanted.partitions() <= present) {
+        if (requested.partitions() <= present) {
             throw failure(
                     ErrorReason.INVALID_PARTITIONS,
-                    "topic " + topic.name() + " has " + present + " partitions and cannot have " + wanted.partitions()
-                            + ": partitions are added, never removed; name a larger total");
+                    "topic " + topic.name() + " has " + present + " partitions and cannot have "
+                            + requested.partitions() + ": the count can only increase; specify a larger total");
         }
-        checkPartitionCount(image, wanted.partitions(), wanted.partitions() - present);
+        checkPartitionCount(image, requested.partitions(), requested.partitions() - present);
         PlacementCandidates brokers =
                 PlacementCandidates.select(image, live, unregistered(image), topic.replicationFactor());
-        List<MetadataFact> facts = place(image, brokers, topic, wanted.partitions());
-        return new Decision(facts, new CommandResult.TopicChanged(topicAfter(image, facts, topic.name()), List.of()));
+        List<MetadataRecord> records = placePartitions(image, brokers, topic, requested.partitions());
+        return new Decision(
+                records, new CommandResult.TopicChanged(topicAfter(image, records, topic.name()), List.of()));
     }
 
-    private static Decision alterTopic(MetadataImage image, AlterTopic wanted) throws FailureException {
-        TopicImage topic = existing(image, wanted.name());
-        SortedMap<String, String> configs = TopicOptions.changed(topic.configs(), wanted.set(), wanted.reset());
-        List<MetadataFact> facts =
+    private static Decision alterTopic(MetadataImage image, AlterTopic requested) throws FailureException {
+        TopicImage topic = requireUserTopic(image, requested.name());
+        SortedMap<String, String> configs = TopicOptions.alter(topic.configs(), requested.set(), requested.reset());
+        List<MetadataRecord> records =
                 configs.equals(topic.configs()) ? List.of() : List.of(new TopicConfigured(topic.id(), configs));
-        CommandResult result = new CommandResult.TopicChanged(topicAfter(image, facts, topic.name()), List.of());
-        return new Decision(wanted.validateOnly() ? List.of() : facts, result);
+        CommandResult result = new CommandResult.TopicChanged(topicAfter(image, records, topic.name()), List.of());
+        return new Decision(requested.validateOnly() ? List.of() : records, result);
     }
 
     private Decision deleteTopic(MetadataImage image, String name) throws FailureException {
-        TopicImage topic = existing(image, name);
+        TopicImage topic = requireUserTopic(image, name);
         return new Decision(List.of(new TopicDeleted(topic.id())), new CommandResult.TopicDeleted());
     }
 
     private Decision allocateProducerIds(MetadataImage image, int brokerId) throws FailureException {
         if (image.broker(brokerId) == null) {
-            throw failure(
-                    ErrorReason.UNKNOWN_BROKER,
-                    "broker " + brokerId + " has not registered; it does so by itself, try again in a moment");
+            throw failure(ErrorReason.UNKNOWN_BROKER, "broker " + brokerId + " has not registered yet; retry shortly");
         }
         long first = image.nextProducerId();
         int count = settings.producerIdBlock();
@@ -197,17 +196,17 @@ final class CommandEvaluator {
                 List.of(new ProducerIdsAllocated(first, count, brokerId)), new CommandResult.ProducerIds(first, count));
     }
 
-    static TopicImage existing(MetadataImage image, String name) throws FailureException {
+    static TopicImage requireUserTopic(MetadataImage image, String name) throws FailureException {
         TopicName.checkForUsers(name);
-        return found(image, name);
+        return requireTopic(image, name);
     }
 
-    /** Any topic, the brokers' own included. */
-    static TopicImage found(MetadataImage image, String name) throws FailureException {
+    /** Also finds internal topics. */
+    static TopicImage requireTopic(MetadataImage image, String name) throws FailureException {
         TopicName.check(name);
         TopicImage topic = image.topic(name);
         if (topic == null) {
-            throw failure(ErrorReason.UNKNOWN_TOPIC, "there is no topic " + name + "; list the topics there are");
+            throw failure(ErrorReason.UNKNOWN_TOPIC, "there is no topic " + name + "; see `balsa topic list`");
         }
         return topic;
     }
@@ -216,37 +215,39 @@ final class CommandEvaluator {
         if (total < 1 || total > settings.maxPartitionsPerTopic()) {
             throw failure(
                     ErrorReason.INVALID_PARTITIONS,
-                    "a topic has 1 to " + settings.maxPartitionsPerTopic() + " partitions, not " + total);
+                    "a topic must have 1 to " + settings.maxPartitionsPerTopic() + " partitions, not " + total);
         }
         int present = image.partitions().size();
         if (present + added > settings.maxPartitions()) {
             throw failure(
                     ErrorReason.INVALID_PARTITIONS,
-                    "the cluster has " + present + " partitions and takes at most " + settings.maxPartitions()
-                            + "; delete topics or ask for fewer");
+                    "the cluster has " + present + " partitions and allows at most " + settings.maxPartitions()
+                            + "; delete topics or request fewer partitions");
         }
     }
 
-    private int replicationFactor(MetadataImage image, int wanted) throws FailureException {
-        if (wanted == 0) {
+    private int replicationFactor(MetadataImage image, int requested) throws FailureException {
+        if (requested == 0) {
             int byDefault = settings.defaultReplicationFactor();
-            return byDefault == 0 ? asManyAsUsual(image, true) : byDefault;
+            return byDefault == 0 ? automaticReplicationFactor(image, true) : byDefault;
         }
-        if (wanted < 1 || wanted > ControllerSettings.MAX_REPLICATION_FACTOR) {
+        if (requested < 1 || requested > ControllerSettings.MAX_REPLICATION_FACTOR) {
             throw failure(
                     ErrorReason.INVALID_REPLICATION_FACTOR,
-                    "a replication factor is 1 to " + ControllerSettings.MAX_REPLICATION_FACTOR + ", not " + wanted);
+                    "the replication factor must be 1 to " + ControllerSettings.MAX_REPLICATION_FACTOR + ", not "
+                            + requested);
         }
-        return wanted;
+        return requested;
     }
 
     /** @param countsLost true for user topics: unlike internal ones, they do not grow when a lost broker is replaced */
-    private int asManyAsUsual(MetadataImage image, boolean countsLost) {
+    private int automaticReplicationFactor(MetadataImage image, boolean countsLost) {
         long registered = image.brokers().values().stream()
                 .filter(broker -> !broker.controllerOnly()
                         && (countsLost || !image.fenced().contains(broker.replicaId())))
                 .count();
-        return Math.clamp(registered + unregistered(image).size(), 1, ControllerSettings.USUAL_REPLICATION_FACTOR);
+        return Math.clamp(
+                registered + unregistered(image).size(), 1, ControllerSettings.RECOMMENDED_REPLICATION_FACTOR);
     }
 
     private List<Integer> unregistered(MetadataImage image) {
@@ -255,25 +256,25 @@ final class CommandEvaluator {
                 .toList();
     }
 
-    private static List<MetadataFact> place(
+    private static List<MetadataRecord> placePartitions(
             MetadataImage image, PlacementCandidates brokers, TopicImage topic, int endPartition) {
         ReplicaPlacement placement = new ReplicaPlacement(image, brokers.live());
-        List<MetadataFact> facts = new ArrayList<>();
+        List<MetadataRecord> records = new ArrayList<>();
         long groupId = image.nextGroupId();
         for (int partition = topic.partitions().size(); partition < endPartition; partition++) {
             List<ReplicaId> replicas = new ArrayList<>(
                     placement.next(topic.replicationFactor() - brokers.down().size()));
             replicas.addAll(brokers.down());
             PartitionImage placed = new PartitionImage(partition, new GroupId(groupId++), replicas);
-            facts.add(new PartitionCreated(topic.id(), placed));
+            records.add(new PartitionCreated(topic.id(), placed));
         }
-        return facts;
+        return records;
     }
 
-    private static TopicImage topicAfter(MetadataImage image, List<MetadataFact> facts, String name) {
-        TopicImage topic = new ImageBuilder(image).applyAll(facts).image().topic(name);
+    private static TopicImage topicAfter(MetadataImage image, List<MetadataRecord> records, String name) {
+        TopicImage topic = new ImageBuilder(image).applyAll(records).image().topic(name);
         if (topic == null) {
-            throw new IllegalStateException("topic " + name + " is not there after it was made");
+            throw new IllegalStateException("topic " + name + " is missing after its creation");
         }
         return topic;
     }

@@ -1,8 +1,8 @@
 package dev.balsa.broker.controller;
 
 /**
- * A command's outcome once everything it stands on is committed.
+ * A command's result, returned once the records it depends on are committed.
  *
- * @param metadataVersion a broker that has applied the metadata log up to here sees it
+ * @param metadataVersion the metadata log index from which the result is visible
  */
 public record CommandReply(CommandResult result, long metadataVersion) {}

@@ -4,11 +4,11 @@ import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;
 import java.util.List;
 
-/** What came of a command that was carried out. */
+/** The result of a successful controller command. */
 public sealed interface CommandResult {
     record BrokerRegistered() implements CommandResult {}
 
-    /** @param warnings for the person who asked */
+    /** @param warnings to be shown to the user */
     record TopicChanged(TopicImage topic, List<String> warnings) implements CommandResult {
         public TopicChanged {
             warnings = List.copyOf(warnings);
@@ -19,8 +19,8 @@ public sealed interface CommandResult {
 
     record ProducerIds(long firstProducerId, int count) implements CommandResult {}
 
-    /** @param partition as it is after the decision */
-    record PartitionMoving(PartitionImage partition) implements CommandResult {}
+    /** @param partition includes the new target assignment */
+    record ReassignmentAccepted(PartitionImage partition) implements CommandResult {}
 
     record ReplicasReported() implements CommandResult {}
 

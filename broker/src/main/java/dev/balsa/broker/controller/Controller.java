@@ -4,20 +4,20 @@ import dev.balsa.broker.metadata.MetadataImage;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The controller as its callers see it; only the broker that leads the metadata group says yes. Any thread, never blocks.
- * Answers come on the group's loop, failures as {@link dev.balsa.broker.error.FailureException}.
+ * The controller API. Calls succeed only on the leader of the metadata group. Thread-safe and non-blocking; futures
+ * complete on the event loop and fail with {@link dev.balsa.broker.error.FailureException}.
  */
 public interface Controller {
     /**
-     * Carries a command out. Answered once it is committed; a failure says whether it may have been written.
+     * Executes a command and completes on commit. A failure states whether the command may still have been written.
      *
-     * @param deadlineNanos by the broker's monotonic clock
+     * @param deadlineNanos on the broker's monotonic clock
      */
     CompletableFuture<CommandReply> submit(ControllerCommand command, long deadlineNanos);
 
-    /** The image, holding everything that was acknowledged before the call: only a leader with a majority behind it answers. */
+    /** Reads the image linearizably: it includes every write acknowledged before this call. */
     CompletableFuture<MetadataImage> read(long deadlineNanos);
 
-    /** The term in which this broker leads the metadata group and has caught up; 0 if it does not. */
+    /** Returns the current term if this broker is the active controller and has caught up, otherwise 0. */
     int leadingTerm();
 }

@@ -6,7 +6,7 @@ import dev.balsa.raft.ReplicaId;
 import java.util.List;
 import java.util.Map;
 
-/** Something the controller is asked to do. Names and numbers are what the caller sent: nothing in them is checked yet. */
+/** A request to the controller. Its arguments are not yet validated. */
 public sealed interface ControllerCommand {
     record RegisterBroker(BrokerRegistration registration) implements ControllerCommand {}
 
@@ -20,7 +20,7 @@ public sealed interface ControllerCommand {
             implements ControllerCommand {}
 
     /**
-     * A topic of the brokers' own; nothing happens if it is there.
+     * Creates an internal topic unless it exists.
      *
      * @param replicationFactor 0 for 3, or the number of brokers if that is lower
      */
@@ -47,22 +47,22 @@ public sealed interface ControllerCommand {
     record AllocateProducerIds(int brokerId) implements ControllerCommand {}
 
     /**
-     * @param brokers where the partition's replicas shall be, in order of preference
+     * @param brokers the target assignment, in order of leader preference
      * @param validateOnly check everything, change nothing
      */
-    record MovePartition(String topic, int partition, List<Integer> brokers, boolean validateOnly)
+    record ReassignPartition(String topic, int partition, List<Integer> brokers, boolean validateOnly)
             implements ControllerCommand {
-        public MovePartition {
+        public ReassignPartition {
             brokers = List.copyOf(brokers);
         }
     }
 
     /**
-     * The group's leader has committed a configuration of exactly these voters.
+     * Reports that the partition leader has committed a configuration with exactly these voters.
      *
-     * @param decisions the number of the decision that this answers: an older one may have been left again since
+     * @param assignmentEpoch identifies the target assignment, so that stale reports are ignored
      */
-    record ReportReplicas(GroupId group, int decisions, List<ReplicaId> replicas) implements ControllerCommand {
+    record ReportReplicas(GroupId group, int assignmentEpoch, List<ReplicaId> replicas) implements ControllerCommand {
         public ReportReplicas {
             replicas = List.copyOf(replicas);
         }

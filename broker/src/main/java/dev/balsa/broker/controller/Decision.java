@@ -1,11 +1,11 @@
 package dev.balsa.broker.controller;
 
-import dev.balsa.broker.metadata.MetadataFact;
+import dev.balsa.broker.metadata.MetadataRecord;
 import java.util.List;
 
-/** What a command comes to. Without facts nothing has to be written for the result to be true. */
-record Decision(List<MetadataFact> facts, CommandResult result) {
+/** The records to append for a command, possibly none, and the result to return once they commit. */
+record Decision(List<MetadataRecord> records, CommandResult result) {
     Decision {
-        facts = List.copyOf(facts);
+        records = List.copyOf(records);
     }
 }

@@ -6,9 +6,9 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.FeatureRange;
-import dev.balsa.broker.metadata.MetadataFact;
-import dev.balsa.broker.metadata.MetadataFact.FeatureLevelRaised;
 import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecord.FeatureLevelRaised;
 import java.util.List;
 
 /** Keeps the feature level within the range that every broker supports, and new record kinds out of the log until it is raised. */
@@ -20,7 +20,7 @@ final class FeatureControl {
      *
      * @return the record that sets the initial level if this is the cluster's first registration, otherwise nothing
      */
-    static List<MetadataFact> admit(MetadataImage image, BrokerRegistration broker) throws FailureException {
+    static List<MetadataRecord> admit(MetadataImage image, BrokerRegistration broker) throws FailureException {
         if (!broker.features().contains(image.featureLevel())) {
             throw invalid("the cluster is at feature level " + image.featureLevel() + ", but broker " + broker.id()
                     + " supports " + broker.features() + "; run the same version of Balsa as on the other brokers");
@@ -55,9 +55,9 @@ final class FeatureControl {
     }
 
     /** Rejects records that a broker at the cluster's level may be unable to read. */
-    static void checkEnabled(MetadataImage image, List<MetadataFact> records) throws FailureException {
+    static void checkEnabled(MetadataImage image, List<MetadataRecord> records) throws FailureException {
         int level = image.featureLevel();
-        for (MetadataFact record : records) {
+        for (MetadataRecord record : records) {
             if (record instanceof FeatureLevelRaised raised) {
                 level = Math.max(level, raised.level());
             } else if (record.featureLevel() > level) {

@@ -1,6 +1,6 @@
 package dev.balsa.broker.controller;
 
-/** Which brokers the controller's leader holds for alive. */
+/** The active controller's view of which brokers are alive. */
 @FunctionalInterface
 interface LiveBrokers {
     boolean isAlive(int brokerId);

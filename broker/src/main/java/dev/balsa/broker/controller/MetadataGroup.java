@@ -5,12 +5,12 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.BrokerRegistration;
-import dev.balsa.broker.metadata.FactBatch;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataDelta;
-import dev.balsa.broker.metadata.MetadataFact;
 import dev.balsa.broker.metadata.MetadataFormatException;
 import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecordBatch;
 import dev.balsa.broker.statemachine.Request;
 import dev.balsa.broker.statemachine.StateMachine;
 import dev.balsa.broker.statemachine.StateMachine.Batch;
@@ -40,7 +40,7 @@ public final class MetadataGroup implements Controller {
 
     private final MetadataPorts ports;
     private final CommandEvaluator evaluator;
-    private final StateMachineRuntime<MetadataImage, CommandRequest, MetadataFact> runtime;
+    private final StateMachineRuntime<MetadataImage, CommandRequest, MetadataRecord> runtime;
 
     /** The store in {@code ports} must be loaded. */
     public MetadataGroup(RaftGroup group, MetadataPorts ports) {
@@ -52,7 +52,8 @@ public final class MetadataGroup implements Controller {
                 new Machine(),
                 ports.store(),
                 OPTIONS,
-                new StateMachineRuntime.Ports(ports.worker(), ports.retention(), ports.moves(), ports.fatal()));
+                new StateMachineRuntime.Ports(
+                        ports.worker(), ports.retention(), ports.targetAssignment(), ports.fatal()));
     }
 
     /** The listener to register with the Raft host. */
@@ -91,16 +92,16 @@ public final class MetadataGroup implements Controller {
         }
     }
 
-    private final class Machine implements StateMachine<MetadataImage, CommandRequest, MetadataFact> {
+    private final class Machine implements StateMachine<MetadataImage, CommandRequest, MetadataRecord> {
         @Override
-        public ByteBuffer encode(Batch<MetadataFact> batch) {
-            return FactBatch.encode(batch.records(), batch.timeMs());
+        public ByteBuffer encode(Batch<MetadataRecord> batch) {
+            return MetadataRecordBatch.encode(batch.records(), batch.timeMs());
         }
 
         @Override
-        public Batch<MetadataFact> decode(ByteBuffer payload) throws IOException {
+        public Batch<MetadataRecord> decode(ByteBuffer payload) throws IOException {
             try {
-                return new Batch<>(FactBatch.decode(payload), 0);
+                return new Batch<>(MetadataRecordBatch.decode(payload), 0);
             } catch (MetadataFormatException e) {
                 throw new IOException(e.getMessage(), e);
             }
@@ -108,7 +109,7 @@ public final class MetadataGroup implements Controller {
 
         @Override
         public MetadataImage apply(
-                MetadataImage image, long index, Batch<MetadataFact> batch, @Nullable MetadataImage decided) {
+                MetadataImage image, long index, Batch<MetadataRecord> batch, @Nullable MetadataImage decided) {
             MetadataDelta delta = new ImageBuilder(image)
                     .version(index)
                     .applyAll(batch.records())
@@ -119,8 +120,8 @@ public final class MetadataGroup implements Controller {
         }
 
         @Override
-        public StateMachine.Leader<MetadataImage, CommandRequest, MetadataFact> lead(long timeMs) {
-            ports.liveness().beganToLead();
+        public StateMachine.Leader<MetadataImage, CommandRequest, MetadataRecord> lead(long timeMs) {
+            ports.liveness().onBecomeLeader();
             return CommandRound::new;
         }
 
@@ -147,8 +148,8 @@ public final class MetadataGroup implements Controller {
         }
     }
 
-    private final class CommandRound implements StateMachine.Round<MetadataImage, CommandRequest, MetadataFact> {
-        private final List<MetadataFact> records = new ArrayList<>();
+    private final class CommandRound implements StateMachine.Round<MetadataImage, CommandRequest, MetadataRecord> {
+        private final List<MetadataRecord> records = new ArrayList<>();
         private MetadataImage image;
 
         CommandRound(MetadataImage image) {
@@ -158,13 +159,13 @@ public final class MetadataGroup implements Controller {
         @Override
         public Consumer<MetadataImage> decide(CommandRequest request) throws FailureException {
             Decision decision = evaluator.evaluate(image, request.command);
-            image = new ImageBuilder(image).applyAll(decision.facts()).image();
-            records.addAll(decision.facts());
+            image = new ImageBuilder(image).applyAll(decision.records()).image();
+            records.addAll(decision.records());
             return committed -> request.reply().complete(new CommandReply(decision.result(), committed.version()));
         }
 
         @Override
-        public Batch<MetadataFact> finish() {
+        public Batch<MetadataRecord> finish() {
             return new Batch<>(records, ports.wallClock().millis());
         }
 

@@ -1,7 +1,7 @@
 package dev.balsa.broker.controller;
 
 import dev.balsa.broker.metadata.MetadataPublisher;
-import dev.balsa.broker.movement.WantedReplicas;
+import dev.balsa.broker.movement.TargetAssignment;
 import dev.balsa.broker.retention.RetentionPorts;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.runtime.MonotonicClock;
@@ -13,14 +13,13 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * What the metadata group needs from outside.
+ * Dependencies of the metadata group.
  *
- * @param initialControllers broker ids of the cluster's first controllers
- * @param ids where topic ids come from
- * @param leadership hears of every change of role, term or leader, on the group's loop
- * @param moves where the controllers shall be
- * @param worker writes the image to disk, one task at a time
- * @param fatal ends the broker; called with the reason, on the group's loop
+ * @param ids generates topic ids
+ * @param leadership notified of each role, term or leader change, on the event loop
+ * @param targetAssignment the intended controller voters
+ * @param worker writes the image to disk serially
+ * @param fatal stops the broker with the given reason; called on the event loop
  */
 public record MetadataPorts(
         ControllerSettings settings,
@@ -32,7 +31,7 @@ public record MetadataPorts(
         InstantSource wallClock,
         MonotonicClock clock,
         Consumer<RaftStatus> leadership,
-        WantedReplicas moves,
+        TargetAssignment targetAssignment,
         RetentionPorts retention,
         Executor worker,
         Consumer<String> fatal) {

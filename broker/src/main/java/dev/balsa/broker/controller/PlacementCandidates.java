@@ -9,8 +9,9 @@ import dev.balsa.raft.ReplicaId;
 import java.util.List;
 
 /**
- * The brokers that receive the replicas of new partitions. If too few are alive, brokers that are down fill the remaining places, as
- * long as the live ones form a majority: the partition is usable at once and reaches its replication factor when they return.
+ * The brokers that receive the replicas of new partitions. If too few are alive, brokers that are down get the
+ * remaining replicas, as long as the live ones form a majority: the partition is usable immediately and fully
+ * replicated when they return.
  *
  * @param live ordered by id
  * @param down each of these receives a replica of every new partition

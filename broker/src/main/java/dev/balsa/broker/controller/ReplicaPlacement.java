@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.TreeMap;
 
 /**
- * Chooses brokers for new partitions: whoever is the preferred leader of the fewest partitions leads, whoever holds the
- * fewest replicas follows; ties go around the ring of broker ids. A function of its inputs alone.
+ * Places new partitions deterministically. The broker with the fewest preferred leaderships leads, and those with the
+ * fewest replicas follow. Ties are broken in ring order of broker ids.
  */
 final class ReplicaPlacement {
     private static final class Load {
@@ -50,7 +50,7 @@ final class ReplicaPlacement {
     }
 
     /**
-     * Replicas of the next partition, the preferred leader first. Remembered, so that the one after it goes elsewhere.
+     * Returns the next partition's replicas, preferred leader first, and adds them to the brokers' load.
      *
      * @param replicationFactor at most the number of candidates
      */
@@ -67,7 +67,7 @@ final class ReplicaPlacement {
                 .sorted(followersFirst)
                 .limit(replicationFactor - 1L)
                 .toList());
-        // Followers take over in this order: one that always came first would get all that a dead broker has led.
+        // Followers take over in this order, so rotating spreads a failed broker's leaderships.
         Collections.rotate(chosen, leader.preferred);
         chosen.addFirst(leader);
         leader.preferred++;

@@ -1,18 +1,18 @@
 package dev.balsa.broker.controller;
 
 import dev.balsa.broker.metadata.BrokerRegistration;
-import dev.balsa.broker.metadata.FactCodec;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.ImageStore;
 import dev.balsa.broker.metadata.MetadataDelta;
-import dev.balsa.broker.metadata.MetadataFact;
-import dev.balsa.broker.metadata.MetadataFact.BrokerRegistered;
-import dev.balsa.broker.metadata.MetadataFact.DirectoriesFenced;
-import dev.balsa.broker.metadata.MetadataFact.FeatureLevelRaised;
-import dev.balsa.broker.metadata.MetadataFact.PartitionCreated;
-import dev.balsa.broker.metadata.MetadataFact.TopicCreated;
 import dev.balsa.broker.metadata.MetadataFormatException;
 import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecord.BrokerRegistered;
+import dev.balsa.broker.metadata.MetadataRecord.DirectoriesFenced;
+import dev.balsa.broker.metadata.MetadataRecord.FeatureLevelRaised;
+import dev.balsa.broker.metadata.MetadataRecord.PartitionCreated;
+import dev.balsa.broker.metadata.MetadataRecord.TopicCreated;
+import dev.balsa.broker.metadata.MetadataRecordCodec;
 import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.ReplicaTask;
@@ -41,8 +41,8 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Function;
 
 /**
- * The metadata image in the state store: one row a broker, topic and partition, holding the fact that made it, under the
- * metadata group's prefix; and this broker's replica tasks apart from it.
+ * Persists the metadata image in the state store, with one metadata record per broker, topic and partition. This
+ * broker's pending replica tasks are stored separately.
  */
 public final class StoredImage extends StoredState<MetadataImage> implements ImageStore {
     private static final GroupId GROUP = GroupId.METADATA;
@@ -56,7 +56,7 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
     private static final int FEATURE_LEVEL = 1;
     private static final int FENCED = 2;
 
-    /** Precedes the group in the keys of tasks. */
+    /** Key prefix of replica tasks. */
     private static final byte TASKS = 1;
 
     private final StateStore store;
@@ -65,7 +65,7 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
     /** Tasks since the last checkpoint. The event loop adds to them without taking the lock. */
     private final Map<GroupId, ReplicaTask> unsavedTasks = new ConcurrentSkipListMap<>();
 
-    /** @param self whose replicas' tasks are kept */
+    /** @param self only tasks for this replica id are stored */
     public StoredImage(StateStore store, SnapshotFiles snapshots, ReplicaId self) {
         super(store, snapshots, GROUP, MetadataImage.EMPTY);
         this.store = store;
@@ -79,12 +79,12 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
         if (before.featureLevel() != after.featureLevel()) {
             rows.write(
                     StateKeys.row(GROUP, CLUSTER, FEATURE_LEVEL),
-                    FactCodec.encode(new FeatureLevelRaised(after.featureLevel())));
+                    MetadataRecordCodec.encode(new FeatureLevelRaised(after.featureLevel())));
         }
         if (!before.fenced().equals(after.fenced())) {
             rows.write(
                     StateKeys.row(GROUP, CLUSTER, FENCED),
-                    FactCodec.encode(new DirectoriesFenced(List.copyOf(after.fenced()))));
+                    MetadataRecordCodec.encode(new DirectoriesFenced(List.copyOf(after.fenced()))));
         }
         diffTable(
                 before.brokers(),
@@ -111,7 +111,7 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
             NavigableMap<K, V> before,
             NavigableMap<K, V> after,
             Function<V, byte[]> key,
-            Function<V, MetadataFact> record,
+            Function<V, MetadataRecord> record,
             RowWriter rows) {
         List<K> changed = MapDiff.changedKeys(before, after);
         // Row keys are not map keys: a topic that is recreated under its name moves to another row.
@@ -119,7 +119,7 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
         changed.stream()
                 .map(after::get)
                 .filter(Objects::nonNull)
-                .forEach(value -> rows.write(key.apply(value), FactCodec.encode(record.apply(value))));
+                .forEach(value -> rows.write(key.apply(value), MetadataRecordCodec.encode(record.apply(value))));
     }
 
     /** Adds the replica tasks of a committed change to the next checkpoint. Does not block. */
@@ -145,22 +145,22 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
     @Override
     protected MetadataImage read(StateRows rows, long version) throws IOException {
         NavigableMap<Integer, BrokerRegistration> brokers = new TreeMap<>();
-        for (MetadataFact fact : facts(rows, BROKERS)) {
-            if (fact instanceof BrokerRegistered broker) {
+        for (MetadataRecord record : records(rows, BROKERS)) {
+            if (record instanceof BrokerRegistered broker) {
                 brokers.put(broker.registration().id(), broker.registration());
             }
         }
         NavigableMap<UUID, TopicCreated> created = new TreeMap<>();
         NavigableMap<UUID, List<PartitionImage>> placed = new TreeMap<>();
-        for (MetadataFact fact : facts(rows, TOPICS)) {
-            if (fact instanceof TopicCreated topic) {
+        for (MetadataRecord record : records(rows, TOPICS)) {
+            if (record instanceof TopicCreated topic) {
                 created.put(topic.topicId(), topic);
                 placed.put(topic.topicId(), new ArrayList<>());
             }
         }
         NavigableMap<GroupId, PartitionAssignment> partitions = new TreeMap<>();
-        for (MetadataFact fact : facts(rows, PARTITIONS)) {
-            if (fact instanceof PartitionCreated partition) {
+        for (MetadataRecord record : records(rows, PARTITIONS)) {
+            if (record instanceof PartitionCreated partition) {
                 TopicCreated topic = created.get(partition.topicId());
                 List<PartitionImage> siblings = placed.get(partition.topicId());
                 if (topic == null || siblings == null) {
@@ -187,7 +187,7 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
             names.put(id, topic.name());
         });
         MetadataImage cluster = new ImageBuilder(MetadataImage.EMPTY)
-                .applyAll(facts(rows, CLUSTER))
+                .applyAll(records(rows, CLUSTER))
                 .image();
         return new MetadataImage(
                 version,
@@ -201,16 +201,16 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
                 cluster.fenced());
     }
 
-    private static List<MetadataFact> facts(StateRows rows, byte table) throws IOException {
-        List<MetadataFact> facts = new ArrayList<>();
+    private static List<MetadataRecord> records(StateRows rows, byte table) throws IOException {
+        List<MetadataRecord> records = new ArrayList<>();
         rows.scan(Family.META, StateKeys.table(GROUP, table), (key, value) -> {
             try {
-                facts.add(FactCodec.decode(ByteBuffer.wrap(value)));
+                records.add(MetadataRecordCodec.decode(ByteBuffer.wrap(value)));
             } catch (MetadataFormatException e) {
                 throw new IOException("the state database holds an unreadable row: " + e.getMessage(), e);
             }
         });
-        return facts;
+        return records;
     }
 
     private static long counter(StateRows rows, int number, long otherwise) throws IOException {

@@ -12,57 +12,58 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Checks what people ask of a topic's options. Everything that is refused is {@code INVALID_CONFIG}; nothing is ignored. */
+/** Validates topic configurations. Unknown options and invalid values fail with {@code INVALID_CONFIG}. */
 final class TopicOptions {
-    /** Longer texts are nobody's typing error, and comparing them takes time. */
+    /** Longer names are not typos, and their edit distance is expensive to compute. */
     private static final int MAX_SUGGESTED_LENGTH = 64;
 
     private TopicOptions() {}
 
-    /** The options in the form they are kept in. */
+    /** Validates the options and returns them in canonical form. */
     static SortedMap<String, String> check(Map<String, String> configs) throws FailureException {
         SortedMap<String, String> checked = new TreeMap<>();
-        // In order, so that the same request is always refused for the same reason.
+        // Sorted, so that the same request always fails with the same error.
         for (Map.Entry<String, String> config : new TreeMap<>(configs).entrySet()) {
-            TopicOption option = known(config.getKey());
+            TopicOption option = requireOption(config.getKey());
             try {
                 checked.put(option.key(), Long.toString(option.parse(config.getValue())));
             } catch (IllegalArgumentException e) {
-                throw refused(option.key() + ": " + e.getMessage());
+                throw invalid(option.key() + ": " + e.getMessage());
             }
         }
         return checked;
     }
 
-    /** What is set after a change. */
-    static SortedMap<String, String> changed(Map<String, String> present, Map<String, String> set, List<String> reset)
+    /** Returns the configuration after applying the changes. */
+    static SortedMap<String, String> alter(Map<String, String> current, Map<String, String> set, List<String> reset)
             throws FailureException {
-        SortedMap<String, String> after = new TreeMap<>(present);
+        SortedMap<String, String> after = new TreeMap<>(current);
         for (String key : reset) {
-            String known = known(key).key();
-            if (set.containsKey(known)) {
-                throw refused(known + " is to be set and to be deleted at once; ask for one of the two");
+            String name = requireOption(key).key();
+            if (set.containsKey(name)) {
+                throw invalid(name + " cannot be both set and deleted in one request");
             }
-            after.remove(known);
+            after.remove(name);
         }
         after.putAll(check(set));
         return after;
     }
 
-    private static TopicOption known(String key) throws FailureException {
+    private static TopicOption requireOption(String key) throws FailureException {
         TopicOption option = TopicOption.of(key).orElse(null);
         if (option == null) {
-            Optional<String> close = key.length() > MAX_SUGGESTED_LENGTH
+            Optional<String> suggestion = key.length() > MAX_SUGGESTED_LENGTH
                     ? Optional.empty()
                     : Suggestion.closest(key, TopicOption.keys());
-            throw refused("unknown topic option " + TopicName.quoted(key) + "; "
-                    + close.map(meant -> "did you mean " + meant + "?")
-                            .orElse("there are " + String.join(", ", TopicOption.keys())));
+            throw invalid("unknown topic option " + TopicName.quoted(key) + "; "
+                    + suggestion
+                            .map(name -> "did you mean " + name + "?")
+                            .orElse("valid options are " + String.join(", ", TopicOption.keys())));
         }
         return option;
     }
 
-    private static FailureException refused(String message) {
+    private static FailureException invalid(String message) {
         return Failure.of(ErrorReason.INVALID_CONFIG, message).toException();
     }
 }

@@ -7,7 +7,7 @@ import dev.balsa.raft.ReplicaId;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What is allowed but may surprise whoever creates a topic. */
+/** Produces warnings about valid but risky settings of a new topic. */
 final class TopicWarnings {
     private TopicWarnings() {}
 

@@ -1,6 +1,6 @@
 /**
- * The metadata group: every broker applies its log here, and the one that leads it decides, by evaluating commands into
- * facts. It must not know partitions' data, gRPC services or how brokers reach each other.
+ * The metadata state machine. Every broker replays the metadata log; the leader acts as controller and turns commands
+ * into records. Does not depend on partition data, gRPC services or the peer transport.
  */
 @NullMarked
 package dev.balsa.broker.controller;

@@ -2,7 +2,7 @@ package dev.balsa.broker.disk;
 
 import dev.balsa.log.LogDirectories;
 import dev.balsa.log.PartitionLog;
-import dev.balsa.log.segment.DamagedRange;
+import dev.balsa.log.segment.CorruptRange;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.runtime.MonotonicClock;
@@ -20,13 +20,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Puts the bytes of other replicas into the place of those that cannot be read here. One range after the other, on a worker that may
- * block; a range that nobody can give is asked for again and again, and waits unserved until the broker that has it is back.
+ * Overwrites corrupt log ranges with entries from other replicas, one range at a time on a worker thread. A range that
+ * no peer can supply stays unavailable and is retried indefinitely.
  */
 public final class RangeRepair {
     private static final Logger LOG = LoggerFactory.getLogger(RangeRepair.class);
-    private static final long TRY_AGAIN_NANOS = TimeUnit.SECONDS.toNanos(2);
-    private static final long SAY_AGAIN_NANOS = TimeUnit.SECONDS.toNanos(60);
+    private static final long RETRY_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(2);
+    private static final long WARNING_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(60);
 
     private final LogDirectories store;
     private final Function<GroupId, List<Integer>> peers;
@@ -37,8 +37,8 @@ public final class RangeRepair {
     private final AtomicBoolean running = new AtomicBoolean();
     private final AtomicLong repaired = new AtomicLong();
     private volatile long nextNanos;
-    /** When it was last said of a log that nobody gives what it lacks. Worker only. */
-    private final Map<GroupId, Long> said = new HashMap<>();
+    /** Rate-limits warnings per log. Worker thread only. */
+    private final Map<GroupId, Long> lastWarningNanos = new HashMap<>();
 
     /** @param peers ids of the other brokers that may have a group's log */
     public RangeRepair(
@@ -55,19 +55,19 @@ public final class RangeRepair {
         this.nextNanos = clock.nanos();
     }
 
-    /** Ranges repaired so far. Any thread. */
+    /** Returns the number of ranges repaired since startup. Thread-safe. */
     public long repaired() {
         return repaired.get();
     }
 
-    /** Begins with what is damaged, unless that is under way. To be called often; one thread. */
-    public void look(List<DamagedRange> damage) {
-        if (!damage.isEmpty() && clock.nanos() - nextNanos >= 0 && running.compareAndSet(false, true)) {
+    /** Starts a repair pass if one is needed and none is running. Call it periodically, from one thread. */
+    public void poll(List<CorruptRange> corruptRanges) {
+        if (!corruptRanges.isEmpty() && clock.nanos() - nextNanos >= 0 && running.compareAndSet(false, true)) {
             worker.execute(() -> {
                 try {
-                    store.damagedLogs().forEach(this::repair);
+                    store.corruptLogs().forEach(this::repair);
                 } finally {
-                    nextNanos = clock.nanos() + TRY_AGAIN_NANOS;
+                    nextNanos = clock.nanos() + RETRY_INTERVAL_NANOS;
                     running.set(false);
                 }
             });
@@ -75,39 +75,39 @@ public final class RangeRepair {
     }
 
     private void repair(PartitionLog log) {
-        List<DamagedRange> left = log.upkeep().damage();
+        List<CorruptRange> remaining = log.maintenance().corruption();
         while (true) {
-            DamagedRange first = firstWithEntries(left);
+            CorruptRange first = firstWithEntries(remaining);
             if (first == null) {
                 return;
             }
-            List<DamagedRange> after = repaired(log, first);
+            List<CorruptRange> after = repairRange(log, first);
             if (after == null) {
                 return;
             }
-            left = after;
+            remaining = after;
         }
     }
 
-    /** What is only a header the store repairs by itself. */
-    private static @Nullable DamagedRange firstWithEntries(List<DamagedRange> ranges) {
+    /** Skips header-only ranges, which the log store repairs itself. */
+    private static @Nullable CorruptRange firstWithEntries(List<CorruptRange> ranges) {
         return ranges.stream()
                 .filter(range -> range.lastIndex() >= range.firstIndex())
                 .findFirst()
                 .orElse(null);
     }
 
-    /** What is damaged still; null if nobody gave anything. */
-    private @Nullable List<DamagedRange> repaired(PartitionLog log, DamagedRange range) {
+    /** Returns the remaining corrupt ranges, or null if no peer supplied entries. */
+    private @Nullable List<CorruptRange> repairRange(PartitionLog log, CorruptRange range) {
         GroupId group = log.descriptor().group();
-        StringBuilder refusals = new StringBuilder();
+        StringBuilder errors = new StringBuilder();
         for (int broker : peers.apply(group)) {
             try {
                 List<Entry> read = entries.read(broker, group, range.firstIndex(), range.lastIndex());
-                List<DamagedRange> left = log.upkeep().repair(read);
+                List<CorruptRange> remaining = log.maintenance().repair(read);
                 long lastIndex = read.getLast().index();
                 LOG.info(
-                        "{}: entries {} to {} were written again with the bytes of broker {}",
+                        "{}: repaired entries {} to {} from broker {}",
                         range.file(),
                         range.firstIndex(),
                         lastIndex,
@@ -115,26 +115,27 @@ public final class RangeRepair {
                 if (lastIndex == range.lastIndex()) {
                     repaired.incrementAndGet();
                 }
-                return left;
+                return remaining;
             } catch (IOException | IllegalArgumentException e) {
-                refusals.append("; broker ").append(broker).append(": ").append(e.getMessage());
+                errors.append("; broker ").append(broker).append(": ").append(e.getMessage());
             }
         }
-        sayThatItWaits(group, range, refusals.toString());
+        warnUnrepaired(group, range, errors.toString());
         return null;
     }
 
-    private void sayThatItWaits(GroupId group, DamagedRange range, String refusals) {
-        Long before = said.get(group);
+    private void warnUnrepaired(GroupId group, CorruptRange range, String errors) {
+        Long before = lastWarningNanos.get(group);
         long nowNanos = clock.nanos();
-        if (before == null || nowNanos - before >= SAY_AGAIN_NANOS) {
-            said.put(group, nowNanos);
+        if (before == null || nowNanos - before >= WARNING_INTERVAL_NANOS) {
+            lastWarningNanos.put(group, nowNanos);
             LOG.warn(
-                    "{}: nobody gives entries {} to {}; they are not served here until a broker that has them is up{}",
+                    "{}: no replica could supply entries {} to {}; they are unavailable here until a broker "
+                            + "that has them is up{}",
                     range.file(),
                     range.firstIndex(),
                     range.lastIndex(),
-                    refusals);
+                    errors);
         }
     }
 }

@@ -1,6 +1,6 @@
 /**
- * What befalls the disk while the broker runs: room that ends, ranges that cannot be read. Watches, reports, and has damage repaired
- * with other brokers' bytes. Decides nothing about logs; what a replica may do with such a disk is for {@code raft}.
+ * Monitors and reports full disks and corruption, and repairs corrupt ranges from other replicas. The {@code raft}
+ * module decides how a replica behaves on a degraded disk.
  */
 @NullMarked
 package dev.balsa.broker.disk;

@@ -4,8 +4,8 @@ import dev.balsa.proto.v1.Reason;
 import io.grpc.Status;
 
 /**
- * The error registry: every reason of the wire contract with its gRPC code, whether the same call may be tried again (here or
- * elsewhere), and whether it says by itself that a write did not happen. {@link Failure} may weaken the last one, never strengthen it.
+ * The error codes of the wire protocol. Each has a gRPC status, is retriable or not, and may guarantee that nothing was
+ * written. A {@link Failure} can drop that guarantee but never add it.
  */
 public enum ErrorReason {
     NOT_LEADER(Reason.REASON_NOT_LEADER, Status.Code.FAILED_PRECONDITION, Retry.YES, Write.NOT_WRITTEN),
@@ -94,7 +94,7 @@ public enum ErrorReason {
         this.write = write;
     }
 
-    /** The value in the wire contract; its name is this one's with the prefix {@code REASON_}. */
+    /** Returns the protobuf constant, which has the same name prefixed with {@code REASON_}. */
     public Reason wire() {
         return wire;
     }
@@ -103,12 +103,12 @@ public enum ErrorReason {
         return code;
     }
 
-    /** Whether trying again, perhaps at another broker, may succeed without the caller changing anything. */
+    /** Whether retrying the same request, possibly on another broker, may succeed. */
     public boolean isRetriable() {
         return retry == Retry.YES;
     }
 
-    /** Whether a write that ends with this was certainly not made, now or later. */
+    /** Whether the failed write is guaranteed never to take effect. */
     public boolean isDefinite() {
         return write == Write.NOT_WRITTEN;
     }

@@ -6,14 +6,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One failed call or one failed part of a call.
+ * The error of a request or of one of its parts.
  *
- * @param message what happened and what to do next; may be shown to people, so foreign text in it must be escaped
- * @param definitelyNotWritten true only if this very write did not happen and never will. An earlier try of the same batch is
- *     another write: what has become of that only its sender can know
- * @param leader where to go instead, null if that is not the point
- * @param retryAfterMs 0 for no advice
- * @param metadata further facts for programs, for example the valid offsets
+ * @param message the cause and a remedy; shown to users, so untrusted text must be escaped
+ * @param definitelyNotWritten true only if this attempt will never take effect; implies nothing about earlier attempts
+ *     with the same batch
+ * @param leader a redirect hint, or null
+ * @param retryAfterMs the suggested backoff, or 0
+ * @param metadata machine-readable details, such as the valid offset range
  */
 public record Failure(
         ErrorReason reason,
@@ -47,7 +47,7 @@ public record Failure(
         return new Failure(reason, message, definitelyNotWritten, leader, retryAfterMs, more);
     }
 
-    /** The same failure where something that it answers, or an earlier try of it, may have been written. */
+    /** Returns a copy without the guarantee that nothing was written, by this attempt or an earlier one. */
     public Failure withOutcomeUnknown() {
         return new Failure(reason, message, false, leader, retryAfterMs, metadata);
     }

@@ -1,10 +1,10 @@
 package dev.balsa.broker.error;
 
-/** Carries a {@link Failure} out of a method. Expected, so without a stack trace. */
+/** Wraps a {@link Failure}. Has no stack trace, because it signals an expected error. */
 public class FailureException extends Exception {
     private static final long serialVersionUID = 1L;
 
-    @SuppressWarnings("serial") // Never serialised: it is turned into a status before it leaves the process.
+    @SuppressWarnings("serial") // Never serialized; converted to a gRPC status instead.
     private final Failure failure;
 
     public FailureException(Failure failure) {

@@ -1,11 +1,11 @@
 package dev.balsa.broker.error;
 
 /**
- * Where a leader is, as far as this broker knows.
+ * A leader hint, which may be stale.
  *
  * @param leaderId broker id, -1 when unknown
- * @param endpoint host:port of its listener for clients, empty when unknown
- * @param leaderEpoch the Raft term it leads in, 0 when unknown
+ * @param endpoint host:port of its client listener, empty when unknown
+ * @param leaderEpoch its Raft term, 0 when unknown
  */
 public record LeaderAddress(int leaderId, String endpoint, int leaderEpoch) {
     public static final int UNKNOWN_ID = -1;

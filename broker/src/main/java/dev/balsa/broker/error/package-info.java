@@ -1,6 +1,6 @@
 /**
- * What can go wrong as callers see it: one list of reasons with what each means, and the value that carries one of them. It
- * must not know services, partitions or the controller, which all speak of their failures in these words.
+ * Client-visible error codes and the types that carry them. Services, partitions and the controller depend on this
+ * package, never the reverse.
  */
 @NullMarked
 package dev.balsa.broker.error;

@@ -15,34 +15,34 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What is wrong at the moment. Every fault has a lease and heals itself when it is over, also if whoever injected it is gone. Any thread;
- * questions take no lock.
+ * The currently injected faults. Each heals when its lease expires, even if the injecting client is gone. Thread-safe;
+ * fault checks are lock-free.
  */
 public final class ActiveFaults implements AutoCloseable {
     public static final long MAX_LEASE_MS = 3_600_000;
 
     private static final int MAX_ACTIVE = 100;
-    /** For the answer to leave before the process ends. */
+    /** Allows the response to be sent before the process exits. */
     private static final long KILL_DELAY_MS = 100;
 
     private static final Logger LOG = LoggerFactory.getLogger(ActiveFaults.class);
 
     private final MonotonicClock clock;
     private final RandomGenerator random;
-    private final Runnable death;
+    private final Runnable halt;
     private final List<Lease> leases = new CopyOnWriteArrayList<>();
     private final List<Runnable> healListeners = new CopyOnWriteArrayList<>();
     private final ScheduledExecutorService scheduler;
     private long injected;
 
     /**
-     * @param random of what is dropped; used by several threads
-     * @param death ends the process at once
+     * @param random selects messages to drop; must be thread-safe
+     * @param halt terminates the process immediately
      */
-    public ActiveFaults(MonotonicClock clock, RandomGenerator random, Runnable death) {
+    public ActiveFaults(MonotonicClock clock, RandomGenerator random, Runnable halt) {
         this.clock = clock;
         this.random = random;
-        this.death = death;
+        this.halt = halt;
         this.scheduler = Executors.newSingleThreadScheduledExecutor(
                 Thread.ofPlatform().name("balsa-faults").daemon().factory());
     }
@@ -62,15 +62,15 @@ public final class ActiveFaults implements AutoCloseable {
         Lease lease = new Lease(++injected, fault, clock.nanos() + TimeUnit.MILLISECONDS.toNanos(leaseMs), clock);
         LOG.warn("FAULT {} INJECTED for {} ms: {}", lease.id(), leaseMs, fault);
         if (fault instanceof Fault.KillSelf) {
-            var _ = scheduler.schedule(death, KILL_DELAY_MS, TimeUnit.MILLISECONDS);
+            var _ = scheduler.schedule(halt, KILL_DELAY_MS, TimeUnit.MILLISECONDS);
             return lease;
         }
         leases.add(lease);
-        var _ = scheduler.schedule(() -> heal(lease, "its lease is over"), leaseMs, TimeUnit.MILLISECONDS);
+        var _ = scheduler.schedule(() -> heal(lease, "lease expired"), leaseMs, TimeUnit.MILLISECONDS);
         return lease;
     }
 
-    /** Heals those of these numbers that are active, or all if none is named; returns whom it healed. */
+    /** Heals and returns the active faults with these ids, or all faults if the set is empty. */
     public List<Lease> heal(Set<Long> ids) {
         List<Lease> healed = new ArrayList<>();
         for (Lease lease : leases) {
@@ -81,114 +81,114 @@ public final class ActiveFaults implements AutoCloseable {
         return healed;
     }
 
-    private boolean heal(Lease lease, String why) {
+    private boolean heal(Lease lease, String reason) {
         if (!leases.remove(lease)) {
             return false;
         }
-        LOG.warn("FAULT {} HEALED, {}, after {} strikes: {}", lease.id(), why, lease.strikes(), lease.fault());
+        LOG.warn("FAULT {} HEALED, {}, after {} hits: {}", lease.id(), reason, lease.hits(), lease.fault());
         lease.heal();
         healListeners.forEach(Runnable::run);
         return true;
     }
 
-    /** By id. */
+    /** Returns the active faults, ordered by id. */
     public List<Lease> active() {
         return List.copyOf(leases);
     }
 
-    /** Since the process began. */
+    /** Returns the number of faults injected since startup. */
     public synchronized long injectedTotal() {
         return injected;
     }
 
-    public long leftMs(Lease lease) {
+    public long remainingMs(Lease lease) {
         return Math.max(0, TimeUnit.NANOSECONDS.toMillis(lease.endNanos() - clock.nanos()));
     }
 
-    /** By the clock that leases end by. */
+    /** Reads the clock that leases use. */
     long nowNanos() {
         return clock.nanos();
     }
 
-    /** Run after a fault has healed, on the thread that healed it. */
-    void whenHealed(Runnable listener) {
+    /** The listener runs after each fault heals, on the healing thread. */
+    void addHealListener(Runnable listener) {
         healListeners.add(listener);
     }
 
     boolean isPaused() {
-        return strike(Fault.Pause.class) != null;
+        return trigger(Fault.Pause.class) != null;
     }
 
-    /** Draws lots, for each fault that concerns this way. */
-    boolean drops(int peer, Fault.Direction way) {
+    /** Decides randomly whether a matching fault drops the message. */
+    boolean drops(int peer, Fault.Direction direction) {
         for (Lease lease : leases) {
             if (lease.fault() instanceof Fault.DropMessages drop
-                    && drop.concerns(peer, way)
+                    && drop.appliesTo(peer, direction)
                     && random.nextInt(100) < drop.percent()) {
-                lease.struck();
+                lease.recordHit();
                 return true;
             }
         }
         return false;
     }
 
-    /** Of all faults together. */
+    /** Returns the sum of all delays that apply to the peer. */
     long messageDelayNanos(int peer) {
         long delayMs = 0;
         for (Lease lease : leases) {
-            if (lease.fault() instanceof Fault.DelayMessages delay && delay.concerns(peer)) {
-                lease.struck();
+            if (lease.fault() instanceof Fault.DelayMessages delay && delay.appliesTo(peer)) {
+                lease.recordHit();
                 delayMs += delay.delayMs();
             }
         }
         return TimeUnit.MILLISECONDS.toNanos(delayMs);
     }
 
-    /** Takes as long as a sync has to; returns whether it fails. */
+    /** Blocks for any injected fsync delay, then returns whether the fsync must fail. */
     boolean failsSync() {
         for (Lease lease : leases) {
             if (lease.fault() instanceof Fault.DelaySyncs slow) {
-                lease.struck();
+                lease.recordHit();
                 lease.awaitHealed(TimeUnit.MILLISECONDS.toNanos(slow.delayMs()));
             } else if (lease.fault() instanceof Fault.Pause) {
-                lease.struck();
+                lease.recordHit();
                 lease.awaitHealed(TimeUnit.MILLISECONDS.toNanos(MAX_LEASE_MS));
             }
         }
-        return strike(Fault.FailSyncs.class) != null;
+        return trigger(Fault.FailSyncs.class) != null;
     }
 
     boolean isDiskFull() {
-        return strike(Fault.FillDisk.class) != null;
+        return trigger(Fault.FillDisk.class) != null;
     }
 
     long clockOffsetMs() {
         long offsetMs = 0;
         for (Lease lease : leases) {
             if (lease.fault() instanceof Fault.OffsetClock clockFault) {
-                lease.struck();
+                lease.recordHit();
                 offsetMs += clockFault.offsetMs();
             }
         }
         return offsetMs;
     }
 
-    private @Nullable Lease strike(Class<? extends Fault> kind) {
+    private @Nullable Lease trigger(Class<? extends Fault> kind) {
         for (Lease lease : leases) {
             if (kind.isInstance(lease.fault())) {
-                lease.struck();
+                lease.recordHit();
                 return lease;
             }
         }
         return null;
     }
 
-    /** A wall clock that is off while a fault says so. */
-    public InstantSource clock(InstantSource machine) {
-        return () -> machine.instant().plusMillis(clockOffsetMs());
+    /** Wraps a wall clock to apply injected skew. */
+    public InstantSource clock(InstantSource systemClock) {
+        return () -> systemClock.instant().plusMillis(clockOffsetMs());
     }
 
-    /** Periodic work, which rests while the broker is paused. */
+    /** Wraps a periodic task to be skipped while the broker is paused. */
     public Runnable unlessPaused(Runnable work) {
         return () -> {
             if (!isPaused()) {
@@ -197,7 +197,6 @@ public final class ActiveFaults implements AutoCloseable {
         };
     }
 
-    /** For work that has to wait for its time. */
     void schedule(Runnable task, long delayNanos) {
         var _ = scheduler.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
     }
@@ -206,7 +205,7 @@ public final class ActiveFaults implements AutoCloseable {
         return scheduler.isShutdown();
     }
 
-    /** Heals everything, so that nobody waits for it. */
+    /** Heals all faults, releasing any blocked threads. */
     @Override
     public void close() {
         heal(Set.of());

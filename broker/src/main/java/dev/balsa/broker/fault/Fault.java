@@ -2,7 +2,7 @@ package dev.balsa.broker.fault;
 
 import java.util.Set;
 
-/** Something that is wrong with a broker for a while. */
+/** A temporary fault that can be injected into a broker. */
 public sealed interface Fault {
     enum Direction {
         BOTH,
@@ -15,7 +15,7 @@ public sealed interface Fault {
     }
 
     /**
-     * Messages of replicas are lost.
+     * Drops Raft messages.
      *
      * @param peers empty for all
      * @param percent 1 to 100
@@ -23,16 +23,16 @@ public sealed interface Fault {
     record DropMessages(Set<Integer> peers, int percent, Direction direction) implements Fault {
         public DropMessages {
             peers = Set.copyOf(peers);
-            within("percent", percent, 1, 100);
+            checkRange("percent", percent, 1, 100);
         }
 
-        boolean concerns(int peer, Direction way) {
-            return direction.includes(way) && (peers.isEmpty() || peers.contains(peer));
+        boolean appliesTo(int peer, Direction messageDirection) {
+            return direction.includes(messageDirection) && (peers.isEmpty() || peers.contains(peer));
         }
     }
 
     /**
-     * Messages of replicas leave later.
+     * Delays outgoing Raft messages.
      *
      * @param peers empty for all
      * @param delayMs 1 to 60,000
@@ -40,10 +40,10 @@ public sealed interface Fault {
     record DelayMessages(Set<Integer> peers, int delayMs) implements Fault {
         public DelayMessages {
             peers = Set.copyOf(peers);
-            within("delay_ms", delayMs, 1, MAX_DELAY_MS);
+            checkRange("delay_ms", delayMs, 1, MAX_DELAY_MS);
         }
 
-        boolean concerns(int peer) {
+        boolean appliesTo(int peer) {
             return peers.isEmpty() || peers.contains(peer);
         }
     }
@@ -51,32 +51,32 @@ public sealed interface Fault {
     /** @param delayMs 1 to 60,000 */
     record DelaySyncs(int delayMs) implements Fault {
         public DelaySyncs {
-            within("delay_ms", delayMs, 1, MAX_DELAY_MS);
+            checkRange("delay_ms", delayMs, 1, MAX_DELAY_MS);
         }
     }
 
     record FailSyncs() implements Fault {}
 
-    /** Files do not grow. */
+    /** Fails every write that would extend a file. */
     record FillDisk() implements Fault {}
 
-    /** Nothing is taken, sent or synced. */
+    /** Suspends receiving, sending and fsync. */
     record Pause() implements Fault {}
 
-    /** @param offsetMs of the wall clock, at most ten years to either side */
+    /** Skews the wall clock by up to ten years in either direction. */
     record OffsetClock(long offsetMs) implements Fault {
         public OffsetClock {
-            within("offset_ms", offsetMs, -MAX_OFFSET_MS, MAX_OFFSET_MS);
+            checkRange("offset_ms", offsetMs, -MAX_OFFSET_MS, MAX_OFFSET_MS);
         }
     }
 
-    /** The process ends. */
+    /** Halts the process. */
     record KillSelf() implements Fault {}
 
     int MAX_DELAY_MS = 60_000;
     long MAX_OFFSET_MS = 315_360_000_000L;
 
-    private static void within(String name, long value, long min, long max) {
+    private static void checkRange(String name, long value, long min, long max) {
         if (value < min || value > max) {
             throw new IllegalArgumentException(name + " is " + value + "; allowed: " + min + " to " + max);
         }

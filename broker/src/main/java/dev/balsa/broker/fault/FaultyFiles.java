@@ -9,7 +9,7 @@ import java.io.SyncFailedException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
-/** A disk that is slow, full or failing while a fault says so. */
+/** File I/O that simulates a slow, full or failing disk while such a fault is active. */
 public final class FaultyFiles extends ForwardingFileIo {
     private final ActiveFaults faults;
 
@@ -25,11 +25,11 @@ public final class FaultyFiles extends ForwardingFileIo {
     }
 
     @Override
-    protected FileHandle inFrontOf(Path path, FileHandle file) {
+    protected FileHandle wrap(Path path, FileHandle file) {
         return new ForwardingFileHandle(file) {
             @Override
             public void write(ByteBuffer source, long position) throws IOException {
-                // The size is asked for only while it matters: it is a system call.
+                // Check the fault first, because size() is a system call.
                 if (faults.isDiskFull() && position + source.remaining() > size()) {
                     throw new IOException("No space left on device, injected as a fault");
                 }

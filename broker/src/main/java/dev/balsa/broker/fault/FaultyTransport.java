@@ -12,16 +12,16 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way to other brokers with its losses and delays, in both directions. What it drops it reports as a transport does that has lost a
- * connection. What it delays keeps its order, also when the delay ends before the messages are due.
+ * A peer transport that applies injected message loss and delay. Reports drops like a lost connection. Delayed messages
+ * stay in order, even if the fault heals before they are due.
  */
 public final class FaultyTransport implements PeerTransport {
-    /** Lists of messages that wait for one peer; more are dropped. */
-    private static final int MAX_WAITING = 10_000;
+    /** Per peer; further batches are dropped. */
+    private static final int MAX_QUEUED_BATCHES = 10_000;
 
     private final PeerTransport network;
     private final ActiveFaults faults;
-    private final Map<Integer, Delayed> delayed = new ConcurrentHashMap<>();
+    private final Map<Integer, PeerQueue> delayed = new ConcurrentHashMap<>();
     private volatile @Nullable PeerListener listener;
 
     public FaultyTransport(PeerTransport network, ActiveFaults faults) {
@@ -29,14 +29,14 @@ public final class FaultyTransport implements PeerTransport {
         this.faults = faults;
     }
 
-    private record Due(long atNanos, List<GroupMessage> messages) {}
+    private record DelayedBatch(long atNanos, List<GroupMessage> messages) {}
 
-    /** What waits for one peer. */
-    private final class Delayed {
+    /** The delayed messages for one peer. */
+    private final class PeerQueue {
         private final int peer;
-        private final Deque<Due> waiting = new ArrayDeque<>();
+        private final Deque<DelayedBatch> waiting = new ArrayDeque<>();
 
-        Delayed(int peer) {
+        PeerQueue(int peer) {
             this.peer = peer;
         }
 
@@ -45,13 +45,13 @@ public final class FaultyTransport implements PeerTransport {
                 network.send(peer, messages);
                 return true;
             }
-            if (waiting.size() >= MAX_WAITING) {
+            if (waiting.size() >= MAX_QUEUED_BATCHES) {
                 return false;
             }
             long dueNanos = faults.nowNanos() + delayNanos;
-            Due last = waiting.peekLast();
-            // Never overtakes.
-            waiting.add(new Due(last == null ? dueNanos : Math.max(dueNanos, last.atNanos()), messages));
+            DelayedBatch last = waiting.peekLast();
+            // Preserve FIFO order.
+            waiting.add(new DelayedBatch(last == null ? dueNanos : Math.max(dueNanos, last.atNanos()), messages));
             if (waiting.size() == 1) {
                 schedule();
             }
@@ -59,14 +59,14 @@ public final class FaultyTransport implements PeerTransport {
         }
 
         private void schedule() {
-            Due first = waiting.peekFirst();
+            DelayedBatch first = waiting.peekFirst();
             if (first != null && !faults.isClosed()) {
                 faults.schedule(this::release, Math.max(0, first.atNanos() - faults.nowNanos()));
             }
         }
 
         private synchronized void release() {
-            for (Due first = waiting.peekFirst();
+            for (DelayedBatch first = waiting.peekFirst();
                     first != null && first.atNanos() - faults.nowNanos() <= 0;
                     first = waiting.peekFirst()) {
                 waiting.removeFirst();
@@ -78,61 +78,61 @@ public final class FaultyTransport implements PeerTransport {
 
     @Override
     public void send(int brokerId, List<GroupMessage> messages) {
-        List<GroupMessage> kept = kept(messages, brokerId, Fault.Direction.OUT);
-        boolean isTaken = kept.isEmpty()
-                || delayed.computeIfAbsent(brokerId, Delayed::new).send(kept, faults.messageDelayNanos(brokerId));
-        if (!isTaken || kept.size() < messages.size()) {
-            lost(brokerId);
+        List<GroupMessage> kept = applyDrops(messages, brokerId, Fault.Direction.OUT);
+        boolean isAccepted = kept.isEmpty()
+                || delayed.computeIfAbsent(brokerId, PeerQueue::new).send(kept, faults.messageDelayNanos(brokerId));
+        if (!isAccepted || kept.size() < messages.size()) {
+            reportDrop(brokerId);
         }
     }
 
-    private List<GroupMessage> kept(List<GroupMessage> messages, int peer, Fault.Direction way) {
+    private List<GroupMessage> applyDrops(List<GroupMessage> messages, int peer, Fault.Direction direction) {
         if (faults.isPaused()) {
             return List.of();
         }
         List<GroupMessage> kept = new ArrayList<>(messages.size());
         for (GroupMessage message : messages) {
-            if (!faults.drops(peer, way)) {
+            if (!faults.drops(peer, direction)) {
                 kept.add(message);
             }
         }
         return kept;
     }
 
-    private void lost(int peer) {
-        PeerListener hears = listener;
-        if (hears != null) {
-            hears.unreachable(peer);
+    private void reportDrop(int peer) {
+        PeerListener current = listener;
+        if (current != null) {
+            current.onUnreachable(peer);
         }
     }
 
-    /** What stands in front of whoever hears of messages. */
-    public PeerListener inFrontOf(PeerListener host) {
+    /** Wraps the listener so that faults also apply to inbound messages. */
+    public PeerListener wrap(PeerListener host) {
         listener = host;
         return new PeerListener() {
             @Override
-            public void received(List<GroupMessage> messages) {
-                received(messages, () -> {});
+            public void onMessages(List<GroupMessage> messages) {
+                onMessages(messages, () -> {});
             }
 
             @Override
-            public void received(List<GroupMessage> messages, Runnable taken) {
+            public void onMessages(List<GroupMessage> messages, Runnable onConsumed) {
                 if (messages.isEmpty()) {
-                    host.received(messages, taken);
+                    host.onMessages(messages, onConsumed);
                     return;
                 }
                 int peer = messages.getFirst().from().brokerId();
-                host.received(kept(messages, peer, Fault.Direction.IN), taken);
+                host.onMessages(applyDrops(messages, peer, Fault.Direction.IN), onConsumed);
             }
 
             @Override
-            public void unreachable(int brokerId) {
-                host.unreachable(brokerId);
+            public void onUnreachable(int brokerId) {
+                host.onUnreachable(brokerId);
             }
 
             @Override
-            public void refused(int brokerId) {
-                host.refused(brokerId);
+            public void onConnectionRefused(int brokerId) {
+                host.onConnectionRefused(brokerId);
             }
         };
     }

@@ -5,16 +5,16 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 
-/** A fault from its beginning to its end. */
+/** An injected fault and its expiry time. */
 public final class Lease {
     private final long id;
     private final Fault fault;
     private final long endNanos;
     private final MonotonicClock clock;
     private final CountDownLatch healed = new CountDownLatch(1);
-    private final LongAdder strikes = new LongAdder();
+    private final LongAdder hits = new LongAdder();
 
-    /** @param endNanos by this clock */
+    /** @param endNanos the expiry time on {@code clock} */
     Lease(long id, Fault fault, long endNanos, MonotonicClock clock) {
         this.id = id;
         this.fault = fault;
@@ -34,20 +34,23 @@ public final class Lease {
         return endNanos;
     }
 
-    /** How often it has struck: messages, syncs, writes. */
-    public long strikes() {
-        return strikes.sum();
+    /** Returns the number of messages, fsyncs and writes that the fault affected. */
+    public long hits() {
+        return hits.sum();
     }
 
-    void struck() {
-        strikes.increment();
+    void recordHit() {
+        hits.increment();
     }
 
     void heal() {
         healed.countDown();
     }
 
-    /** Waits until this has healed, or so long. Never gives up for an interrupt: it would close the file it is called for. */
+    /**
+     * Waits until the fault heals or the timeout elapses. Uninterruptible, since an interrupt would close the caller's
+     * file channel.
+     */
     void awaitHealed(long waitNanos) {
         boolean isInterrupted = false;
         long untilNanos = clock.nanos() + waitNanos;

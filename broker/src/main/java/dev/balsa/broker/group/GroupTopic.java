@@ -2,7 +2,7 @@ package dev.balsa.broker.group;
 
 import java.nio.charset.StandardCharsets;
 
-/** The internal topic that keeps the groups: its name, and which of its partitions keeps which group. */
+/** The internal topic that stores consumer groups, and the mapping of groups to its partitions. */
 public final class GroupTopic {
     public static final String NAME = "__groups";
 
@@ -12,8 +12,8 @@ public final class GroupTopic {
     private GroupTopic() {}
 
     /**
-     * The partition of a group: 64-bit FNV-1a over the UTF-8 bytes of its name, modulo the number of partitions, as an unsigned
-     * number. Never to be changed, nor the number of partitions of a topic that has groups: both move every group.
+     * Returns the unsigned 64-bit FNV-1a hash of the group's UTF-8 name, modulo the partition count. Neither may ever
+     * change, because existing groups would map to other partitions.
      */
     public static int partitionOf(String group, int partitions) {
         long hash = FNV_OFFSET;

@@ -12,7 +12,7 @@ import dev.balsa.proto.v1.RecordList;
 import dev.balsa.wire.record.BatchRecord;
 import dev.balsa.wire.record.ProducerStamp;
 import dev.balsa.wire.record.RecordBatchBuilder;
-import dev.balsa.wire.transport.OwnBytes;
+import dev.balsa.wire.transport.ByteStrings;
 import java.nio.ByteBuffer;
 import java.time.InstantSource;
 import java.util.List;
@@ -31,7 +31,7 @@ final class BatchEncoder {
     /** @throws FailureException if the payload is missing, invalid or too large */
     ByteBuffer batch(PartitionWrite write, int maxBatchBytes) throws FailureException {
         return switch (write.getPayloadCase()) {
-            case ENCODED_BATCH -> OwnBytes.inPlace(write.getEncodedBatch());
+            case ENCODED_BATCH -> ByteStrings.view(write.getEncodedBatch());
             case RECORDS -> encode(write.getRecords(), maxBatchBytes);
             case PAYLOAD_NOT_SET ->
                 throw invalid(ErrorReason.INVALID_REQUEST, "a write carries neither records nor an encoded batch");

@@ -6,7 +6,7 @@ import dev.balsa.broker.grpc.limits.ConnectionLimiter;
 import dev.balsa.broker.transport.EventLoops;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
-import dev.balsa.wire.transport.WholeFrameReads;
+import dev.balsa.wire.transport.FrameAlignedAllocator;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallExecutorSupplier;
@@ -70,7 +70,8 @@ public final class ClientListeners {
                     return listener;
                 })
                 .withChildOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WRITE_BYTES)
-                .withChildOption(ChannelOption.RECVBUF_ALLOCATOR, WholeFrameReads.fromClients(MAX_FRAMES_PER_READ))
+                .withChildOption(
+                        ChannelOption.RECVBUF_ALLOCATOR, FrameAlignedAllocator.fromClients(MAX_FRAMES_PER_READ))
                 .addTransportFilter(limiter.filter())
                 .addStreamTracerFactory(connections.tracers())
                 .intercept(new CallLimiter(HotCallsOnEventLoop.HOT, Set.of(ProduceServiceGrpc.SERVICE_NAME)))

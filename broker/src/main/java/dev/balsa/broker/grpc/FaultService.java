@@ -88,8 +88,8 @@ public final class FaultService extends FaultServiceGrpc.FaultServiceImplBase {
         return ActiveFault.newBuilder()
                 .setId(lease.id())
                 .setFault(FaultMessages.message(lease.fault()))
-                .setLeftMs(enabled.leftMs(lease))
-                .setStrikes(lease.strikes())
+                .setLeftMs(enabled.remainingMs(lease))
+                .setStrikes(lease.hits())
                 .build();
     }
 }

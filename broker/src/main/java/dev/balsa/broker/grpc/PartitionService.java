@@ -58,7 +58,7 @@ final class PartitionService extends PartitionServiceGrpc.PartitionServiceImplBa
             ReassignPartitionRequest request, StreamObserver<ReassignPartitionResponse> observer) {
         GrpcCall.serve(observer, forwarder, PartitionServiceGrpc.getReassignPartitionMethod(), request, call -> {
             identity.checkCluster(request.getClusterId());
-            var command = new ControllerCommand.MovePartition(
+            var command = new ControllerCommand.ReassignPartition(
                     request.getTarget().getTopic(),
                     request.getTarget().getPartition(),
                     request.getReplicasList(),

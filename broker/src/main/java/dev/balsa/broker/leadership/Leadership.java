@@ -1,10 +1,10 @@
 package dev.balsa.broker.leadership;
 
 /**
- * Who leads a group.
+ * The last known leader of a Raft group.
  *
- * @param term the newest term heard of
- * @param brokerId its leader, {@link #UNKNOWN} as long as none is known
+ * @param term the highest observed term
+ * @param brokerId the leader of that term, or {@link #UNKNOWN}
  */
 public record Leadership(int term, int brokerId) {
     public static final int UNKNOWN = -1;

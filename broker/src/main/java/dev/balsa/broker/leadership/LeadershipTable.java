@@ -12,52 +12,52 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Group to leader, the newest term wins. Fed by the roles of this broker's replicas and by the claims of other brokers; as a
- * term has at most one leader, news may come in any order and any number of times. Any thread.
+ * Caches each Raft group's leader, as observed by local replicas or claimed by peers. The highest term wins; since a
+ * term has at most one leader, updates may be reordered or duplicated. Thread-safe.
  */
 public final class LeadershipTable {
     private final int selfId;
     private final int maxGroups;
     private final Map<GroupId, Leadership> byGroup = new ConcurrentHashMap<>();
     private final List<Consumer<GroupId>> listeners = new CopyOnWriteArrayList<>();
-    private final AtomicLong refused = new AtomicLong();
+    private final AtomicLong rejected = new AtomicLong();
 
-    /** @param maxGroups groups that are remembered; claims for more are refused, since their number is the claim of a peer */
+    /** @param maxGroups claims for further groups are rejected, so that a peer cannot exhaust memory */
     public LeadershipTable(int selfId, int maxGroups) {
         this.selfId = selfId;
         this.maxGroups = maxGroups;
     }
 
     /**
-     * Takes what was learned.
+     * Records an observed term and leader.
      *
-     * @param brokerId the leader of {@code term}, {@link Leadership#UNKNOWN} if only the term is known
-     * @return whether it was news
+     * @param brokerId the leader of {@code term}, or {@link Leadership#UNKNOWN}
+     * @return whether the table changed
      */
     public boolean observe(GroupId group, int term, int brokerId) {
         if (byGroup.size() >= maxGroups && !byGroup.containsKey(group)) {
-            refused.incrementAndGet();
+            rejected.incrementAndGet();
             return false;
         }
-        Leadership heard = new Leadership(term, brokerId);
-        boolean[] isNews = new boolean[1];
+        Leadership observed = new Leadership(term, brokerId);
+        boolean[] changed = new boolean[1];
         byGroup.compute(group, (id, known) -> {
-            isNews[0] = isNewer(heard, known);
-            return isNews[0] || known == null ? heard : known;
+            changed[0] = isNewer(observed, known);
+            return changed[0] || known == null ? observed : known;
         });
-        if (isNews[0]) {
+        if (changed[0]) {
             listeners.forEach(listener -> listener.accept(group));
         }
-        return isNews[0];
+        return changed[0];
     }
 
-    /** What is known of the group; null if nothing. */
+    /** Returns the group's last known leadership, or null. */
     public @Nullable Leadership leadership(GroupId group) {
         return byGroup.get(group);
     }
 
-    /** The group was deleted. */
-    public void forget(GroupId group) {
+    /** Removes a deleted group. */
+    public void remove(GroupId group) {
         byGroup.remove(group);
     }
 
@@ -73,22 +73,22 @@ public final class LeadershipTable {
     }
 
     /**
-     * Calls {@code listener} with the group after each change, on the thread that brought the news: it must not block. Calls for
-     * one group may overtake each other, so it should look into the table.
+     * Adds a listener that runs on the updating thread after each change and must not block. Notifications may be
+     * reordered, so it should read the current value from the table.
      */
     public void addListener(Consumer<GroupId> listener) {
         listeners.add(listener);
     }
 
-    /** Claims that did not fit. */
-    public long refusedClaims() {
-        return refused.get();
+    /** Returns the number of claims rejected because the table was full. */
+    public long rejectedClaims() {
+        return rejected.get();
     }
 
-    private static boolean isNewer(Leadership heard, @Nullable Leadership known) {
-        if (known == null || heard.term() != known.term()) {
-            return known == null || heard.term() > known.term();
+    private static boolean isNewer(Leadership observed, @Nullable Leadership known) {
+        if (known == null || observed.term() != known.term()) {
+            return known == null || observed.term() > known.term();
         }
-        return !known.isKnown() && heard.isKnown();
+        return !known.isKnown() && observed.isKnown();
     }
 }

@@ -1,6 +1,6 @@
 /**
- * What this broker knows about who leads which group, from its own replicas and from what other brokers say. Hints only: it
- * must not be used to decide anything that Raft decides, and knows no transport.
+ * Leader hints from local replicas and peers, independent of the transport. They may be stale, so Raft safety must
+ * never depend on them.
  */
 @NullMarked
 package dev.balsa.broker.leadership;

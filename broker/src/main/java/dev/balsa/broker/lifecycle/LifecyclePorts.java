@@ -14,12 +14,12 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * What the lifecycle needs from outside.
+ * Dependencies of {@link ReplicaLifecycle}.
  *
  * @param internalTopics the state machine of each internal topic, by topic name
- * @param worker runs one task after the other, in order; they block for the disk
- * @param isCaughtUp whether the metadata here is not older than the cluster's was when this process registered
- * @param fatal ends the broker, told with the reason
+ * @param worker runs blocking disk I/O serially
+ * @param isCaughtUp whether the local metadata has reached this process's registration
+ * @param fatal stops the broker with the given reason
  */
 public record LifecyclePorts(
         ReplicaId self,

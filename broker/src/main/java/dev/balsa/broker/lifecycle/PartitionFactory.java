@@ -31,6 +31,6 @@ record PartitionFactory(Replicas replicas, PartitionSettings settings, ProducerS
 
     @Override
     public void forget(GroupId group) throws IOException {
-        producers.forget(group);
+        producers.delete(group);
     }
 }

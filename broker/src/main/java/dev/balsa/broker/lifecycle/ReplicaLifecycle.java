@@ -27,47 +27,49 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Walks from what is on this disk to what the metadata says. Deltas are gathered on the metadata group's loop and carried
- * out by one worker, which blocks for the disk; what gathers meanwhile is made in one batch and one sync.
+ * Creates and deletes local replicas to match the metadata. The metadata event loop queues tasks, and one worker
+ * executes them in batches with one fsync each.
  *
- * <p>Metadata may be read again from an earlier point after a crash, so that a wish can be older than what is on the disk. Hence:
- * a log that is there and shall be there is kept as it is; nothing is made before the metadata has caught up; and a
- * replica that its own group still counts as a member is not removed by a move, only with its topic. What cannot be done yet is
- * held and looked at again.
+ * <p>After a crash, replayed metadata can be older than the disk. Therefore existing logs are reused, nothing is
+ * created until the metadata has caught up, and a reassignment never deletes a replica that is still a member of its
+ * Raft group. Blocked tasks are retried.
  *
- * <p>A replica is made at most once: the task that asks for it is kept until its log is durable. A replica that should be
- * here but has neither log nor task was lost; made anew and blank it would vote as if it had never acknowledged anything.
+ * <p>A replica is created at most once: its task is kept until its log is durable. An assigned replica with neither log
+ * nor task has been lost. Recreated empty, it would vote as if it had never acknowledged an entry.
  */
 public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaLifecycle.class);
 
-    /** The preferred leader of a new partition campaigns this soon: after the others had a moment to make their replicas. */
+    /**
+     * The preferred leader of a new partition campaigns after this delay, which lets the other brokers create their
+     * replicas.
+     */
     private static final int FIRST_ELECTION_TICKS = 3;
 
     /**
-     * The others wait this many election timeouts for it. Brokers need seconds to make a thousand replicas, not all of them equally
-     * many: whoever is done first would lead too much from then on.
+     * The other replicas wait this many election timeouts. Creating a thousand replicas takes seconds, and the fastest
+     * broker would otherwise win too many leaderships.
      */
-    private static final int PATIENCE_OF_OTHERS = 2;
+    private static final int NON_PREFERRED_ELECTION_TIMEOUTS = 2;
 
     private final LifecyclePorts ports;
     private final ReplicaFactory partitions;
     private final Object lock = new Object();
-    /** What is to be done, newest word on each group; guarded by the lock. */
-    private Map<GroupId, Wanted> wanted = new LinkedHashMap<>();
+    /** The latest task per group. Guarded by {@code lock}. */
+    private Map<GroupId, PendingTask> pending = new LinkedHashMap<>();
 
     private boolean scheduled;
 
     private volatile boolean isClosing;
 
-    /** Groups with a log here; those that do not run are to be removed. */
-    private final Map<GroupId, GroupLog> present = new ConcurrentSkipListMap<>();
+    /** Includes logs that are not running because they await deletion. */
+    private final Map<GroupId, GroupLog> localLogs = new ConcurrentSkipListMap<>();
 
-    /** Groups that are being stopped or deleted: nothing else may be done to them or in their directories. */
+    /** Groups being stopped or deleted. Other tasks for them or their directories must wait. */
     private final Map<GroupId, PartitionId> removing = new ConcurrentSkipListMap<>();
 
-    /** @param assignment null if the partition is gone by now */
-    private record Wanted(ReplicaTask task, @Nullable PartitionAssignment assignment) {}
+    /** @param assignment null if the partition has been deleted */
+    private record PendingTask(ReplicaTask task, @Nullable PartitionAssignment assignment) {}
 
     public ReplicaLifecycle(LifecyclePorts ports) {
         this.ports = ports;
@@ -75,8 +77,8 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
     }
 
     /**
-     * Starts what is on disk and goes on with what a crash cut short. Blocks. The image may lag behind the disk: a replica that it
-     * does not know (yet) runs, so that partitions fail over without a controller.
+     * Starts the replicas on disk and resumes interrupted tasks. Blocking. Also starts replicas missing from the image,
+     * which may lag the disk, so that partitions can fail over without a controller.
      */
     public void startExisting(MetadataImage loaded) throws IOException {
         SortedMap<GroupId, ReplicaTask> tasks = ports.images().tasks();
@@ -85,21 +87,21 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
             if (group.equals(GroupId.METADATA)) {
                 continue;
             }
-            present.put(group, log);
+            localLogs.put(group, log);
             boolean isDeleted = tasks.get(group) == ReplicaTask.DELETE && loaded.partition(group) == null;
             if (!isDeleted) {
                 start(log, ports.raftSettings());
             }
         }
-        tasks.forEach((group, task) -> want(group, new Wanted(task, loaded.partition(group))));
+        tasks.forEach((group, task) -> enqueue(group, new PendingTask(task, loaded.partition(group))));
         for (PartitionAssignment assignment : loaded.partitions().values()) {
             GroupId group = assignment.partition().group();
             if (loaded.placedReplicas(assignment.partition()).contains(ports.self())
-                    && !present.containsKey(group)
+                    && !localLogs.containsKey(group)
                     && !tasks.containsKey(group)) {
                 LOG.error(
-                        "the log of {} is gone from this data directory; the replica stays away, because a blank one could"
-                                + " vote for the loss of what it had acknowledged",
+                        "the log of {} is gone from this data directory; the replica stays offline, because "
+                                + "voting with an empty log could lose acknowledged records",
                         assignment);
             }
         }
@@ -107,100 +109,100 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
     }
 
     @Override
-    public void metadataChanged(MetadataDelta delta) {
+    public void onMetadataChange(MetadataDelta delta) {
         delta.tasksFor(ports.self()).forEach((group, task) -> {
             PartitionAssignment assignment = delta.image().partition(group);
-            want(group, new Wanted(task, assignment));
+            enqueue(group, new PendingTask(task, assignment));
         });
         schedule();
     }
 
-    /** The broker stops: what is not under way is left to its next start, however many thousand replicas that are. */
+    /** Leaves queued tasks for the next startup, so that shutdown does not wait for thousands of replicas. */
     @Override
     public void close() {
         isClosing = true;
     }
 
-    /** Looks again at what could not be done. Call it from time to time. */
+    /** Retries deferred tasks. Call it periodically. */
     public void retry() {
         schedule();
     }
 
-    private void want(GroupId group, Wanted what) {
+    private void enqueue(GroupId group, PendingTask pendingTask) {
         synchronized (lock) {
-            wanted.put(group, what);
+            pending.put(group, pendingTask);
         }
     }
 
-    /** Held until it can be done, unless there is a newer word by now. */
-    private void hold(GroupId group, Wanted what) {
+    /** Requeues a task unless a newer one has superseded it. */
+    private void defer(GroupId group, PendingTask pendingTask) {
         synchronized (lock) {
-            wanted.putIfAbsent(group, what);
+            pending.putIfAbsent(group, pendingTask);
         }
     }
 
     private void schedule() {
         synchronized (lock) {
-            if (scheduled || wanted.isEmpty()) {
+            if (scheduled || pending.isEmpty()) {
                 return;
             }
             scheduled = true;
         }
-        ports.worker().execute(this::work);
+        ports.worker().execute(this::runPending);
     }
 
-    private void work() {
+    private void runPending() {
         if (isClosing) {
             return;
         }
         // Read first: a batch taken during replay can hold tasks that later entries cancel.
         boolean isCaughtUp = ports.isCaughtUp().getAsBoolean();
-        Map<GroupId, Wanted> batch;
+        Map<GroupId, PendingTask> batch;
         synchronized (lock) {
-            batch = wanted;
-            wanted = new LinkedHashMap<>();
+            batch = pending;
+            pending = new LinkedHashMap<>();
             scheduled = false;
         }
         try {
-            batch.forEach((group, what) -> {
-                if (what.task() == ReplicaTask.DELETE) {
-                    remove(group, what, isCaughtUp);
+            batch.forEach((group, pendingTask) -> {
+                if (pendingTask.task() == ReplicaTask.DELETE) {
+                    remove(group, pendingTask, isCaughtUp);
                 }
             });
             List<PartitionAssignment> toCreate = new ArrayList<>();
-            for (Map.Entry<GroupId, Wanted> entry : batch.entrySet()) {
+            for (Map.Entry<GroupId, PendingTask> entry : batch.entrySet()) {
                 PartitionAssignment assignment = entry.getValue().assignment();
                 if (entry.getValue().task() != ReplicaTask.CREATE || assignment == null) {
                     continue;
                 }
                 if (removing.containsKey(entry.getKey()) || removing.containsValue(directory(assignment))) {
-                    hold(entry.getKey(), entry.getValue());
-                } else if (present.containsKey(entry.getKey())) {
+                    defer(entry.getKey(), entry.getValue());
+                } else if (localLogs.containsKey(entry.getKey())) {
                     ports.images().taskDone(entry.getKey(), ReplicaTask.CREATE);
                 } else if (isCaughtUp) {
                     toCreate.add(assignment);
                 } else {
-                    hold(entry.getKey(), entry.getValue());
+                    defer(entry.getKey(), entry.getValue());
                 }
             }
-            createIfThereIsRoom(toCreate, batch);
+            createUnlessDiskFull(toCreate, batch);
         } catch (IOException | RuntimeException e) {
-            ports.fatal().accept("replicas cannot be made: " + e.getMessage());
+            ports.fatal().accept("failed to create replicas: " + e.getMessage());
         }
     }
 
-    private void createIfThereIsRoom(List<PartitionAssignment> assignments, Map<GroupId, Wanted> batch)
+    private void createUnlessDiskFull(List<PartitionAssignment> assignments, Map<GroupId, PendingTask> batch)
             throws IOException {
         try {
             create(assignments);
         } catch (IOException e) {
             LOG.warn(
-                    "there is no room for {} replicas yet: {}",
+                    "Not enough disk space to create {} replicas; retrying: {}",
                     assignments.size(),
-                    DiskFull.required(e).getMessage());
+                    DiskFull.rethrowUnlessFull(e).getMessage());
             for (PartitionAssignment assignment : assignments) {
                 GroupId group = assignment.partition().group();
-                hold(group, Objects.requireNonNull(batch.get(group)));
+                defer(group, Objects.requireNonNull(batch.get(group)));
             }
         }
     }
@@ -216,14 +218,14 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
         List<GroupDescriptor> descriptors =
                 assignments.stream().map(this::descriptor).toList();
         RaftSettings raft = ports.raftSettings();
-        RaftSettings late = raft.withFirstElectionTicks(PATIENCE_OF_OTHERS * raft.electionTicksMax());
+        RaftSettings late = raft.withFirstElectionTicks(NON_PREFERRED_ELECTION_TIMEOUTS * raft.electionTicksMax());
         for (GroupLog log : ports.logs().create(descriptors)) {
             GroupId group = log.descriptor().group();
             start(log, late);
-            present.put(group, log);
+            localLogs.put(group, log);
             ports.images().taskDone(group, ReplicaTask.CREATE);
         }
-        LOG.info("made {} replicas", descriptors.size());
+        LOG.info("Created {} replicas", descriptors.size());
     }
 
     private GroupDescriptor descriptor(PartitionAssignment assignment) {
@@ -237,14 +239,15 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
                 partition.configurationFor(ports.self()));
     }
 
-    /** @param others settings of a replica that is not the preferred leader */
-    private void start(GroupLog log, RaftSettings others) throws IOException {
+    /** @param nonPreferred the settings to use unless this replica is the preferred leader */
+    private void start(GroupLog log, RaftSettings nonPreferred) throws IOException {
         if (!(log instanceof PartitionLog partition)) {
-            throw new IOException("the log store holds " + log.descriptor() + ", which is no partition");
+            throw new IOException("the log store holds " + log.descriptor() + ", which is not a partition log");
         }
         var voters = log.descriptor().initialConfiguration().voters();
         boolean preferred = !voters.isEmpty() && voters.getFirst().equals(ports.self());
-        RaftSettings raft = preferred ? ports.raftSettings().withFirstElectionTicks(FIRST_ELECTION_TICKS) : others;
+        RaftSettings raft =
+                preferred ? ports.raftSettings().withFirstElectionTicks(FIRST_ELECTION_TICKS) : nonPreferred;
         factory(log).start(partition, raft);
     }
 
@@ -254,13 +257,13 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
                 : ports.internalTopics().getOrDefault(log.descriptor().topic(), partitions);
     }
 
-    private void remove(GroupId group, Wanted what, boolean isCaughtUp) {
-        boolean isMove = what.assignment() != null;
-        if (removing.containsKey(group) || (isMove && (!isCaughtUp || isMember(group)))) {
-            hold(group, what);
+    private void remove(GroupId group, PendingTask pendingTask, boolean isCaughtUp) {
+        boolean isReassignment = pendingTask.assignment() != null;
+        if (removing.containsKey(group) || (isReassignment && (!isCaughtUp || isMember(group)))) {
+            defer(group, pendingTask);
             return;
         }
-        GroupLog log = present.get(group);
+        GroupLog log = localLogs.get(group);
         if (log != null) {
             removing.put(
                     group,
@@ -271,7 +274,7 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
     }
 
     private boolean isMember(GroupId group) {
-        return factory(present.get(group)).isMember(group);
+        return factory(localLogs.get(group)).isMember(group);
     }
 
     private void delete(GroupId group) {
@@ -279,7 +282,7 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
             return;
         }
         try {
-            if (present.remove(group) != null) {
+            if (localLogs.remove(group) != null) {
                 ports.logs().drop(group);
             }
             // After a crash the log, and with it the topic name, may already be gone.

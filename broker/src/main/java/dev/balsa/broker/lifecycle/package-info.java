@@ -1,6 +1,6 @@
 /**
- * Makes this broker's replicas be what the metadata says: starts what is on disk, makes what was placed here, removes what
- * was deleted. It must not decide what is placed where, and never removes anything that no committed deletion names.
+ * Starts, creates and deletes local replicas to match the metadata. Makes no placement decisions and deletes only on a
+ * committed metadata change.
  */
 @NullMarked
 package dev.balsa.broker.lifecycle;

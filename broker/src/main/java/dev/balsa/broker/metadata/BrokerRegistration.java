@@ -4,13 +4,13 @@ import dev.balsa.raft.ReplicaId;
 import java.util.UUID;
 
 /**
- * What a broker told the controller about itself.
+ * A broker's registration with the controller.
  *
- * @param incarnation of its data directory
- * @param endpoint host:port of the listener for clients
- * @param peerEndpoint host:port of the listener for other brokers
- * @param rack empty if it named none
- * @param controllerOnly it follows or votes in the metadata group but hosts no partitions
+ * @param incarnation identifies its data directory
+ * @param endpoint host:port of the client listener
+ * @param peerEndpoint host:port of the peer listener
+ * @param rack empty if unset
+ * @param controllerOnly whether it hosts no partitions
  * @param features the feature levels that its version supports
  */
 public record BrokerRegistration(

@@ -1,15 +1,15 @@
 package dev.balsa.broker.metadata;
 
-import dev.balsa.broker.metadata.MetadataFact.BrokerRegistered;
-import dev.balsa.broker.metadata.MetadataFact.DirectoriesFenced;
-import dev.balsa.broker.metadata.MetadataFact.FeatureLevelRaised;
-import dev.balsa.broker.metadata.MetadataFact.PartitionCreated;
-import dev.balsa.broker.metadata.MetadataFact.PartitionMoveDecided;
-import dev.balsa.broker.metadata.MetadataFact.ProducerIdsAllocated;
-import dev.balsa.broker.metadata.MetadataFact.ReplicasChanged;
-import dev.balsa.broker.metadata.MetadataFact.TopicConfigured;
-import dev.balsa.broker.metadata.MetadataFact.TopicCreated;
-import dev.balsa.broker.metadata.MetadataFact.TopicDeleted;
+import dev.balsa.broker.metadata.MetadataRecord.BrokerRegistered;
+import dev.balsa.broker.metadata.MetadataRecord.DirectoriesFenced;
+import dev.balsa.broker.metadata.MetadataRecord.FeatureLevelRaised;
+import dev.balsa.broker.metadata.MetadataRecord.PartitionCreated;
+import dev.balsa.broker.metadata.MetadataRecord.ProducerIdsAllocated;
+import dev.balsa.broker.metadata.MetadataRecord.ReassignmentStarted;
+import dev.balsa.broker.metadata.MetadataRecord.ReplicasChanged;
+import dev.balsa.broker.metadata.MetadataRecord.TopicConfigured;
+import dev.balsa.broker.metadata.MetadataRecord.TopicCreated;
+import dev.balsa.broker.metadata.MetadataRecord.TopicDeleted;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.ArrayList;
@@ -21,9 +21,8 @@ import java.util.TreeSet;
 import java.util.UUID;
 
 /**
- * Applies facts to a copy of an image. Maps that no fact touches are shared with the old image. A fact that does not fit is
- * a broken log: it throws {@link IllegalStateException}, and the image it was to be applied to stays as it is. Not safe for
- * several threads.
+ * Applies metadata records to a copy-on-write image. A record that conflicts with the image indicates a corrupt log and
+ * throws {@link IllegalStateException}; the base image never changes. Not thread-safe.
  */
 public final class ImageBuilder {
     private static final long SKIPPED_GROUP_IDS = 1L << 20;
@@ -31,9 +30,9 @@ public final class ImageBuilder {
 
     private final List<PartitionAssignment> created = new ArrayList<>();
     private final List<PartitionAssignment> deleted = new ArrayList<>();
-    private final List<ReplicaMove> moves = new ArrayList<>();
-    private boolean ownsBrokers;
-    private boolean ownsTopics;
+    private final List<ReplicaSetChange> replicaChanges = new ArrayList<>();
+    private boolean brokersCopied;
+    private boolean topicsCopied;
     private long version;
     private long nextGroupId;
     private long nextProducerId;
@@ -65,20 +64,20 @@ public final class ImageBuilder {
         return this;
     }
 
-    public ImageBuilder applyAll(List<MetadataFact> facts) {
-        facts.forEach(this::apply);
+    public ImageBuilder applyAll(List<MetadataRecord> records) {
+        records.forEach(this::apply);
         return this;
     }
 
-    public ImageBuilder apply(MetadataFact fact) {
-        switch (fact) {
+    public ImageBuilder apply(MetadataRecord record) {
+        switch (record) {
             case BrokerRegistered registered -> applyBroker(registered.registration());
             case TopicCreated topic -> applyTopic(topic);
             case TopicConfigured topic -> applyConfigs(topic);
             case PartitionCreated partition -> applyPartition(partition);
             case TopicDeleted topic -> applyDeletion(topic.topicId());
             case ProducerIdsAllocated ids -> applyProducerIds(ids);
-            case PartitionMoveDecided move -> applyMove(move);
+            case ReassignmentStarted change -> applyReassignment(change);
             case ReplicasChanged changed -> applyReplicas(changed);
             case FeatureLevelRaised raised -> featureLevel = Math.max(featureLevel, raised.level());
             case DirectoriesFenced lost -> applyFence(lost.directories());
@@ -92,12 +91,12 @@ public final class ImageBuilder {
     }
 
     public MetadataDelta delta() {
-        return new MetadataDelta(image(), created, deleted, moves, ownsBrokers);
+        return new MetadataDelta(image(), created, deleted, replicaChanges, brokersCopied);
     }
 
     private void applyBroker(BrokerRegistration registration) {
-        if (!ownsBrokers) {
-            ownsBrokers = true;
+        if (!brokersCopied) {
+            brokersCopied = true;
             brokers = new TreeMap<>(brokers);
         }
         BrokerRegistration known = brokers.get(registration.id());
@@ -105,7 +104,7 @@ public final class ImageBuilder {
             brokers.put(registration.id(), registration);
             return;
         }
-        // Its disk was replaced: every replica it had is gone, and another one is to be made.
+        // The broker's disk was replaced, so all of its replicas must be recreated.
         List<PartitionAssignment> affected = partitions.values().stream()
                 .filter(one -> one.partition().brokers().contains(registration.id())
                         || one.partition().replicas().contains(known.replicaId()))
@@ -115,33 +114,33 @@ public final class ImageBuilder {
                 .toList();
         brokers.put(registration.id(), registration);
         for (int i = 0; i < affected.size(); i++) {
-            moved(affected.get(i), before.get(i));
+            addReplicaChange(affected.get(i), before.get(i));
         }
     }
 
     private void applyTopic(TopicCreated topic) {
         require(!topics.containsKey(topic.name()), "topic " + topic.name() + " exists already");
         require(!topicNames.containsKey(topic.topicId()), "topic id " + topic.topicId() + " exists already");
-        ownTopics();
+        copyTopicsOnWrite();
         topics.put(
                 topic.name(),
                 new TopicImage(topic.name(), topic.topicId(), topic.replicationFactor(), topic.configs(), List.of()));
         topicNames.put(topic.topicId(), topic.name());
     }
 
-    private void applyConfigs(TopicConfigured fact) {
-        TopicImage topic = topicOf(fact.topicId());
-        ownTopics();
-        topics.put(topic.name(), topic.withConfigs(fact.configs()));
+    private void applyConfigs(TopicConfigured record) {
+        TopicImage topic = topicOf(record.topicId());
+        copyTopicsOnWrite();
+        topics.put(topic.name(), topic.withConfigs(record.configs()));
     }
 
-    private void applyPartition(PartitionCreated fact) {
-        TopicImage topic = topicOf(fact.topicId());
-        PartitionImage partition = fact.partition();
+    private void applyPartition(PartitionCreated record) {
+        TopicImage topic = topicOf(record.topicId());
+        PartitionImage partition = record.partition();
         long group = partition.group().value();
-        require(group >= nextGroupId, "group id " + group + " was given out before");
+        require(group >= nextGroupId, "group id " + group + " was already allocated");
         require(!partition.replicas().isEmpty(), "partition " + partition + " has no replica");
-        ownTopics();
+        copyTopicsOnWrite();
         topics.put(topic.name(), topic.withPartition(partition));
         PartitionAssignment assignment = new PartitionAssignment(topic.name(), topic.id(), partition);
         partitions.put(partition.group(), assignment);
@@ -151,23 +150,24 @@ public final class ImageBuilder {
 
     private void applyDeletion(UUID topicId) {
         TopicImage topic = topicOf(topicId);
-        ownTopics();
+        copyTopicsOnWrite();
         topics.remove(topic.name());
         topicNames.remove(topicId);
         for (PartitionImage partition : topic.partitions()) {
             partitions.remove(partition.group());
             PartitionAssignment assignment = new PartitionAssignment(topic.name(), topicId, partition);
-            // Made and removed within one round: whoever hears of the round must neither create nor keep it.
+            // If the same delta also created the partition, listeners must see only the deletion.
             created.removeIf(one -> one.partition().group().equals(partition.group()));
-            moves.removeIf(move -> move.assignment().partition().group().equals(partition.group()));
+            replicaChanges.removeIf(
+                    change -> change.assignment().partition().group().equals(partition.group()));
             deleted.add(assignment);
         }
     }
 
-    private void applyMove(PartitionMoveDecided move) {
-        require(!move.brokers().isEmpty(), move.group() + " is to be moved nowhere");
-        PartitionAssignment before = partitionOf(move.group());
-        change(before, before.partition().withTarget(move.brokers(), image().placedReplicas(before.partition())));
+    private void applyReassignment(ReassignmentStarted change) {
+        require(!change.brokers().isEmpty(), change.group() + " has an empty target assignment");
+        PartitionAssignment before = partitionOf(change.group());
+        change(before, before.partition().withTarget(change.brokers(), image().placedReplicas(before.partition())));
     }
 
     private void applyReplicas(ReplicasChanged changed) {
@@ -178,16 +178,16 @@ public final class ImageBuilder {
 
     private void change(PartitionAssignment before, PartitionImage partition) {
         List<ReplicaId> placedBefore = image().placedReplicas(before.partition());
-        ownTopics();
+        copyTopicsOnWrite();
         TopicImage topic = topicOf(before.topicId());
         topics.put(topic.name(), topic.withChanged(partition));
         PartitionAssignment after = new PartitionAssignment(before.topic(), before.topicId(), partition);
         partitions.put(partition.group(), after);
-        moved(after, placedBefore);
+        addReplicaChange(after, placedBefore);
     }
 
-    private void moved(PartitionAssignment after, List<ReplicaId> placedBefore) {
-        moves.add(ReplicaMove.between(after, placedBefore, image().placedReplicas(after.partition())));
+    private void addReplicaChange(PartitionAssignment after, List<ReplicaId> placedBefore) {
+        replicaChanges.add(ReplicaSetChange.between(after, placedBefore, image().placedReplicas(after.partition())));
     }
 
     private PartitionAssignment partitionOf(GroupId group) {
@@ -201,7 +201,7 @@ public final class ImageBuilder {
     private void applyProducerIds(ProducerIdsAllocated ids) {
         require(
                 ids.firstProducerId() >= nextProducerId && ids.count() > 0,
-                "producer ids from " + ids.firstProducerId() + " on were given out before");
+                "producer ids from " + ids.firstProducerId() + " were already allocated");
         nextProducerId = ids.firstProducerId() + ids.count();
     }
 
@@ -225,18 +225,18 @@ public final class ImageBuilder {
         return topic;
     }
 
-    private void ownTopics() {
-        if (!ownsTopics) {
-            ownsTopics = true;
+    private void copyTopicsOnWrite() {
+        if (!topicsCopied) {
+            topicsCopied = true;
             topics = new TreeMap<>(topics);
             topicNames = new TreeMap<>(topicNames);
             partitions = new TreeMap<>(partitions);
         }
     }
 
-    private static void require(boolean holds, String otherwise) {
-        if (!holds) {
-            throw new IllegalStateException("the metadata log contradicts itself: " + otherwise);
+    private static void require(boolean condition, String message) {
+        if (!condition) {
+            throw new IllegalStateException("inconsistent metadata log: " + message);
         }
     }
 }

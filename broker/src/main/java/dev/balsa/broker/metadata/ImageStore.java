@@ -8,12 +8,11 @@ import java.util.SortedMap;
 public interface ImageStore {
 
     /**
-     * Replicas of this broker that are to be made or removed and for which {@link #taskDone} was not kept yet. A replica
-     * that the image places here, for which there is no task and which has no log, had one once: it may have voted, so making it
-     * anew with nothing in it could lose committed entries.
+     * Returns the tasks not yet marked by {@link #taskDone}. An assigned replica with neither a task nor a log has been
+     * lost. It may have voted, so recreating it empty could lose committed entries.
      */
     SortedMap<GroupId, ReplicaTask> tasks() throws IOException;
 
-    /** Forgets the group's task if it is still this one. Call it when the log is durably there or gone. Any thread. */
+    /** Removes the task unless it was superseded. Call it once the log is durably created or deleted. Thread-safe. */
     void taskDone(GroupId group, ReplicaTask task) throws IOException;
 }

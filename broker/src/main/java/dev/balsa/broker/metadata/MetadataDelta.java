@@ -8,74 +8,74 @@ import java.util.List;
 import java.util.SequencedMap;
 
 /**
- * What one round of facts changed.
+ * The difference between two metadata images.
  *
- * @param image after the change
- * @param created partitions that are new, in log order
- * @param deleted partitions whose deletion has been committed; beside a move nothing else is ever a reason to remove a replica
- * @param moves partitions whose replicas change, in log order
- * @param brokersChanged a broker registered or changed its endpoints
+ * @param image the new image
+ * @param created new partitions, in log order
+ * @param deleted deleted partitions; only these and {@code replicaChanges} justify removing a replica
+ * @param replicaChanges partitions whose replica set changed, in log order
+ * @param brokersChanged whether a broker registered or changed its endpoints
  */
 public record MetadataDelta(
         MetadataImage image,
         List<PartitionAssignment> created,
         List<PartitionAssignment> deleted,
-        List<ReplicaMove> moves,
+        List<ReplicaSetChange> replicaChanges,
         boolean brokersChanged) {
     public MetadataDelta {
         created = List.copyOf(created);
         deleted = List.copyOf(deleted);
-        moves = List.copyOf(moves);
+        replicaChanges = List.copyOf(replicaChanges);
     }
 
-    /** What it asks of this replica's disk: the newest word on each group, in log order. */
+    /** Returns the latest task per group for the given replica id, in log order. */
     public SequencedMap<GroupId, ReplicaTask> tasksFor(ReplicaId self) {
         SequencedMap<GroupId, ReplicaTask> tasks = new LinkedHashMap<>();
-        for (PartitionAssignment one : created) {
-            if (image.placedReplicas(one.partition()).contains(self)) {
-                tasks.put(one.partition().group(), ReplicaTask.CREATE);
+        for (PartitionAssignment assignment : created) {
+            if (image.placedReplicas(assignment.partition()).contains(self)) {
+                tasks.put(assignment.partition().group(), ReplicaTask.CREATE);
             }
         }
-        for (ReplicaMove move : moves) {
-            GroupId group = move.assignment().partition().group();
-            if (move.added().contains(self)) {
+        for (ReplicaSetChange change : replicaChanges) {
+            GroupId group = change.assignment().partition().group();
+            if (change.added().contains(self)) {
                 tasks.put(group, ReplicaTask.CREATE);
-            } else if (move.removed().contains(self)) {
+            } else if (change.removed().contains(self)) {
                 tasks.put(group, ReplicaTask.DELETE);
             }
         }
-        for (PartitionAssignment one : deleted) {
-            if (image.placedReplicas(one.partition()).contains(self)) {
-                tasks.put(one.partition().group(), ReplicaTask.DELETE);
+        for (PartitionAssignment assignment : deleted) {
+            if (image.placedReplicas(assignment.partition()).contains(self)) {
+                tasks.put(assignment.partition().group(), ReplicaTask.DELETE);
             }
         }
         return tasks;
     }
 
-    /** What has changed from one image to a later one of the same cluster, if the facts in between are not known. */
+    /** Compares two images of the same cluster, for when the records between them are unavailable. */
     public static MetadataDelta between(MetadataImage before, MetadataImage after) {
         List<PartitionAssignment> created = new ArrayList<>();
-        List<ReplicaMove> moves = new ArrayList<>();
-        for (PartitionAssignment now : after.partitions().values()) {
-            PartitionAssignment then = before.partition(now.partition().group());
-            if (then == null) {
-                created.add(now);
+        List<ReplicaSetChange> replicaChanges = new ArrayList<>();
+        for (PartitionAssignment current : after.partitions().values()) {
+            PartitionAssignment previous = before.partition(current.partition().group());
+            if (previous == null) {
+                created.add(current);
                 continue;
             }
-            List<ReplicaId> placedBefore = before.placedReplicas(then.partition());
-            List<ReplicaId> placedAfter = after.placedReplicas(now.partition());
-            if (!then.equals(now) || !placedBefore.equals(placedAfter)) {
-                moves.add(ReplicaMove.between(now, placedBefore, placedAfter));
+            List<ReplicaId> placedBefore = before.placedReplicas(previous.partition());
+            List<ReplicaId> placedAfter = after.placedReplicas(current.partition());
+            if (!previous.equals(current) || !placedBefore.equals(placedAfter)) {
+                replicaChanges.add(ReplicaSetChange.between(current, placedBefore, placedAfter));
             }
         }
         List<PartitionAssignment> deleted = before.partitions().values().stream()
-                .filter(then -> after.partition(then.partition().group()) == null)
+                .filter(previous -> after.partition(previous.partition().group()) == null)
                 .toList();
         return new MetadataDelta(
-                after, created, deleted, moves, !before.brokers().equals(after.brokers()));
+                after, created, deleted, replicaChanges, !before.brokers().equals(after.brokers()));
     }
 
-    /** The delta of an image that was loaded, to someone who knows nothing yet. */
+    /** Returns the delta from an empty image to the given one. */
     public static MetadataDelta ofLoaded(MetadataImage image) {
         return new MetadataDelta(image, List.copyOf(image.partitions().values()), List.of(), List.of(), true);
     }

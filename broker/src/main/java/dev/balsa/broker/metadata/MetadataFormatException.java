@@ -1,6 +1,6 @@
 package dev.balsa.broker.metadata;
 
-/** The metadata log or image holds bytes that this version does not understand. */
+/** Thrown when this version cannot decode the metadata log or image. */
 public final class MetadataFormatException extends Exception {
     private static final long serialVersionUID = 1L;
 

@@ -12,16 +12,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything the metadata group's log says up to one index. Immutable; two replicas that have applied the same entries have
- * equal images.
+ * The immutable cluster metadata as of one log index. Replicas that applied the same entries have equal images.
  *
- * @param version Raft index up to which the log is applied
- * @param nextGroupId the next group id to give out; all lower ones are used up, whether or not their group still exists
- * @param nextProducerId the next producer id to give out
+ * @param version the last applied Raft index
+ * @param nextGroupId the next Raft group id to allocate; ids are never reused
+ * @param nextProducerId the next producer id to allocate
  * @param brokers by id
  * @param topics by name
- * @param topicNames topic id to name
- * @param partitions of all topics, by group
+ * @param topicNames by topic id
+ * @param partitions by Raft group
  * @param featureLevel the cluster's {@link FeatureLevel}
  * @param fenced data directories that a recovery declared lost
  */
@@ -35,7 +34,7 @@ public record MetadataImage(
         NavigableMap<GroupId, PartitionAssignment> partitions,
         int featureLevel,
         SortedSet<ReplicaId> fenced) {
-    /** Group 0 is the metadata group itself; id 0 is left out for producers so that a forgotten field is no producer. */
+    /** Ids start at 1: group 0 is the metadata group, and producer id 0 would match an unset field. */
     public static final MetadataImage EMPTY = new MetadataImage(
             0,
             1,
@@ -81,28 +80,28 @@ public record MetadataImage(
     }
 
     /**
-     * The replicas that the partition shall have, in order of preference: on the brokers it is on or being moved to, and on the
-     * disks these brokers have now. A broker whose disk was replaced has a new incarnation, and with it a new replica.
+     * Returns the target assignment in order of leader preference, using each broker's current incarnation. A broker
+     * whose disk was replaced therefore gets a new replica.
      */
-    public List<ReplicaId> wantedReplicas(PartitionImage partition) {
-        List<ReplicaId> wanted = new ArrayList<>();
+    public List<ReplicaId> targetReplicas(PartitionImage partition) {
+        List<ReplicaId> target = new ArrayList<>();
         for (int id : partition.brokers()) {
             BrokerRegistration broker = brokers.get(id);
             if (broker != null) {
-                wanted.add(broker.replicaId());
+                target.add(broker.replicaId());
             } else {
                 partition.replicas().stream()
                         .filter(replica -> replica.brokerId() == id)
-                        .forEach(wanted::add);
+                        .forEach(target::add);
             }
         }
-        return wanted;
+        return target;
     }
 
-    /** Replicas of the partition that exist or are to be made: none of them may be removed. */
+    /** Returns the current, target and leaving replicas, none of which may be deleted. */
     public List<ReplicaId> placedReplicas(PartitionImage partition) {
         List<ReplicaId> placed = new ArrayList<>(partition.replicas());
-        Stream.concat(wantedReplicas(partition).stream(), partition.leaving().stream())
+        Stream.concat(targetReplicas(partition).stream(), partition.leaving().stream())
                 .filter(replica -> !placed.contains(replica))
                 .forEach(placed::add);
         return placed;

@@ -1,7 +1,7 @@
 package dev.balsa.broker.metadata;
 
-/** Is told of every change of the image, in order, on the metadata group's loop: it must not block. */
+/** Receives every image change in order, on the metadata event loop. Must not block. */
 @FunctionalInterface
 public interface MetadataListener {
-    void metadataChanged(MetadataDelta delta);
+    void onMetadataChange(MetadataDelta delta);
 }

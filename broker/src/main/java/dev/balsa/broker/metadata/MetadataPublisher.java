@@ -4,8 +4,8 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * Hands the image from the metadata group's loop to the rest of the broker. {@link #publish} is for that loop only;
- * everything else may be called from any thread.
+ * Publishes the metadata image to the rest of the broker. Only the metadata event loop may call {@link #publish}; the
+ * other methods are thread-safe.
  */
 public final class MetadataPublisher implements MetadataSource {
     private final List<MetadataListener> listeners = new CopyOnWriteArrayList<>();
@@ -20,16 +20,16 @@ public final class MetadataPublisher implements MetadataSource {
         return image;
     }
 
-    /** Listeners are added before the metadata group starts; each looks at {@link #image} itself for what was before. */
+    /** Add listeners before the metadata group starts. They must read the initial state from {@link #image}. */
     public void listen(MetadataListener listener) {
         listeners.add(listener);
     }
 
-    /** The image is visible to all threads before the first listener hears of it. */
+    /** Makes the image visible to all threads, then notifies the listeners. */
     public void publish(MetadataDelta delta) {
         image = delta.image();
         for (MetadataListener listener : listeners) {
-            listener.metadataChanged(delta);
+            listener.onMetadataChange(delta);
         }
     }
 }

@@ -1,6 +1,6 @@
 package dev.balsa.broker.metadata;
 
-/** The newest image of this broker. Any thread; never goes back. */
+/** Supplies this broker's latest metadata image, whose version never decreases. Thread-safe. */
 @FunctionalInterface
 public interface MetadataSource {
     MetadataImage image();

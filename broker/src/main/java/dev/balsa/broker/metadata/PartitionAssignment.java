@@ -2,7 +2,7 @@ package dev.balsa.broker.metadata;
 
 import java.util.UUID;
 
-/** A partition together with its topic's names. */
+/** A partition with the name and id of its topic. */
 public record PartitionAssignment(String topic, UUID topicId, PartitionImage partition) {
     @Override
     public String toString() {

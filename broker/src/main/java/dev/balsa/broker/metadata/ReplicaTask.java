@@ -1,9 +1,9 @@
 package dev.balsa.broker.metadata;
 
-/** What a committed fact asks of a broker's disk. */
+/** The local action that a committed metadata change requires. */
 public enum ReplicaTask {
-    /** The replica is to be made, if it is not there yet. */
+    /** Create the replica unless it exists. */
     CREATE,
-    /** The replica is to be stopped and its files removed. */
+    /** Stop the replica and delete its files. */
     DELETE
 }

@@ -9,11 +9,11 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * A topic.
+ * The metadata of one topic.
  *
- * @param id tells it from an earlier or later one of the same name
- * @param configs options that were set, ordered by name
- * @param partitions in order, from 0 without gaps
+ * @param id distinguishes topics that reuse a name
+ * @param configs explicitly set options
+ * @param partitions indexed by partition number
  */
 public record TopicImage(
         String name,
@@ -38,9 +38,9 @@ public record TopicImage(
             throw new IllegalStateException("partition " + added.partition() + " of topic " + name + " follows "
                     + partitions.size() + " partitions");
         }
-        List<PartitionImage> longer = new ArrayList<>(partitions);
-        longer.add(added);
-        return new TopicImage(name, id, replicationFactor, configs, longer);
+        List<PartitionImage> updated = new ArrayList<>(partitions);
+        updated.add(added);
+        return new TopicImage(name, id, replicationFactor, configs, updated);
     }
 
     TopicImage withConfigs(SortedMap<String, String> newConfigs) {
@@ -48,8 +48,8 @@ public record TopicImage(
     }
 
     TopicImage withChanged(PartitionImage changed) {
-        List<PartitionImage> others = new ArrayList<>(partitions);
-        others.set(changed.partition(), changed);
-        return new TopicImage(name, id, replicationFactor, configs, others);
+        List<PartitionImage> updated = new ArrayList<>(partitions);
+        updated.set(changed.partition(), changed);
+        return new TopicImage(name, id, replicationFactor, configs, updated);
     }
 }

@@ -1,6 +1,6 @@
 /**
- * What the cluster has decided: brokers, topics, partitions and their replicas, as an immutable image that every broker
- * builds from the metadata group's log. Nothing here decides anything, knows who leads, or speaks to the network.
+ * The immutable image of brokers, topics and partitions that every broker builds from the metadata log. Contains no
+ * controller logic, leadership state or networking.
  */
 @NullMarked
 package dev.balsa.broker.metadata;

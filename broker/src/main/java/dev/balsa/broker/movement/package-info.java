@@ -1,6 +1,6 @@
 /**
- * Brings a group's voters to where the metadata wants them, one configuration change at a time. Runs where the group is led; it
- * must not decide where replicas go, and never removes a voter before all wanted ones vote.
+ * Executes reassignments on the group leader, one membership change at a time. The controller chooses the target;
+ * healthy voters are removed only after all target replicas vote.
  */
 @NullMarked
 package dev.balsa.broker.movement;

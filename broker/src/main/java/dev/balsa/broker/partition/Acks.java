@@ -1,8 +1,8 @@
 package dev.balsa.broker.partition;
 
-/** How far a batch must have come before it is answered, and how far it has come. People spell it 0, 1, all. */
+/** The durability that a produce requests or has reached: {@code acks=0}, {@code 1} or {@code all}. */
 public enum Acks {
-    /** Answered when it is taken; nothing is promised. */
+    /** Acknowledged on acceptance, with no durability guarantee. */
     NONE,
     /** On the leader's disk, or committed. */
     LEADER,

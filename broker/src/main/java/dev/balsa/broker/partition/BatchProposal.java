@@ -3,7 +3,7 @@ package dev.balsa.broker.partition;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.core.Proposal;
 
-/** A batch on its way into the log. */
+/** A record batch proposed to Raft. */
 record BatchProposal(CheckedBatch batch) implements Proposal {
     @Override
     public int sizeBytes() {

@@ -4,21 +4,23 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Gives answers to callers whose code must not be able to hurt the replica: the host halts a replica that throws. */
+/**
+ * Invokes caller-supplied callbacks and logs their exceptions, which would otherwise make the host halt the replica.
+ */
 final class Callbacks {
     private static final Logger LOG = LoggerFactory.getLogger(Callbacks.class);
 
     private Callbacks() {}
 
-    static <T> void give(Consumer<? super T> callback, T answer) {
-        run(() -> callback.accept(answer));
+    static <T> void complete(Consumer<? super T> callback, T result) {
+        run(() -> callback.accept(result));
     }
 
     static void run(Runnable callback) {
         try {
             callback.run();
-        } catch (RuntimeException bug) {
-            LOG.error("a caller failed on its answer; the replica goes on", bug);
+        } catch (RuntimeException e) {
+            LOG.error("A response callback failed; the replica continues", e);
         }
     }
 }

@@ -8,10 +8,10 @@ import dev.balsa.wire.record.RecordBatch;
 import java.nio.ByteBuffer;
 
 /**
- * A client's batch that has passed every check that needs no state. Whoever made it must not change its bytes any more.
+ * A client batch that has passed stateless validation. Its bytes must not be modified afterwards.
  *
  * @param bytes the batch from position to limit, read-only
- * @param producerId -1 without idempotence, as epoch and sequences
+ * @param producerId -1 for a non-idempotent batch, as are the epoch and sequences
  */
 public record CheckedBatch(
         ByteBuffer bytes,
@@ -22,9 +22,9 @@ public record CheckedBatch(
         int baseSequence,
         int lastSequence) {
     /**
-     * Reads every byte once or twice; any thread.
+     * Validates a batch, reading each byte at most twice. Thread-safe.
      *
-     * @param maxBatchBytes the partition's limit, checked before anything else is looked at
+     * @param maxBatchBytes the partition's size limit, which is checked first
      * @throws FailureException {@code RECORD_TOO_LARGE}, {@code CORRUPT_BATCH} or {@code INVALID_RECORD}
      */
     public static CheckedBatch of(ByteBuffer bytes, int maxBatchBytes) throws FailureException {
@@ -36,7 +36,7 @@ public record CheckedBatch(
             batch.verify();
             if (batch.isTransactional() || batch.isControl()) {
                 throw invalid("the batch is marked as " + (batch.isControl() ? "a control batch" : "transactional")
-                        + ", which this broker takes from no client; send it without the mark");
+                        + ", which this broker does not accept from clients; clear that attribute");
             }
             return new CheckedBatch(
                     batch.bytes(),
@@ -47,11 +47,11 @@ public record CheckedBatch(
                     batch.baseSequence(),
                     batch.lastSequence());
         } catch (InvalidBatchException e) {
-            throw refusal(e);
+            throw toFailure(e);
         }
     }
 
-    /** The refusal of a batch that is over the limit. */
+    /** Returns the error for an oversized batch. */
     public static Failure tooLarge(long sizeBytes, int maxBatchBytes) {
         return Failure.of(
                         ErrorReason.RECORD_TOO_LARGE,
@@ -68,14 +68,13 @@ public record CheckedBatch(
         return producerId >= 0;
     }
 
-    private static FailureException refusal(InvalidBatchException e) {
-        return e.isDamage()
+    private static FailureException toFailure(InvalidBatchException e) {
+        return e.isCorruption()
                 ? Failure.of(
                                 ErrorReason.CORRUPT_BATCH,
-                                "the batch does not hold together: " + e.getMessage()
-                                        + "; nothing was written, it may be sent again")
+                                "corrupt record batch: " + e.getMessage() + "; nothing was written, retrying is safe")
                         .toException()
-                : invalid("the batch is not valid: " + e.getMessage() + "; nothing was written, correct the producer");
+                : invalid("invalid record batch: " + e.getMessage() + "; nothing was written, correct the producer");
     }
 
     private static FailureException invalid(String message) {

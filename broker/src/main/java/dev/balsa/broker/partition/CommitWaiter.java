@@ -5,22 +5,22 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Waits until enough new bytes have committed, in one partition or in several together, or until its time is over. Any thread.
+ * A long poll that completes when enough bytes commit across one or more partitions, or at its deadline. Thread-safe.
  */
 public final class CommitWaiter {
-    /** Exactly one of the two is called, once, on a group's loop: it must not block. */
+    /** Receives exactly one call, on an event loop. Must not block. */
     public interface Listener {
-        /** Look again: there is something new, the time is over, or a replica can no longer serve. */
-        void ready();
+        /** The caller should read again: data arrived, the deadline passed or a replica stopped serving. */
+        void onReady();
 
-        /** Too many wait already. */
-        void refused(Failure failure);
+        /** The partition has too many waiters. */
+        void onRejected(Failure failure);
     }
 
     private final AtomicLong missingBytes;
     private final long deadlineNanos;
     private final Listener listener;
-    private final AtomicBoolean over = new AtomicBoolean();
+    private final AtomicBoolean done = new AtomicBoolean();
 
     public CommitWaiter(long minBytes, long deadlineNanos, Listener listener) {
         this.missingBytes = new AtomicLong(minBytes);
@@ -28,16 +28,16 @@ public final class CommitWaiter {
         this.listener = listener;
     }
 
-    /** The caller has lost interest; nothing is called any more. */
+    /** Cancels the wait without notifying the listener. */
     public void cancel() {
-        over.set(true);
+        done.set(true);
     }
 
-    boolean isOver() {
-        return over.get();
+    boolean isDone() {
+        return done.get();
     }
 
-    void committed(long bytes) {
+    void onCommitted(long bytes) {
         if (missingBytes.addAndGet(-bytes) <= 0) {
             wake();
         }
@@ -50,14 +50,14 @@ public final class CommitWaiter {
     }
 
     void wake() {
-        if (over.compareAndSet(false, true)) {
-            Callbacks.run(listener::ready);
+        if (done.compareAndSet(false, true)) {
+            Callbacks.run(listener::onReady);
         }
     }
 
-    void refuse(Failure failure) {
-        if (over.compareAndSet(false, true)) {
-            Callbacks.give(listener::refused, failure);
+    void reject(Failure failure) {
+        if (done.compareAndSet(false, true)) {
+            Callbacks.complete(listener::onRejected, failure);
         }
     }
 }

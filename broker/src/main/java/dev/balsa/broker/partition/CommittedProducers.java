@@ -10,9 +10,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the committed log says about idempotent producers: a pure function of its entries, so every replica holds the same. It
- * takes facts and never refuses one; refusing is done before a batch is appended. Bounded by number, and by age measured in
- * append times, which are in the entries; a local clock would let replicas differ.
+ * The idempotent producer state derived from committed entries, identical on every replica. Does not validate batches;
+ * that happens before the append. Evicts by count and by age, measured in entry append times because local clocks would
+ * make replicas diverge.
  */
 final class CommittedProducers {
     private final int maxProducers;
@@ -28,17 +28,17 @@ final class CommittedProducers {
     CommittedProducers(int maxProducers, long expiryMs, ProducerStateStore.Saved saved) {
         this.maxProducers = maxProducers;
         this.expiryMs = expiryMs;
-        take(saved);
+        load(saved);
     }
 
-    /** Goes on from another state, that of another replica. */
-    void restart(ProducerStateStore.Saved saved) {
+    /** Replaces the state with a snapshot. */
+    void restore(ProducerStateStore.Saved saved) {
         producers.clear();
         changed.clear();
-        take(saved);
+        load(saved);
     }
 
-    private void take(ProducerStateStore.Saved saved) {
+    private void load(ProducerStateStore.Saved saved) {
         appliedIndex = saved.appliedIndex();
         saved.producers().stream()
                 .sorted(Comparator.comparingLong(state -> state.last().index()))
@@ -48,12 +48,11 @@ final class CommittedProducers {
                 });
     }
 
-    /** The state is that after this entry. */
     long appliedIndex() {
         return appliedIndex;
     }
 
-    /** The living state of a producer, null if it is unknown or has expired. */
+    /** Returns the producer's state, or null if it is unknown or expired. */
     @Nullable
     ProducerState find(long producerId) {
         ProducerState state = producers.get(producerId);
@@ -64,14 +63,14 @@ final class CommittedProducers {
         return List.copyOf(producers.values());
     }
 
-    /** An entry without an idempotent producer: only time goes on. */
+    /** Applies an entry without a producer id, which only advances the index and time. */
     void apply(long index, long appendTimeMs) {
         if (isNew(index)) {
             advance(index, appendTimeMs);
         }
     }
 
-    /** A batch of an idempotent producer. Entries that are delivered again after a restart are passed over. */
+    /** Applies an idempotent batch. Skips entries that are redelivered after a restart. */
     void apply(long producerId, int epoch, WrittenBatch batch) {
         if (!isNew(batch.index())) {
             return;
@@ -88,7 +87,7 @@ final class CommittedProducers {
         producers.put(producerId, new ProducerState(producerId, epoch, batches));
         changed.add(producerId);
         while (producers.size() > maxProducers) {
-            forgetEldest();
+            evictEldest();
         }
     }
 
@@ -96,7 +95,7 @@ final class CommittedProducers {
         return !changed.isEmpty();
     }
 
-    /** What differs from the last change that was taken. */
+    /** Returns and clears the changes since the previous call. */
     ProducerStateStore.Change takeChange() {
         List<ProducerState> written = new ArrayList<>();
         List<Long> removed = new ArrayList<>();
@@ -120,7 +119,7 @@ final class CommittedProducers {
         appliedIndex = index;
         lastAppendTimeMs = appendTimeMs;
         while (!producers.isEmpty() && hasExpired(producers.firstEntry().getValue())) {
-            forgetEldest();
+            evictEldest();
         }
     }
 
@@ -128,7 +127,7 @@ final class CommittedProducers {
         return lastAppendTimeMs - state.last().appendTimeMs() > expiryMs;
     }
 
-    private void forgetEldest() {
+    private void evictEldest() {
         changed.add(producers.pollFirstEntry().getKey());
     }
 }

@@ -14,35 +14,35 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * From a decision of the leader to a committed control entry. Beside the way of batches, which it neither waits for nor holds up:
- * control entries have no place in a producer's sequence. Loop only.
+ * Proposes control entries and tracks them until commit. Independent of {@link ProducePath}, since control entries need
+ * no ordering with producer batches. Event loop only.
  */
 final class ControlPath implements ControlLog {
-    /** Told once what became of an entry. */
-    interface Outcome {
-        void committed();
+    /** Receives the outcome of one entry, exactly once. */
+    interface Callback {
+        void onCommitted();
 
-        void failed(Failure failure);
+        void onFailure(Failure failure);
     }
 
     private static final int MAX_UNCOMMITTED = 100;
     private static final long RETRY_MS = 100;
 
-    private static final Outcome NOBODY_WAITS = new Outcome() {
+    private static final Callback NO_CALLBACK = new Callback() {
         @Override
-        public void committed() {}
+        public void onCommitted() {}
 
         @Override
-        public void failed(Failure failure) {}
+        public void onFailure(Failure failure) {}
     };
 
-    private record Appended(long index, int term, Outcome outcome) {}
+    private record Appended(long index, int term, Callback callback) {}
 
     private final RaftGroup group;
     private final Leadership leadership;
 
-    /** By token; answered within the same turn. */
-    private final Map<Long, Outcome> unanswered = new HashMap<>();
+    /** By token. Raft accepts or rejects each proposal within the same event loop iteration. */
+    private final Map<Long, Callback> proposing = new HashMap<>();
 
     private final ArrayDeque<Appended> uncommitted = new ArrayDeque<>();
     private long lastToken;
@@ -52,52 +52,52 @@ final class ControlPath implements ControlLog {
         this.leadership = leadership;
     }
 
-    /** Tokens of this path are below 0, those of batches above. */
+    /** Control proposals use negative tokens; batches use positive ones. */
     static boolean owns(long token) {
         return token < 0;
     }
 
     @Override
-    public boolean isSettled() {
-        return unanswered.isEmpty() && uncommitted.isEmpty();
+    public boolean isIdle() {
+        return proposing.isEmpty() && uncommitted.isEmpty();
     }
 
     @Override
     public void append(EntryKind kind, byte[] payload) {
-        append(kind, payload, NOBODY_WAITS);
+        append(kind, payload, NO_CALLBACK);
     }
 
-    void append(EntryKind kind, byte[] payload, Outcome outcome) {
-        if (!leadership.leads()) {
-            outcome.failed(leadership.notLeader());
-        } else if (unanswered.size() + uncommitted.size() >= MAX_UNCOMMITTED) {
-            outcome.failed(Failure.of(
+    void append(EntryKind kind, byte[] payload, Callback callback) {
+        if (!leadership.isLeader()) {
+            callback.onFailure(leadership.notLeader());
+        } else if (proposing.size() + uncommitted.size() >= MAX_UNCOMMITTED) {
+            callback.onFailure(Failure.of(
                             ErrorReason.THROTTLED,
-                            "too many changes of this partition wait for their commit; nothing was written, try again shortly")
+                            "this partition has too many uncommitted control entries; nothing was written, try again shortly")
                     .withRetryAfterMs(RETRY_MS));
         } else {
             lastToken--;
-            unanswered.put(lastToken, outcome);
+            proposing.put(lastToken, callback);
             group.propose(lastToken, List.of(new ControlProposal(kind, payload)));
         }
     }
 
-    void proposed(long token, long index, int term) {
-        Outcome outcome = unanswered.remove(token);
-        if (outcome == null) {
+    void onProposed(long token, long index, int term) {
+        Callback callback = proposing.remove(token);
+        if (callback == null) {
             return;
         }
-        if (leadership.leadsIn(term)) {
-            uncommitted.add(new Appended(index, term, outcome));
+        if (leadership.isLeaderIn(term)) {
+            uncommitted.add(new Appended(index, term, callback));
         } else {
-            outcome.failed(leadership.lost());
+            callback.onFailure(leadership.lost());
         }
     }
 
-    void rejected(long token, RejectReason reason) {
-        Outcome outcome = unanswered.remove(token);
-        if (outcome != null) {
-            outcome.failed(
+    void onRejected(long token, RejectReason reason) {
+        Callback callback = proposing.remove(token);
+        if (callback != null) {
+            callback.onFailure(
                     switch (reason) {
                         case NOT_LEADER, HALTED -> leadership.notLeader();
                         case OVERLOADED, TRANSFERRING, DISK_FULL -> leadership.notYetReady();
@@ -105,23 +105,23 @@ final class ControlPath implements ControlLog {
         }
     }
 
-    void committed(Entry entry) {
+    void onCommitted(Entry entry) {
         for (Appended next = uncommitted.peek();
                 next != null && next.index() <= entry.index();
                 next = uncommitted.peek()) {
             uncommitted.remove();
             if (next.index() == entry.index() && next.term() == entry.term()) {
-                next.outcome().committed();
+                next.callback().onCommitted();
             } else {
-                next.outcome().failed(leadership.lost());
+                next.callback().onFailure(leadership.lost());
             }
         }
     }
 
-    /** What is not answered yet is answered by the core; it may have been appended by then, and survive. */
-    void leadershipEnded() {
+    /** Fails the appended entries, which may still commit. Raft reports separately on outstanding proposals. */
+    void onLeadershipLost() {
         for (Appended lost = uncommitted.poll(); lost != null; lost = uncommitted.poll()) {
-            lost.outcome().failed(leadership.lost());
+            lost.callback().onFailure(leadership.lost());
         }
     }
 }

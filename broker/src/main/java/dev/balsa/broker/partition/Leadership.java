@@ -7,7 +7,7 @@ import dev.balsa.broker.topic.PartitionId;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.core.Role;
 
-/** Who leads the group, as its core last said. Loop only. */
+/** A partition's leadership as last reported by Raft, and the errors derived from it. Event loop only. */
 final class Leadership {
     static final long NO_LEADER_RETRY_MS = 200;
     private static final long NEW_LEADER_RETRY_MS = 50;
@@ -15,38 +15,38 @@ final class Leadership {
     private final PartitionId partition;
     private int term;
     private int leaderId = LeaderAddress.UNKNOWN_ID;
-    private boolean leads;
-    private boolean ended;
+    private boolean isLeader;
+    private boolean halted;
 
     Leadership(PartitionId partition) {
         this.partition = partition;
     }
 
-    void changed(RaftStatus status) {
+    void update(RaftStatus status) {
         term = status.term();
-        leads = status.role() == Role.LEADER && !ended;
+        isLeader = status.role() == Role.LEADER && !halted;
         leaderId = status.leader() == null
                 ? LeaderAddress.UNKNOWN_ID
                 : status.leader().brokerId();
     }
 
-    /** The replica takes part no more. */
-    void end() {
-        ended = true;
-        leads = false;
+    /** Marks the replica as permanently stopped. */
+    void halt() {
+        halted = true;
+        isLeader = false;
         leaderId = LeaderAddress.UNKNOWN_ID;
     }
 
-    boolean isEnded() {
-        return ended;
+    boolean isHalted() {
+        return halted;
     }
 
-    boolean leads() {
-        return leads;
+    boolean isLeader() {
+        return isLeader;
     }
 
-    boolean leadsIn(int otherTerm) {
-        return leads && term == otherTerm;
+    boolean isLeaderIn(int otherTerm) {
+        return isLeader && term == otherTerm;
     }
 
     int term() {
@@ -57,9 +57,9 @@ final class Leadership {
         return leaderId;
     }
 
-    /** Why this replica cannot serve a leader's request, with the way to one that can. */
+    /** Returns the error for a request to a non-leader, with a leader hint if available. */
     Failure notLeader() {
-        if (ended) {
+        if (halted) {
             return Failure.of(
                             ErrorReason.NO_LEADER,
                             "the replica of " + partition + " on this broker has stopped; try another broker")
@@ -69,11 +69,11 @@ final class Leadership {
             return noLeader(
                     "no leader of " + partition + " is known at the moment; try again shortly", NO_LEADER_RETRY_MS);
         }
-        return Failure.of(ErrorReason.NOT_LEADER, "broker " + leaderId + " leads " + partition + ", send it there")
+        return Failure.of(ErrorReason.NOT_LEADER, "broker " + leaderId + " leads " + partition + "; retry there")
                 .withLeader(new LeaderAddress(leaderId, "", term));
     }
 
-    /** This replica leads, but not long enough to know all that its predecessors committed. */
+    /** Returns the error for a new leader that has not yet applied all entries committed in earlier terms. */
     Failure notYetReady() {
         return noLeader("the new leader of " + partition + " is not ready yet; try again shortly", NEW_LEADER_RETRY_MS);
     }
@@ -81,17 +81,17 @@ final class Leadership {
     Failure staleEpoch(int claimedEpoch) {
         return Failure.of(
                         ErrorReason.STALE_LEADER_EPOCH,
-                        "the request names leader epoch " + claimedEpoch + " of " + partition + ", it is " + term
-                                + "; refresh the metadata")
+                        "the request has leader epoch " + claimedEpoch + " for " + partition
+                                + ", but the current epoch is " + term + "; refresh the metadata")
                 .withLeader(new LeaderAddress(leaderId, "", term));
     }
 
-    /** A write that was appended when leadership went away. */
+    /** Returns the error for a write that was appended but not committed when leadership was lost. */
     Failure lost() {
         return Failure.of(
                         ErrorReason.LEADERSHIP_LOST,
                         "this broker lost the leadership of " + partition
-                                + " while the batch was under way: it may or may not be written; only an idempotent retry is safe")
+                                + " while the batch was in flight: it may or may not be written; only an idempotent retry is safe")
                 .withLeader(new LeaderAddress(leaderId, "", term));
     }
 

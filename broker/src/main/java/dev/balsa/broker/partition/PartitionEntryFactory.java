@@ -6,7 +6,7 @@ import dev.balsa.raft.core.Proposal;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.Predecessor;
 
-/** Stamps the entries of a partition. */
+/** Creates a partition's log entries, assigning offsets and append times. */
 final class PartitionEntryFactory extends StampedEntries {
     PartitionEntryFactory(WallClock clock) {
         super(clock::millis);
@@ -15,8 +15,7 @@ final class PartitionEntryFactory extends StampedEntries {
     @Override
     protected Entry data(Predecessor previous, long index, int term, Proposal proposal) {
         if (!(proposal instanceof BatchProposal(CheckedBatch batch))) {
-            throw new IllegalArgumentException(
-                    "a partition's log takes batches and control entries, not " + proposal.getClass());
+            throw new IllegalArgumentException("expected a batch or control proposal, not " + proposal.getClass());
         }
         return EntryFrame.data(
                 index,

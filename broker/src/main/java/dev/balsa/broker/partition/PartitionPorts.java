@@ -1,6 +1,6 @@
 package dev.balsa.broker.partition;
 
-import dev.balsa.broker.movement.WantedReplicas;
+import dev.balsa.broker.movement.TargetAssignment;
 import dev.balsa.broker.retention.RetentionPorts;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.runtime.MonotonicClock;
@@ -8,10 +8,10 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 
 /**
- * What replicas need from outside.
+ * Dependencies of partition replicas.
  *
- * @param moves where a group's replicas shall be
- * @param coldReads runs blocking reads of segments; bounded, refuses with {@link java.util.concurrent.RejectedExecutionException}
+ * @param coldReads runs blocking segment reads; throws {@link java.util.concurrent.RejectedExecutionException} when
+ *     full
  */
 public record PartitionPorts(
         WallClock wallClock,
@@ -19,5 +19,5 @@ public record PartitionPorts(
         ProducerStateStore producerStates,
         LeadershipListener leadership,
         Executor coldReads,
-        Function<GroupId, WantedReplicas> moves,
+        Function<GroupId, TargetAssignment> targetAssignments,
         RetentionPorts retention) {}

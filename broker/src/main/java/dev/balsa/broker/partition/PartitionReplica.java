@@ -1,10 +1,10 @@
 package dev.balsa.broker.partition;
 
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.movement.ReplicaMover;
+import dev.balsa.broker.movement.ReassignmentDriver;
 import dev.balsa.broker.retention.DerivedState;
 import dev.balsa.broker.retention.LogRetention;
-import dev.balsa.broker.retention.SegmentHold;
+import dev.balsa.broker.retention.SegmentPin;
 import dev.balsa.broker.topic.PartitionId;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.log.entry.EntryFrame;
@@ -12,9 +12,9 @@ import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.core.RejectReason;
-import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryKind;
+import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.runtime.GroupDescriptor;
 import dev.balsa.raft.runtime.GroupListener;
 import dev.balsa.raft.runtime.GroupSnapshots;
@@ -26,8 +26,9 @@ import java.util.function.IntConsumer;
 import java.util.function.LongConsumer;
 
 /**
- * One replica of one partition: what the group reports goes to the produce path and the read path, in that order, so that a
- * producer whose answer is out can read its record. Public methods are for any thread; the rest belongs to the group's loop.
+ * One replica of a partition. Dispatches Raft events to the produce and read paths so that a producer can read its
+ * records as soon as their commit is acknowledged. Public methods are thread-safe; everything else runs on the group's
+ * event loop.
  */
 public final class PartitionReplica {
     private final RaftGroup group;
@@ -39,11 +40,11 @@ public final class PartitionReplica {
     private final ProducePath produces;
     private final ReadPath reads;
     private final ProducerStateSaver saver;
-    private final ReplicaMover mover;
+    private final ReassignmentDriver reassignment;
     private final ControlPath control;
     private final RecordDeletion deletion;
     private final LogRetention retention;
-    private final SegmentHold hold;
+    private final SegmentPin pin;
     private final ProducerSnapshots snapshots;
     private final Listener listener = new Listener();
 
@@ -58,7 +59,7 @@ public final class PartitionReplica {
             PartitionSettings settings,
             PartitionPorts ports,
             ProducerStateStore.Saved saved,
-            UncommittedBytes inBroker) {
+            UncommittedBytes brokerBudget) {
         GroupDescriptor descriptor = log.descriptor();
         this.group = group;
         this.log = log;
@@ -71,19 +72,18 @@ public final class PartitionReplica {
         CommittedProducers producers =
                 new CommittedProducers(settings.maxProducers(), settings.producerExpiryMs(), saved);
         this.reads = new ReadPath(group, log, partition, leadership, settings, ports);
-        this.produces =
-                new ProducePath(group, leadership, producers, settings, ports.clock(), reads::startOffset, inBroker);
+        this.produces = new ProducePath(
+                group, leadership, producers, settings, ports.clock(), reads::startOffset, brokerBudget);
         this.saver = new ProducerStateSaver(group.id(), producers, ports.producerStates(), group::execute);
-        this.mover = new ReplicaMover(group, ports.moves().apply(group.id()));
+        this.reassignment =
+                new ReassignmentDriver(group, ports.targetAssignments().apply(group.id()));
         this.control = new ControlPath(group, leadership);
         this.deletion = new RecordDeletion(reads, control);
         this.retention = new LogRetention(group, log, control, ports.retention());
-        this.hold = new SegmentHold(
-                group, log.upkeep(), new StoredState(), ports.retention().settings());
+        this.pin = new SegmentPin(
+                group, log.maintenance(), new StoredState(), ports.retention().settings());
         this.snapshots = new ProducerSnapshots(group.id(), producers, ports.producerStates());
     }
-
-    // ---- any thread -----------------------------------------------------------------------------------------------
 
     public GroupId group() {
         return group.id();
@@ -101,12 +101,12 @@ public final class PartitionReplica {
         return view;
     }
 
-    /** Whether the newest configuration that is committed here has this replica in it. */
+    /** Whether the latest locally committed configuration includes this replica. */
     public boolean isMember() {
         return isMember;
     }
 
-    /** New limits for what comes from now on. */
+    /** Applies new limits to subsequent requests. */
     public void configure(PartitionSettings newSettings) {
         settings = newSettings;
         group.execute(() -> {
@@ -115,29 +115,29 @@ public final class PartitionReplica {
         });
     }
 
-    /** Appends a batch and answers at the level asked for. */
+    /** Appends a batch and responds once it reaches the requested acks level. */
     public void produce(ProduceWrite write) {
         if (!group.offer(write.batch().sizeBytes(), () -> produces.submit(write))) {
-            // Not at once: a write that resumes the lane may wait before it, and would undo this failure.
-            refuse(
-                    write.lane(),
+            // Fail in order: an earlier queued write with the resume flag would otherwise clear this failure.
+            reject(
+                    write.pipeline(),
                     ProducePath.throttled("the broker is overloaded"),
                     write.deadlineNanos(),
                     write.done());
         }
     }
 
-    /** Answers a write that has failed already in its turn, so that its lane fails after the writes before it. */
-    public void refuse(WriteLane lane, Failure failure, long deadlineNanos, Consumer<ProduceOutcome> done) {
-        group.execute(() -> produces.submitFailed(new WriteQueue.Item.Failed(lane, failure, deadlineNanos, done)));
+    /** Queues the failure of a write, so that its pipeline fails only after the preceding writes. */
+    public void reject(WritePipeline pipeline, Failure failure, long deadlineNanos, Consumer<ProduceOutcome> done) {
+        group.execute(() -> produces.submitFailed(new WriteQueue.Item.Failed(pipeline, failure, deadlineNanos, done)));
     }
 
-    /** One look at committed records. */
+    /** Reads committed records without waiting for new ones. */
     public void read(ReadRequest request) {
         group.execute(() -> reads.read(request));
     }
 
-    /** Wakes the waiter when more has committed than ends at {@code beyondOffset}. */
+    /** Notifies the waiter when the high watermark exceeds {@code beyondOffset}. */
     public void awaitCommit(CommitWaiter waiter, long beyondOffset) {
         group.execute(() -> reads.awaitCommit(waiter, beyondOffset));
     }
@@ -152,46 +152,44 @@ public final class PartitionReplica {
     }
 
     /**
-     * Hands leadership to another voter.
+     * Transfers leadership to another voter.
      *
-     * @param toBroker empty for the voter that is furthest
-     * @param done given the term that has begun
+     * @param toBroker empty for the most up-to-date voter
+     * @param done receives the new term
      */
     public void transferLeadership(OptionalInt toBroker, IntConsumer done, Consumer<Failure> failed) {
-        group.execute(() -> LeadershipHandover.begin(group, leadership, partition, toBroker, done, failed));
+        group.execute(() -> LeadershipTransfers.begin(group, leadership, partition, toBroker, done, failed));
     }
 
     /**
-     * Gives up records before an offset, on all replicas.
+     * Deletes the records before an offset on all replicas.
      *
      * @param beforeOffset -1 for the high watermark
-     * @param done given the log start after it
+     * @param done receives the resulting log start offset
      */
     public void deleteRecords(long beforeOffset, LongConsumer done, Consumer<Failure> failed) {
         group.execute(() -> deletion.delete(beforeOffset, done, failed));
     }
 
-    /** The range of offsets that can be read now. */
+    /** Reports the log start offset and high watermark. */
     public void bounds(Consumer<OffsetBounds> found, Consumer<Failure> failed) {
         group.execute(() -> reads.bounds(found, failed));
     }
 
-    /** Base offset of the first batch with a record of at least this time, -1 if there is none. */
+    /** Finds the base offset of the first batch with a record at or after the timestamp, or -1. */
     public void offsetForTimestamp(long timestampMs, LongConsumer found, Consumer<Failure> failed) {
         group.execute(() -> reads.offsetForTimestamp(timestampMs, found, failed));
     }
-
-    // ---- for the registry -------------------------------------------------------------------------------------------
 
     GroupListener listener() {
         return listener;
     }
 
-    /** Ends everything owed and saves what is new; from the task on nothing reaches the group any more. */
-    void end() {
+    /** Asynchronously saves the producer state, fails pending requests and stops accepting new ones. */
+    void stop() {
         group.execute(() -> {
             saver.save();
-            listener.halted("stopped");
+            listener.onHalted("stopped");
         });
     }
 
@@ -199,12 +197,12 @@ public final class PartitionReplica {
         view = new ReplicaView(
                 leadership.term(),
                 leadership.leaderId(),
-                leadership.leads(),
+                leadership.isLeader(),
                 reads.startOffset(),
                 reads.highWatermark());
     }
 
-    /** The idempotent producers. */
+    /** Exposes the durability of the producer state to retention. */
     private final class StoredState implements DerivedState {
         @Override
         public long durableIndex() {
@@ -213,83 +211,83 @@ public final class PartitionReplica {
 
         @Override
         public void flushSoon() {
-            // Only what has been handed to the store can be flushed, and that is done now and then.
+            // Saves are periodic, and only saved state can be flushed.
             saver.save();
             ports.producerStates().flushSoon(group.id());
         }
     }
 
-    /** Kept apart so that only the host can report. */
+    /** An inner class, so that only the Raft host can invoke these callbacks. */
     private final class Listener implements GroupListener {
         @Override
-        public void roleChanged(RaftStatus status) {
-            boolean led = leadership.leads();
+        public void onRoleChanged(RaftStatus status) {
+            boolean wasLeader = leadership.isLeader();
             int termBefore = leadership.term();
-            leadership.changed(status);
-            boolean leadsOn = leadership.leads() && led && termBefore == status.term();
-            if (led && !leadsOn) {
+            leadership.update(status);
+            boolean remainsLeader = leadership.isLeader() && wasLeader && termBefore == status.term();
+            if (wasLeader && !remainsLeader) {
                 endLeadership();
             }
-            if (leadership.leads() && !leadsOn) {
-                produces.leadershipBegan();
+            if (leadership.isLeader() && !remainsLeader) {
+                produces.onBecomeLeader();
             }
             publish();
-            log.upkeep().serveReaders(leadership.leads());
+            log.maintenance().setServesReaders(leadership.isLeader());
             ports.leadership()
-                    .leadershipChanged(
+                    .onLeaderChange(
                             group.id(),
                             leadership.term(),
-                            leadership.leads() ? self.brokerId() : leadership.leaderId());
+                            leadership.isLeader() ? self.brokerId() : leadership.leaderId());
         }
 
         @Override
-        public void proposed(long token, long firstIndex, int term) {
+        public void onProposed(long token, long firstIndex, int term) {
             if (ControlPath.owns(token)) {
-                control.proposed(token, firstIndex, term);
+                control.onProposed(token, firstIndex, term);
             } else {
-                produces.proposed(token, firstIndex, term);
+                produces.onProposed(token, firstIndex, term);
             }
         }
 
         @Override
-        public void rejected(long token, RejectReason reason) {
+        public void onRejected(long token, RejectReason reason) {
             if (ControlPath.owns(token)) {
-                control.rejected(token, reason);
+                control.onRejected(token, reason);
             } else {
-                produces.rejected(token, reason);
+                produces.onRejected(token, reason);
             }
         }
 
         @Override
-        public void durable(long durableIndex) {
-            produces.durable(durableIndex);
+        public void onDurable(long durableIndex) {
+            produces.onDurable(durableIndex);
         }
 
         @Override
-        public void committed(List<Entry> entries) {
+        public void onCommitted(List<Entry> entries) {
             long recordBytes = 0;
             for (Entry entry : entries) {
-                reads.committed(entry);
-                produces.committed(entry);
-                control.committed(entry);
+                reads.onCommitted(entry);
+                produces.onCommitted(entry);
+                control.onCommitted(entry);
                 if (entry.kind() == EntryKind.CONFIGURATION) {
                     isMember = group.status().configuration().isMember(self);
                 }
                 recordBytes += EntryFrame.recordCount(entry) > 0 ? entry.sizeBytes() : 0;
             }
             publish();
-            produces.allCommitted();
-            reads.allCommitted(recordBytes);
-            if (!leadership.isEnded()) {
-                saver.applied(settings);
+            produces.afterCommit();
+            reads.afterCommit(recordBytes);
+            if (!leadership.isHalted()) {
+                saver.onApplied(settings);
             }
         }
 
         @Override
-        public void restarted(Anchor anchor) {
-            produces.restarted(snapshots.takeInstalled());
-            saver.restarted();
-            reads.restarted(anchor);
+        public void onSnapshotInstalled(SnapshotMetadata snapshot) {
+            produces.onSnapshotInstalled(snapshots.takeInstalled());
+            saver.onSnapshotInstalled();
+            reads.onSnapshotInstalled(snapshot);
             isMember = group.status().configuration().isMember(self);
             publish();
         }
@@ -300,35 +298,35 @@ public final class PartitionReplica {
         }
 
         @Override
-        public void tick(long nowNanos) {
+        public void onTick(long nowNanos) {
             produces.tick(nowNanos);
             reads.tick(nowNanos);
-            if (!leadership.isEnded()) {
+            if (!leadership.isHalted()) {
                 saver.tick(nowNanos, settings);
-                mover.tick(nowNanos);
+                reassignment.tick(nowNanos);
                 retention.tick(nowNanos);
-                hold.tick(nowNanos);
+                pin.tick(nowNanos);
             }
         }
 
         @Override
-        public boolean isAtRest() {
-            return produces.isAtRest() && reads.isAtRest();
+        public boolean isIdle() {
+            return produces.isIdle() && reads.isIdle();
         }
 
         @Override
-        public void halted(String reason) {
-            leadership.end();
+        public void onHalted(String reason) {
+            leadership.halt();
             endLeadership();
-            produces.ended();
+            produces.onHalt();
             publish();
-            ports.leadership().leadershipChanged(group.id(), leadership.term(), leadership.leaderId());
+            ports.leadership().onLeaderChange(group.id(), leadership.term(), leadership.leaderId());
         }
 
         private void endLeadership() {
-            produces.leadershipEnded();
-            control.leadershipEnded();
-            reads.leadershipEnded();
+            produces.onLeadershipLost();
+            control.onLeadershipLost();
+            reads.onLeadershipLost();
         }
     }
 }

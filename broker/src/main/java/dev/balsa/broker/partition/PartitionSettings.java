@@ -3,15 +3,15 @@ package dev.balsa.broker.partition;
 /**
  * Limits of one partition.
  *
- * @param maxBatchBytes largest record batch, as stored ({@code max.message.bytes}); at most {@link #MAX_BATCH_BYTES_CAP}
- * @param maxQueuedBytes batches that wait for room in the log; beyond it produces are throttled
- * @param maxUncommittedBytes own batches in the log and not yet committed; beyond it they wait in the queue. Less than the
- *     core's limit, so that the core refuses only what another leader has left behind
- * @param maxProposalBytes batches handed to the core at once
- * @param maxProducers idempotent producers remembered; beyond it the one that has been silent longest is forgotten
- * @param producerExpiryMs a producer is forgotten when the log has gone on for this long without it, by entry append time
- * @param maxFetchWaiters long polls and subscriptions that wait for the next commit
- * @param saveEveryEntries producer state is saved after so many committed entries, or after {@code saveEveryNanos}
+ * @param maxBatchBytes the largest stored batch ({@code max.message.bytes}); at most {@link #MAX_BATCH_BYTES_CAP}
+ * @param maxQueuedBytes bytes waiting to be proposed; further produces are throttled
+ * @param maxUncommittedBytes uncommitted bytes appended by this leader; further batches queue. Below Raft's limit,
+ *     which only an inherited tail can then exceed
+ * @param maxProposalBytes bytes per Raft proposal
+ * @param maxProducers idempotent producers tracked; the least recently active is evicted
+ * @param producerExpiryMs inactivity after which a producer expires, in entry append time
+ * @param maxFetchWaiters long polls and subscriptions waiting for a commit
+ * @param saveEveryEntries producer state is saved after this many entries, or after {@code saveEveryNanos}
  */
 public record PartitionSettings(
         int maxBatchBytes,

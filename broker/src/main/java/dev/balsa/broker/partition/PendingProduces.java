@@ -10,8 +10,8 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Produces that stand in the log and are not committed. Keyed by index <em>and</em> term: an index that commits with another
- * leader's entry must not answer the produce that once stood there (KAFKA-20634). Loop only.
+ * Produces that are appended but not committed. Matched by index <em>and</em> term, so that another leader's entry at
+ * the same index never acknowledges a truncated produce (KAFKA-20634). Event loop only.
  */
 final class PendingProduces {
     private static final class Waiter {
@@ -25,27 +25,27 @@ final class PendingProduces {
     }
 
     private static final class Pending {
-        private final BatchPlace place;
+        private final BatchLocation location;
         private final int sizeBytes;
         private final List<Waiter> waiters = new ArrayList<>(1);
 
-        Pending(BatchPlace place, int sizeBytes) {
-            this.place = place;
+        Pending(BatchLocation location, int sizeBytes) {
+            this.location = location;
             this.sizeBytes = sizeBytes;
         }
     }
 
     private final TreeMap<Long, Pending> byIndex = new TreeMap<>();
     private final LongSupplier logStartOffset;
-    private final UncommittedBytes inBroker;
+    private final UncommittedBytes brokerBudget;
     private long uncommittedBytes;
     private long reportedBytes;
     private long durableIndex;
     private boolean hasDeadline;
     private long earliestDeadlineNanos;
 
-    PendingProduces(LongSupplier logStartOffset, UncommittedBytes inBroker) {
-        this.inBroker = inBroker;
+    PendingProduces(LongSupplier logStartOffset, UncommittedBytes brokerBudget) {
+        this.brokerBudget = brokerBudget;
         this.logStartOffset = logStartOffset;
     }
 
@@ -53,86 +53,93 @@ final class PendingProduces {
         return byIndex.isEmpty();
     }
 
-    /** Bytes of own batches in the log and not committed. */
+    /** Returns the size of the uncommitted batches that this leader appended. */
     long uncommittedBytes() {
         return uncommittedBytes;
     }
 
-    /** An own batch has been appended; {@link #report} follows after the last of several. With {@link Acks#NONE} nobody waits, but its bytes count. */
-    void appended(BatchPlace place, ProduceWrite write) {
-        Pending pending = new Pending(place, write.batch().sizeBytes());
-        byIndex.put(place.index(), pending);
+    /**
+     * Tracks an appended batch, counting its bytes even with {@link Acks#NONE}. Call {@link #updateBudget} after the
+     * last of a series.
+     */
+    void onAppended(BatchLocation location, ProduceWrite write) {
+        Pending pending = new Pending(location, write.batch().sizeBytes());
+        byIndex.put(location.index(), pending);
         uncommittedBytes += pending.sizeBytes;
         if (write.acks() != Acks.NONE) {
             await(pending, new Waiter(write, false));
         }
     }
 
-    /** Has the broker's sum follow; not with every batch, as all partitions share it. */
-    void report() {
+    /** Updates the broker-wide total. Not done per batch, because all partitions contend on it. */
+    void updateBudget() {
         if (uncommittedBytes != reportedBytes) {
-            inBroker.add(uncommittedBytes - reportedBytes);
+            brokerBudget.add(uncommittedBytes - reportedBytes);
             reportedBytes = uncommittedBytes;
         }
     }
 
-    /** A retry of a batch that stands in the log uncommitted waits for the original's commit, whatever level it asks for. */
-    void duplicated(BatchPlace place, ProduceWrite write) {
-        await(byIndex.computeIfAbsent(place.index(), ignored -> new Pending(place, 0)), new Waiter(write, true));
+    /** A retry of an uncommitted batch waits for the original to commit, regardless of its acks level. */
+    void onDuplicate(BatchLocation location, ProduceWrite write) {
+        await(byIndex.computeIfAbsent(location.index(), ignored -> new Pending(location, 0)), new Waiter(write, true));
     }
 
-    /** A retry of a committed batch is answered at once. */
-    void duplicatedCommitted(BatchPlace place, ProduceWrite write) {
-        answer(new Waiter(write, true), place, Acks.QUORUM);
+    /** A retry of a committed batch is acknowledged immediately. */
+    void onCommittedDuplicate(BatchLocation location, ProduceWrite write) {
+        acknowledge(new Waiter(write, true), location, Acks.QUORUM);
     }
 
-    /** Everything up to here is on this leader's disk. */
-    void durable(long index) {
+    /** Acknowledges {@code acks=1} writes up to the leader's fsynced index. */
+    void onDurable(long index) {
         if (index <= durableIndex) {
             return;
         }
         for (Pending pending : byIndex.subMap(durableIndex, false, index, true).values()) {
             pending.waiters.removeIf(waiter -> {
-                boolean answered = waiter.write.acks() == Acks.LEADER && !waiter.duplicate;
-                if (answered) {
-                    answer(waiter, pending.place, Acks.LEADER);
+                boolean satisfied = waiter.write.acks() == Acks.LEADER && !waiter.duplicate;
+                if (satisfied) {
+                    acknowledge(waiter, pending.location, Acks.LEADER);
                 }
-                return answered;
+                return satisfied;
             });
         }
         durableIndex = index;
     }
 
-    /** The entry at this index has committed with this term, {@link #report} follows after the last of several; {@code lost} is the answer to whoever waited for another one there. */
-    void committed(long index, int term, Supplier<Failure> lost) {
+    /**
+     * Completes the writes up to a committed entry. Call {@link #updateBudget} after the last of a series.
+     *
+     * @param lost the error for writes whose entry was replaced
+     */
+    void onCommitted(long index, int term, Supplier<Failure> lost) {
         while (!byIndex.isEmpty() && byIndex.firstKey() <= index) {
             Pending pending = byIndex.pollFirstEntry().getValue();
             uncommittedBytes -= pending.sizeBytes;
-            boolean same = pending.place.index() == index && pending.place.term() == term;
+            boolean same = pending.location.index() == index && pending.location.term() == term;
             for (Waiter waiter : pending.waiters) {
                 if (same) {
-                    answer(waiter, pending.place, Acks.QUORUM);
+                    acknowledge(waiter, pending.location, Acks.QUORUM);
                 } else {
-                    refuse(waiter.write, lost.get());
+                    reject(waiter.write, lost.get());
                 }
             }
         }
     }
 
-    /** Leadership is gone: what became of the waiting ones is not known. */
-    void endAll(Failure failure) {
+    /** Fails all writes after a loss of leadership; their outcome is unknown. */
+    void failAll(Failure failure) {
         List<Pending> all = List.copyOf(byIndex.values());
         byIndex.clear();
         uncommittedBytes = 0;
-        report();
+        updateBudget();
         durableIndex = 0;
         hasDeadline = false;
         for (Pending pending : all) {
-            pending.waiters.forEach(waiter -> refuse(waiter.write, failure));
+            pending.waiters.forEach(waiter -> reject(waiter.write, failure));
         }
     }
 
-    /** Ends those whose time is over; their batches stay in the log and may still commit. */
+    /** Fails timed-out writes. Their batches stay in the log and may still commit. */
     void expire(long nowNanos) {
         if (!hasDeadline || nowNanos - earliestDeadlineNanos < 0) {
             return;
@@ -142,7 +149,7 @@ final class PendingProduces {
             entry.getValue().waiters.removeIf(waiter -> {
                 boolean expired = nowNanos - waiter.write.deadlineNanos() >= 0;
                 if (expired) {
-                    refuse(waiter.write, commitTimeout());
+                    reject(waiter.write, commitTimeout());
                 } else {
                     noteDeadline(waiter.write.deadlineNanos());
                 }
@@ -163,14 +170,15 @@ final class PendingProduces {
         }
     }
 
-    private void answer(Waiter waiter, BatchPlace place, Acks reached) {
-        Callbacks.give(waiter.write.done(), place.appended(logStartOffset.getAsLong(), reached, waiter.duplicate));
+    private void acknowledge(Waiter waiter, BatchLocation location, Acks reached) {
+        Callbacks.complete(
+                waiter.write.done(), location.appended(logStartOffset.getAsLong(), reached, waiter.duplicate));
     }
 
-    /** Fails a write and, with it, what its lane sends until it resumes. */
-    static void refuse(ProduceWrite write, Failure failure) {
-        write.lane().fail();
-        Callbacks.give(write.done(), new ProduceOutcome.Refused(failure));
+    /** Fails a write and its pipeline, which then rejects later writes until it is resumed. */
+    static void reject(ProduceWrite write, Failure failure) {
+        write.pipeline().fail();
+        Callbacks.complete(write.done(), new ProduceOutcome.Rejected(failure));
     }
 
     private static Failure commitTimeout() {

@@ -2,12 +2,12 @@ package dev.balsa.broker.partition;
 
 import dev.balsa.broker.error.Failure;
 
-/** How a produce ended. */
+/** The result of a produce. */
 public sealed interface ProduceOutcome {
     /**
-     * @param baseOffset -1 with {@link Acks#NONE}, as {@code lastOffset}
-     * @param reached what is true at this moment
-     * @param duplicate the batch had been written before; offsets and time are those of the first time
+     * @param baseOffset -1 with {@link Acks#NONE}, as is {@code lastOffset}
+     * @param reached the durability reached so far
+     * @param duplicate whether this was a retry; offsets and time are then those of the original
      */
     record Appended(
             long baseOffset,
@@ -19,6 +19,6 @@ public sealed interface ProduceOutcome {
             boolean duplicate)
             implements ProduceOutcome {}
 
-    /** The failure says whether it is certain that nothing was written. */
-    record Refused(Failure failure) implements ProduceOutcome {}
+    /** The batch may still have been written, unless the failure rules that out. */
+    record Rejected(Failure failure) implements ProduceOutcome {}
 }

@@ -17,9 +17,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * From a checked batch to its answer. Writes queue here in order of arrival; all that gathered are decided and proposed together,
- * and nothing more is proposed until the core has answered: a proposal is taken or refused as a whole, so a decision that
- * counted on an earlier batch can never outlive that batch. Loop only.
+ * Queues, deduplicates, proposes and acknowledges a partition's writes in arrival order. Only one proposal awaits
+ * Raft's acceptance at a time, and it is accepted or rejected as a whole, so no sequence check can depend on a rejected
+ * batch. Event loop only.
  */
 final class ProducePath {
     private static final int TAIL_READ_BYTES = 1 << 20;
@@ -34,20 +34,20 @@ final class ProducePath {
 
     private final RaftGroup group;
     private final Leadership leadership;
-    private final ProducerLedger ledger;
+    private final ProducerDeduplicator deduplicator;
     private final CommittedProducers producers;
     private final PendingProduces pending;
-    private final UncommittedBytes inBroker;
+    private final UncommittedBytes brokerBudget;
     private final MonotonicClock clock;
     private final Supplier<Failure> lost;
     private final WriteQueue queue = new WriteQueue();
 
     private PartitionSettings settings;
     private long lastToken;
-    private @Nullable Proposal unanswered;
+    private @Nullable Proposal inFlight;
     private boolean flushing;
     private boolean flushRequested;
-    private boolean tailKnown;
+    private boolean tailLoaded;
 
     ProducePath(
             RaftGroup group,
@@ -56,13 +56,13 @@ final class ProducePath {
             PartitionSettings settings,
             MonotonicClock clock,
             LongSupplier logStartOffset,
-            UncommittedBytes inBroker) {
-        this.inBroker = inBroker;
+            UncommittedBytes brokerBudget) {
+        this.brokerBudget = brokerBudget;
         this.group = group;
         this.leadership = leadership;
         this.producers = producers;
-        this.ledger = new ProducerLedger(producers);
-        this.pending = new PendingProduces(logStartOffset, inBroker);
+        this.deduplicator = new ProducerDeduplicator(producers);
+        this.pending = new PendingProduces(logStartOffset, brokerBudget);
         this.clock = clock;
         this.lost = leadership::lost;
         this.settings = settings;
@@ -75,8 +75,8 @@ final class ProducePath {
     void submit(ProduceWrite write) {
         if (queue.sizeBytes() + write.batch().sizeBytes() > settings.maxQueuedBytes()) {
             submitFailed(new WriteQueue.Item.Failed(
-                    write.lane(),
-                    throttled("too many batches wait for this partition"),
+                    write.pipeline(),
+                    throttled("this partition's write queue is full"),
                     write.deadlineNanos(),
                     write.done()));
             return;
@@ -85,131 +85,131 @@ final class ProducePath {
         requestFlush();
     }
 
-    /** Answers in its turn a write that has failed outside. */
+    /** Queues a write that has already failed, to keep responses in order. */
     void submitFailed(WriteQueue.Item.Failed failed) {
         queue.addFailed(failed);
         requestFlush();
     }
 
-    // ---- what the group reports -----------------------------------------------------------------------------------
+    // Raft callbacks
 
-    void leadershipBegan() {
+    void onBecomeLeader() {
         if (group.status().lastIndex() < producers.appliedIndex()) {
-            // Committed entries cannot vanish: going on would take new entries for applied ones and write duplicates.
-            throw new IllegalStateException("producer state is that after entry " + producers.appliedIndex()
+            // Committed entries are missing. Continuing would mistake new entries for applied ones and allow
+            // duplicates.
+            throw new IllegalStateException("producer state is at index " + producers.appliedIndex()
                     + ", but the log ends at " + group.status().lastIndex());
         }
-        tailKnown = false;
-        learnTail();
+        tailLoaded = false;
+        loadTail();
         requestFlush();
     }
 
-    /** The log begins elsewhere; what is committed there is known from another replica. */
-    void restarted(ProducerStateStore.Saved state) {
-        tailKnown = false;
-        ledger.dropTail();
-        producers.restart(state);
+    void onSnapshotInstalled(ProducerStateStore.Saved state) {
+        tailLoaded = false;
+        deduplicator.dropTail();
+        producers.restore(state);
     }
 
-    void leadershipEnded() {
-        tailKnown = false;
-        ledger.dropTail();
-        pending.endAll(leadership.lost());
+    void onLeadershipLost() {
+        tailLoaded = false;
+        deduplicator.dropTail();
+        pending.failAll(leadership.lost());
         requestFlush();
     }
 
-    /** Nothing of the group is heard any more, not even what has become of a proposal. */
-    void ended() {
-        Proposal last = unanswered;
-        unanswered = null;
+    /** Fails the in-flight proposal, because a halted group delivers no further callbacks. */
+    void onHalt() {
+        Proposal last = inFlight;
+        inFlight = null;
         if (last != null) {
-            refuseAll(last, leadership.lost());
+            rejectAll(last, leadership.lost());
         }
         requestFlush();
     }
 
-    void proposed(long token, long firstIndex, int term) {
-        Proposal answered = answered(token);
-        if (answered == null) {
+    void onProposed(long token, long firstIndex, int term) {
+        Proposal proposal = takeInFlight(token);
+        if (proposal == null) {
             return;
         }
-        List<Entry> entries = leadership.leadsIn(term)
-                ? inMemory(firstIndex, firstIndex + answered.accepted().size() - 1)
+        List<Entry> entries = leadership.isLeaderIn(term)
+                ? inMemory(firstIndex, firstIndex + proposal.accepted().size() - 1)
                 : List.of();
-        if (entries.size() != answered.accepted().size() || entries.getLast().term() != term) {
-            // Deposed between the step and its answer: the entries may be cut already, or replicated and survive.
-            ledger.dropTail();
-            refuseAll(answered, leadership.lost());
+        if (entries.size() != proposal.accepted().size() || entries.getLast().term() != term) {
+            // Leadership was lost after the append: the entries may be truncated or may still commit.
+            deduplicator.dropTail();
+            rejectAll(proposal, leadership.lost());
             return;
         }
         for (int i = 0; i < entries.size(); i++) {
-            BatchPlace place = BatchPlace.of(entries.get(i));
-            Accepted accepted = answered.accepted().get(i);
+            BatchLocation location = BatchLocation.of(entries.get(i));
+            Accepted accepted = proposal.accepted().get(i);
             if (accepted.tail() != null) {
-                accepted.tail().write(place.baseOffset(), place.appendTimeMs(), place.index(), place.term());
+                accepted.tail()
+                        .write(location.baseOffset(), location.appendTimeMs(), location.index(), location.term());
             }
-            pending.appended(place, accepted.write());
+            pending.onAppended(location, accepted.write());
         }
-        pending.report();
-        ledger.proposalsAccepted();
-        answered.retries().forEach(this::awaitOriginal);
+        pending.updateBudget();
+        deduplicator.onProposalsAccepted();
+        proposal.retries().forEach(this::awaitOriginal);
         requestFlush();
     }
 
-    void rejected(long token, RejectReason reason) {
-        Proposal answered = answered(token);
-        if (answered == null) {
+    void onRejected(long token, RejectReason reason) {
+        Proposal proposal = takeInFlight(token);
+        if (proposal == null) {
             return;
         }
-        ledger.proposalsRejected();
+        deduplicator.onProposalsRejected();
         Failure failure = switch (reason) {
-            case NOT_LEADER -> leadership.leads() ? leadership.notYetReady() : leadership.notLeader();
-            case OVERLOADED -> throttled("too much of this partition waits for its commit");
+            case NOT_LEADER -> leadership.isLeader() ? leadership.notYetReady() : leadership.notLeader();
+            case OVERLOADED -> throttled("this partition has too much uncommitted data");
             case TRANSFERRING -> leadership.notYetReady();
             case DISK_FULL -> diskFull();
             case HALTED -> leadership.notLeader();
         };
-        refuseAll(answered, failure);
+        rejectAll(proposal, failure);
     }
 
-    void durable(long durableIndex) {
-        if (leadership.leads()) {
-            pending.durable(durableIndex);
+    void onDurable(long durableIndex) {
+        if (leadership.isLeader()) {
+            pending.onDurable(durableIndex);
         }
     }
 
-    void committed(Entry entry) {
+    void onCommitted(Entry entry) {
         RecordBatch batch = entry.kind() == EntryKind.DATA ? header(entry) : null;
         if (batch != null && batch.hasProducerId()) {
-            ledger.committed(batch.producerId(), batch.producerEpoch(), written(entry, batch));
+            deduplicator.onCommitted(batch.producerId(), batch.producerEpoch(), written(entry, batch));
         } else {
             producers.apply(entry.index(), EntryFrame.appendTimeMs(entry));
         }
-        pending.committed(entry.index(), entry.term(), lost);
+        pending.onCommitted(entry.index(), entry.term(), lost);
     }
 
-    /** After the last of the entries that were delivered together. */
-    void allCommitted() {
-        pending.report();
-        learnTail();
+    /** Called after each batch of committed entries. */
+    void afterCommit() {
+        pending.updateBudget();
+        loadTail();
         requestFlush();
     }
 
     void tick(long nowNanos) {
         pending.expire(nowNanos);
-        queue.expire(nowNanos, ProducePath::tooLate);
-        learnTail();
+        queue.expire(nowNanos, ProducePath::queueTimeout);
+        loadTail();
         requestFlush();
     }
 
-    /** Whether a tick would find nothing to do. */
-    boolean isAtRest() {
-        return pending.isEmpty() && queue.isEmpty() && (tailKnown || !leadership.leads());
+    boolean isIdle() {
+        return pending.isEmpty() && queue.isEmpty() && (tailLoaded || !leadership.isLeader());
     }
 
-    // ---- proposing --------------------------------------------------------------------------------------------------
+    // Proposing
 
-    /** Proposes in a later task, so that everything that comes in with this one goes together. */
+    /** Defers the proposal to a later task, so that writes arriving together are batched. */
     private void requestFlush() {
         if (!flushRequested && !queue.isEmpty()) {
             flushRequested = true;
@@ -225,7 +225,7 @@ final class ProducePath {
             return;
         }
         flushing = true;
-        while (unanswered == null && !queue.isEmpty() && flushOnce()) {}
+        while (inFlight == null && !queue.isEmpty() && flushOnce()) {}
         flushing = false;
     }
 
@@ -237,13 +237,13 @@ final class ProducePath {
         boolean progress = false;
         for (WriteQueue.Item head = queue.peek(); head != null; head = queue.peek()) {
             switch (head) {
-                case WriteQueue.Item.Failed failed -> failed.answer();
-                case WriteQueue.Item.Wanted(ProduceWrite write) -> {
-                    Failure refusal = refusal(write);
-                    if (refusal != null) {
-                        PendingProduces.refuse(write, refusal);
-                    } else if (hasRoom(proposalBytes, write.batch().sizeBytes())) {
-                        write.lane().resume();
+                case WriteQueue.Item.Failed failed -> failed.complete();
+                case WriteQueue.Item.Write(ProduceWrite write) -> {
+                    Failure rejection = validate(write);
+                    if (rejection != null) {
+                        PendingProduces.reject(write, rejection);
+                    } else if (hasCapacity(proposalBytes, write.batch().sizeBytes())) {
+                        write.pipeline().resume();
                         proposalBytes +=
                                 decide(write, accepted, retries) ? write.batch().sizeBytes() : 0;
                     } else {
@@ -262,30 +262,31 @@ final class ProducePath {
     /** @return whether the batch was accepted for the log */
     private boolean decide(ProduceWrite write, List<Accepted> accepted, List<Retry> retries) {
         if (!write.batch().isIdempotent()) {
-            accepted.add(new Accepted(taken(write), null));
+            accepted.add(new Accepted(completeIfNoAcks(write), null));
             return true;
         }
-        switch (ledger.decide(write.batch())) {
-            case ProducerLedger.Decision.Append() -> {
-                accepted.add(new Accepted(taken(write), ledger.propose(write.batch())));
+        switch (deduplicator.decide(write.batch())) {
+            case ProducerDeduplicator.Decision.Append() -> {
+                accepted.add(new Accepted(completeIfNoAcks(write), deduplicator.propose(write.batch())));
                 return true;
             }
-            case ProducerLedger.Decision.DuplicateOfCommitted(WrittenBatch original) ->
-                pending.duplicatedCommitted(BatchPlace.of(original), taken(write));
-            case ProducerLedger.Decision.DuplicateOfTail(TailBatch original) ->
-                retries.add(new Retry(taken(write), original));
-            case ProducerLedger.Decision.Refuse(Failure failure) -> PendingProduces.refuse(write, failure);
+            case ProducerDeduplicator.Decision.DuplicateOfCommitted(WrittenBatch original) ->
+                pending.onCommittedDuplicate(BatchLocation.of(original), completeIfNoAcks(write));
+            case ProducerDeduplicator.Decision.DuplicateOfTail(TailBatch original) ->
+                retries.add(new Retry(completeIfNoAcks(write), original));
+            case ProducerDeduplicator.Decision.Reject(Failure failure) -> PendingProduces.reject(write, failure);
         }
         return false;
     }
 
-    /** Who asks for no acknowledgement is answered now, and never again. */
-    private ProduceWrite taken(ProduceWrite write) {
+    /** Completes an {@code acks=0} write immediately and detaches its callback. */
+    private ProduceWrite completeIfNoAcks(ProduceWrite write) {
         if (write.acks() != Acks.NONE) {
             return write;
         }
-        Callbacks.give(write.done(), new ProduceOutcome.Appended(-1, -1, -1, leadership.term(), 0, Acks.NONE, false));
-        return withoutAnswer(write);
+        Callbacks.complete(
+                write.done(), new ProduceOutcome.Appended(-1, -1, -1, leadership.term(), 0, Acks.NONE, false));
+        return withoutCallback(write);
     }
 
     private void propose(List<Accepted> accepted, List<Retry> retries) {
@@ -294,7 +295,7 @@ final class ProducePath {
             return;
         }
         lastToken++;
-        unanswered = new Proposal(lastToken, accepted, retries);
+        inFlight = new Proposal(lastToken, accepted, retries);
         group.propose(
                 lastToken,
                 accepted.stream()
@@ -305,41 +306,41 @@ final class ProducePath {
     private void awaitOriginal(Retry retry) {
         WrittenBatch original = retry.original().written();
         if (original == null) {
-            throw new IllegalStateException("a batch of an answered proposal has no place in the log");
+            throw new IllegalStateException("a batch of an accepted proposal has no log position");
         }
         if (retry.write().acks() != Acks.NONE) {
-            pending.duplicated(BatchPlace.of(original), retry.write());
+            pending.onDuplicate(BatchLocation.of(original), retry.write());
         }
     }
 
-    private void refuseAll(Proposal proposal, Failure failure) {
-        proposal.accepted().forEach(accepted -> PendingProduces.refuse(accepted.write(), failure));
-        proposal.retries().forEach(retry -> PendingProduces.refuse(retry.write(), failure));
+    private void rejectAll(Proposal proposal, Failure failure) {
+        proposal.accepted().forEach(accepted -> PendingProduces.reject(accepted.write(), failure));
+        proposal.retries().forEach(retry -> PendingProduces.reject(retry.write(), failure));
         requestFlush();
     }
 
-    private @Nullable Proposal answered(long token) {
-        Proposal answered = unanswered;
-        if (answered == null || answered.token() != token) {
+    private @Nullable Proposal takeInFlight(long token) {
+        Proposal proposal = inFlight;
+        if (proposal == null || proposal.token() != token) {
             return null;
         }
-        unanswered = null;
-        return answered;
+        inFlight = null;
+        return proposal;
     }
 
-    // ---- checks -----------------------------------------------------------------------------------------------------
+    // Validation
 
-    private @Nullable Failure refusal(ProduceWrite write) {
-        if (write.lane().isFailed() && !write.resume()) {
+    private @Nullable Failure validate(ProduceWrite write) {
+        if (write.pipeline().isFailed() && !write.resume()) {
             return Failure.of(
                     ErrorReason.STREAM_PARTITION_FAILED,
                     "an earlier batch for this partition failed; resend from that one on, the first with resume = true");
         }
-        if (!leadership.leads()) {
+        if (!leadership.isLeader()) {
             return leadership.notLeader();
         }
         if (clock.nanos() - write.deadlineNanos() >= 0) {
-            return tooLate();
+            return queueTimeout();
         }
         if (write.leaderEpoch() != 0 && write.leaderEpoch() != leadership.term()) {
             return leadership.staleEpoch(write.leaderEpoch());
@@ -347,34 +348,33 @@ final class ProducePath {
         if (write.batch().sizeBytes() > settings.maxBatchBytes()) {
             return CheckedBatch.tooLarge(write.batch().sizeBytes(), settings.maxBatchBytes());
         }
-        if (write.batch().isIdempotent() && !tailKnown) {
+        if (write.batch().isIdempotent() && !tailLoaded) {
             return leadership.notYetReady();
         }
         return null;
     }
 
-    private boolean hasRoom(long proposalBytes, int sizeBytes) {
+    private boolean hasCapacity(long proposalBytes, int sizeBytes) {
         boolean inProposal = proposalBytes == 0 || proposalBytes + sizeBytes <= settings.maxProposalBytes();
         long uncommitted = pending.uncommittedBytes() + proposalBytes;
         return inProposal
                 && (uncommitted == 0 || uncommitted + sizeBytes <= settings.maxUncommittedBytes())
-                && inBroker.hasRoom(uncommitted, sizeBytes);
+                && brokerBudget.hasCapacity(uncommitted, sizeBytes);
     }
 
-    /** The same write after its caller has been answered. */
-    private static ProduceWrite withoutAnswer(ProduceWrite write) {
+    private static ProduceWrite withoutCallback(ProduceWrite write) {
         return new ProduceWrite(
                 write.batch(),
                 write.acks(),
                 write.leaderEpoch(),
                 write.deadlineNanos(),
-                write.lane(),
+                write.pipeline(),
                 write.resume(),
                 outcome -> {});
     }
 
-    private static Failure tooLate() {
-        return throttled("the batch waited for its whole timeout to be appended");
+    private static Failure queueTimeout() {
+        return throttled("the batch timed out in the write queue");
     }
 
     private static Failure diskFull() {
@@ -384,19 +384,19 @@ final class ProducePath {
                 .withRetryAfterMs(DISK_FULL_RETRY_MS);
     }
 
-    static Failure throttled(String why) {
-        return Failure.of(ErrorReason.THROTTLED, why + "; nothing was written, try again shortly")
+    static Failure throttled(String reason) {
+        return Failure.of(ErrorReason.THROTTLED, reason + "; nothing was written, try again shortly")
                 .withRetryAfterMs(THROTTLE_RETRY_MS);
     }
 
-    // ---- the log ----------------------------------------------------------------------------------------------------
+    // Log access
 
     /**
-     * Rebuilds the overlay of a new leader from the entries after the applied ones. They may not all be in memory yet when the
-     * leader still catches up with what was committed before a restart; then it is tried again as that goes on.
+     * Rebuilds a new leader's uncommitted producer state from the unapplied entries. While the log is still being
+     * replayed after a restart, they may not all be in memory; a later call then retries.
      */
-    private void learnTail() {
-        if (tailKnown || !leadership.leads() || unanswered != null) {
+    private void loadTail() {
+        if (tailLoaded || !leadership.isLeader() || inFlight != null) {
             return;
         }
         long lastIndex = group.status().lastIndex();
@@ -404,14 +404,14 @@ final class ProducePath {
         if (producers.appliedIndex() + entries.size() < lastIndex) {
             return;
         }
-        ledger.dropTail();
+        deduplicator.dropTail();
         for (Entry entry : entries) {
             RecordBatch batch = entry.kind() == EntryKind.DATA ? header(entry) : null;
             if (batch != null && batch.hasProducerId()) {
-                ledger.addInherited(batch.producerId(), batch.producerEpoch(), written(entry, batch));
+                deduplicator.addInherited(batch.producerId(), batch.producerEpoch(), written(entry, batch));
             }
         }
-        tailKnown = true;
+        tailLoaded = true;
     }
 
     private List<Entry> inMemory(long fromIndex, long toIndex) {
@@ -442,7 +442,8 @@ final class ProducePath {
         try {
             return RecordBatch.of(EntryFrame.payload(entry));
         } catch (InvalidBatchException e) {
-            throw new IllegalStateException(entry + " was verified and is no batch: " + e.getMessage(), e);
+            throw new IllegalStateException(
+                    entry + " passed its checksum but is not a record batch: " + e.getMessage(), e);
         }
     }
 }

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * The producer state of a partition as one replica sends it to another. Big-endian: version u32, applied index u64, count u32, per
- * producer its length u32 and {@link ProducerState#encode}, and CRC32C u32 over everything before.
+ * Serializes a partition's producer snapshot. Big-endian: version u32, applied index u64, count u32, per producer a
+ * length u32 and {@link ProducerState#encode}, then a CRC32C u32 of all preceding bytes.
  */
 final class ProducerSnapshotCodec {
     private static final int VERSION = 1;
@@ -28,17 +28,17 @@ final class ProducerSnapshotCodec {
         return out.putInt(checksum(out.array(), out.position())).array();
     }
 
-    /** @throws IOException if the bytes are not what {@link #encode} makes */
+    /** @throws IOException if the snapshot is corrupt or has an unsupported version */
     static ProducerStateStore.Saved decode(byte[] bytes) throws IOException {
         if (bytes.length < FIXED_BYTES
                 || ByteBuffer.wrap(bytes).getInt(bytes.length - 4) != checksum(bytes, bytes.length - 4)) {
-            throw new IOException("the producer state of another replica is damaged: " + bytes.length + " bytes");
+            throw new IOException("the producer snapshot is corrupt: " + bytes.length + " bytes");
         }
         ByteBuffer in = ByteBuffer.wrap(bytes, 0, bytes.length - 4);
         int version = in.getInt();
         if (version != VERSION) {
-            throw new IOException("producer state of version " + version
-                    + " came from another replica, this broker knows " + VERSION + "; run a newer version");
+            throw new IOException("the producer snapshot has version " + version + ", but this broker supports "
+                    + VERSION + "; run a newer version");
         }
         long appliedIndex = in.getLong();
         int count = in.getInt();
@@ -47,18 +47,18 @@ final class ProducerSnapshotCodec {
             for (int i = 0; i < count; i++) {
                 int length = in.remaining() < 4 ? -1 : in.getInt();
                 if (length < 0 || length > in.remaining()) {
-                    throw new IllegalArgumentException("it ends in the middle of a producer");
+                    throw new IllegalArgumentException("truncated producer entry");
                 }
                 byte[] producer = new byte[length];
                 in.get(producer);
                 producers.add(ProducerState.decode(producer));
             }
         } catch (IllegalArgumentException e) {
-            throw new IOException("the producer state of another replica cannot be read: " + e.getMessage(), e);
+            throw new IOException("cannot parse the producer snapshot: " + e.getMessage(), e);
         }
         if (count < 0 || appliedIndex < 0 || in.hasRemaining()) {
-            throw new IOException("the producer state of another replica contradicts itself: " + count
-                    + " producers, applied index " + appliedIndex + ", " + in.remaining() + " bytes left over");
+            throw new IOException("inconsistent producer snapshot: " + count + " producers, applied index "
+                    + appliedIndex + ", " + in.remaining() + " bytes left over");
         }
         return new ProducerStateStore.Saved(appliedIndex, producers);
     }

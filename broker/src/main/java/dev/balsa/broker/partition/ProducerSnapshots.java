@@ -2,8 +2,8 @@ package dev.balsa.broker.partition;
 
 import dev.balsa.broker.statemachine.LazySnapshotReader;
 import dev.balsa.raft.GroupId;
-import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.SnapshotChunk;
+import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.runtime.GroupSnapshots;
 import dev.balsa.raft.runtime.SnapshotReader;
 import java.io.IOException;
@@ -13,10 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a replica whose log has to begin anew gets beside the anchor: the idempotent producers, which it could not derive from
- * entries that are gone. The state may be newer than the anchor: what stands between the two is delivered to the replica
- * later and passed over, since it is committed and therefore the same. So no state has to be kept for every place at which a
- * log may begin.
+ * Transfers producer state with InstallSnapshot, since the follower cannot derive it from deleted entries. The state
+ * may be newer than the snapshot index: the follower skips the committed entries in between when it receives them. The
+ * leader therefore needs no historical state per log start.
  */
 final class ProducerSnapshots implements GroupSnapshots {
     private static final Logger LOG = LoggerFactory.getLogger(ProducerSnapshots.class);
@@ -33,15 +32,15 @@ final class ProducerSnapshots implements GroupSnapshots {
     }
 
     @Override
-    public boolean beginsWithLog() {
+    public boolean isAtLogStart() {
         return true;
     }
 
     @Override
-    public SnapshotReader open(Anchor at) throws IOException {
+    public SnapshotReader open(SnapshotMetadata at) throws IOException {
         long appliedIndex = producers.appliedIndex();
         if (appliedIndex < at.id().index()) {
-            throw new IOException("the producer state is that after entry " + appliedIndex + ", the log begins " + at);
+            throw new IOException("the producer state is at index " + appliedIndex + ", but the log starts " + at);
         }
         ProducerStateStore.Saved state = new ProducerStateStore.Saved(appliedIndex, List.copyOf(producers.all()));
         return new LazySnapshotReader(() -> ProducerSnapshotCodec.encode(state));
@@ -53,13 +52,13 @@ final class ProducerSnapshots implements GroupSnapshots {
     }
 
     @Override
-    public void install(Anchor anchor) throws IOException {
-        byte[] staged = store.staged(group, anchor.id());
+    public void install(SnapshotMetadata snapshot) throws IOException {
+        byte[] staged = store.staged(group, snapshot.id());
         ProducerStateStore.Saved state = staged == null ? store.load(group) : ProducerSnapshotCodec.decode(staged);
-        boolean isTooOld = state.appliedIndex() < anchor.id().index();
+        boolean isTooOld = state.appliedIndex() < snapshot.id().index();
         if (isTooOld && staged != null) {
             throw new IOException("the producer snapshot of " + group + " is at index " + state.appliedIndex()
-                    + ", but the log starts " + anchor);
+                    + ", but the log starts " + snapshot);
         }
         if (isTooOld) {
             // Outdated sequence numbers would let duplicates through, so the old state is dropped entirely.
@@ -67,8 +66,8 @@ final class ProducerSnapshots implements GroupSnapshots {
                     "{}: both the producer state and its snapshot file are lost; rebuilding from the retained log."
                             + " Producers without a batch after index {} are treated as expired",
                     group,
-                    anchor.id().index());
-            state = new ProducerStateStore.Saved(anchor.id().index(), List.of());
+                    snapshot.id().index());
+            state = new ProducerStateStore.Saved(snapshot.id().index(), List.of());
         }
         if (isTooOld || staged != null) {
             store.replace(group, state);
@@ -76,11 +75,11 @@ final class ProducerSnapshots implements GroupSnapshots {
         installed = state;
     }
 
-    /** What has been put in place last. On the loop, when the log has been restarted. */
+    /** Returns and clears the last installed state. Called on the event loop after the log is reset. */
     ProducerStateStore.Saved takeInstalled() {
         ProducerStateStore.Saved state = installed;
         if (state == null) {
-            throw new IllegalStateException("the log of " + group + " begins anew without its producers");
+            throw new IllegalStateException("the log of " + group + " was reset without a producer snapshot");
         }
         installed = null;
         return state;

@@ -5,9 +5,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What committed entries say about one idempotent producer in one partition.
+ * The committed state of one idempotent producer in one partition.
  *
- * @param batches the last ones of this epoch, oldest first, 1 to {@link #MAX_BATCHES}
+ * @param batches the latest 1 to {@link #MAX_BATCHES} batches of this epoch, oldest first
  */
 public record ProducerState(long producerId, int epoch, List<WrittenBatch> batches) {
     /**
@@ -45,11 +45,11 @@ public record ProducerState(long producerId, int epoch, List<WrittenBatch> batch
         return out.array();
     }
 
-    /** @throws IllegalArgumentException if the bytes are not what {@link #encode} makes */
+    /** @throws IllegalArgumentException if the bytes are malformed */
     public static ProducerState decode(byte[] bytes) {
         ByteBuffer in = ByteBuffer.wrap(bytes);
         if (bytes.length < 14 || in.get() != FORMAT_VERSION) {
-            throw new IllegalArgumentException("not the state of a producer: " + bytes.length + " bytes");
+            throw new IllegalArgumentException("malformed producer state: " + bytes.length + " bytes");
         }
         long producerId = in.getLong();
         int epoch = in.getInt();

@@ -3,7 +3,7 @@ package dev.balsa.broker.partition;
 import dev.balsa.raft.GroupId;
 import java.util.function.Consumer;
 
-/** Hands committed producer state to its store now and then: at most one change under way. Loop only. */
+/** Periodically saves committed producer state, with at most one write in flight. Event loop only. */
 final class ProducerStateSaver {
     private final GroupId group;
     private final CommittedProducers producers;
@@ -24,12 +24,12 @@ final class ProducerStateSaver {
         this.savedIndex = producers.appliedIndex();
     }
 
-    /** The state is another one, and is stored already. */
-    void restarted() {
+    /** The installed state is already stored. */
+    void onSnapshotInstalled() {
         savedIndex = producers.appliedIndex();
     }
 
-    void applied(PartitionSettings settings) {
+    void onApplied(PartitionSettings settings) {
         if (producers.appliedIndex() - savedIndex >= settings.saveEveryEntries()) {
             save();
         }
@@ -38,7 +38,7 @@ final class ProducerStateSaver {
     void tick(long nowNanos, PartitionSettings settings) {
         tickNanos = nowNanos;
         if (!hasTicked) {
-            // Not at once: after a start thousands of partitions would save what they have just been told.
+            // Delay the first save, or thousands of partitions would all write right after startup.
             hasTicked = true;
             savedNanos = nowNanos;
         }
@@ -47,7 +47,7 @@ final class ProducerStateSaver {
         }
     }
 
-    /** Saves what is new, if anything is and nothing is under way. */
+    /** Saves any changes, unless a save is in flight. */
     void save() {
         if (saving || (producers.appliedIndex() == savedIndex && !producers.hasChanges())) {
             return;

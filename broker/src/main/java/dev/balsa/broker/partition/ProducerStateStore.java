@@ -8,22 +8,23 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the committed producer state of partitions so that a restart reads the log only from the applied index on. Derived
- * state: if it is lost or old, replay makes it again.
+ * Persists committed producer state, so that a restart replays the log only from the applied index. Lost or outdated
+ * state is rebuilt by replay.
  */
 public interface ProducerStateStore {
     /**
-     * What was saved last; {@link Saved#NONE} if nothing was. Blocks.
+     * Returns the last saved state, or {@link Saved#NONE}. Blocking.
      *
-     * @throws IOException if it cannot be read; the group must not start then
+     * @throws IOException if it is unreadable; the group must not start
      */
     Saved load(GroupId group) throws IOException;
 
     /**
-     * Writes a change and its applied index in one atomic batch, not necessarily synced. Never blocks: called on the group's
-     * loop. Changes of one group are written in order; the next one is handed over only after {@code whenSaved} has run.
+     * Writes a change and its applied index atomically, without fsync. Non-blocking. The caller must wait for {@code
+     * whenSaved} before saving the group's next change.
      *
-     * @param whenSaved run on any thread once it is written; never run if the store has failed, which the store reports itself
+     * @param whenSaved runs on any thread after the write; never runs if the store fails, which the store reports
+     *     itself
      */
     void save(GroupId group, Change change, Runnable whenSaved);
 
@@ -34,26 +35,26 @@ public interface ProducerStateStore {
     void flushSoon(GroupId group);
 
     /**
-     * Sets a piece of another replica's state aside, in order; position 0 voids what was set aside before. The last piece is
-     * durable, with all before it, on return. Blocks.
+     * Stages the next chunk of an incoming snapshot; position 0 discards earlier chunks. All are durable when the call
+     * for the last one returns. Blocking.
      *
-     * @throws IOException if it cannot be kept, or is too large to be a state
+     * @throws IOException if the write fails or the snapshot is too large
      */
     void stage(GroupId group, SnapshotChunk chunk) throws IOException;
 
-    /** The whole state that was set aside for this anchor; null if there is none. Blocks. */
-    byte @Nullable [] staged(GroupId group, EntryId anchor) throws IOException;
+    /** Returns the fully staged snapshot with this id, or null. Blocking. */
+    byte @Nullable [] staged(GroupId group, EntryId snapshot) throws IOException;
 
     /**
-     * Replaces what was saved, after any change that still waits, and forgets what was set aside: all or nothing, durable on
-     * return. Changes to an earlier state that are handed over later do nothing. Blocks.
+     * Atomically and durably replaces the saved state and discards staged chunks, after any queued saves. Later saves
+     * of older state are ignored. Blocking.
      */
     void replace(GroupId group, Saved state) throws IOException;
 
-    /** Removes everything of a dropped group, after any change of it that still waits. Blocks. */
-    void forget(GroupId group) throws IOException;
+    /** Deletes the group's state, after any queued saves. Blocking. */
+    void delete(GroupId group) throws IOException;
 
-    /** @param appliedIndex the state is that after this entry; 0 for none */
+    /** @param appliedIndex the last entry reflected in the state, or 0 */
     record Saved(long appliedIndex, List<ProducerState> producers) {
         public static final Saved NONE = new Saved(0, List.of());
 
@@ -63,9 +64,9 @@ public interface ProducerStateStore {
     }
 
     /**
-     * @param appliedIndex the state after the change is that after this entry
-     * @param written producers that are new or differ
-     * @param removed ids of producers that were forgotten
+     * @param appliedIndex the last entry reflected in the change
+     * @param written new or updated producers
+     * @param removed ids of evicted producers
      */
     record Change(long appliedIndex, List<ProducerState> written, List<Long> removed) {
         public Change {

@@ -11,9 +11,9 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Linearizable reads: after a barrier has passed, this replica's visible state holds everything that was acknowledged
- * anywhere before the barrier was asked for. Raft's read index says when that is so for what was committed; what stood in
- * this leader's log then is waited for as well, since it may have been acknowledged from the leader's disk alone. Loop only.
+ * Implements linearizable reads: once a barrier passes, the visible state includes every write acknowledged before it
+ * was requested. Waits for Raft's ReadIndex and also for the leader's last appended entry, because {@code acks=1}
+ * writes are acknowledged before they commit. Event loop only.
  */
 final class ReadBarriers {
     private static final long RETRY_MS = 100;
@@ -33,7 +33,7 @@ final class ReadBarriers {
         }
 
         @Override
-        public void ready(long index) {
+        public void onReady(long index) {
             awaitedIndex = Math.max(index, appendedIndex);
             if (appliedIndex.getAsLong() >= awaitedIndex && waiting.remove(this)) {
                 Callbacks.run(passed);
@@ -41,13 +41,13 @@ final class ReadBarriers {
         }
 
         @Override
-        public void failed(RejectReason reason) {
+        public void onFailed(RejectReason reason) {
             switch (reason) {
-                // The end of the leadership is told next, and ends all barriers with a hint to the next leader.
+                // The role change that follows fails all barriers with a leader hint.
                 case NOT_LEADER, TRANSFERRING, HALTED, DISK_FULL -> {}
                 case OVERLOADED -> {
                     if (waiting.remove(this)) {
-                        Callbacks.give(failed, tooMany());
+                        Callbacks.complete(failed, tooMany());
                     }
                 }
             }
@@ -58,7 +58,7 @@ final class ReadBarriers {
     private final LongSupplier appliedIndex;
     private final List<Barrier> waiting = new ArrayList<>();
 
-    /** @param appliedIndex what is committed and visible to reads */
+    /** @param appliedIndex the last index visible to reads */
     ReadBarriers(RaftGroup group, LongSupplier appliedIndex) {
         this.group = group;
         this.appliedIndex = appliedIndex;
@@ -75,7 +75,7 @@ final class ReadBarriers {
         group.readIndex(barrier);
     }
 
-    /** More has been applied, or time has passed. */
+    /** Completes the barriers that are satisfied or expired. */
     void check(long nowNanos) {
         if (waiting.isEmpty()) {
             return;
@@ -88,7 +88,7 @@ final class ReadBarriers {
                 return true;
             }
             if (nowNanos - barrier.deadlineNanos >= 0) {
-                outcomes.add(() -> Callbacks.give(barrier.failed, quorumLost()));
+                outcomes.add(() -> Callbacks.complete(barrier.failed, quorumLost()));
                 return true;
             }
             return false;
@@ -96,16 +96,17 @@ final class ReadBarriers {
         outcomes.forEach(Runnable::run);
     }
 
-    void endAll(Failure failure) {
+    void failAll(Failure failure) {
         List<Barrier> all = List.copyOf(waiting);
         waiting.clear();
-        all.forEach(barrier -> Callbacks.give(barrier.failed, failure));
+        all.forEach(barrier -> Callbacks.complete(barrier.failed, failure));
     }
 
     private static Failure quorumLost() {
         return Failure.of(
                         ErrorReason.QUORUM_LOST,
-                        "no majority of the replicas confirmed this leader in time; try again, and see that a majority is up")
+                        "no majority of the replicas confirmed this leader in time; check that a majority is up "
+                                + "and try again")
                 .withRetryAfterMs(RETRY_MS);
     }
 

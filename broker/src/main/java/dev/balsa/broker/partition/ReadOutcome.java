@@ -5,14 +5,14 @@ import dev.balsa.log.entry.StoredEntries;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/** What a read found. */
+/** The result of a partition read. */
 public sealed interface ReadOutcome {
     /**
-     * @param batches whole batches in offset order, the store's own arrays, into which nobody may write; the first may begin before the
-     *     offset asked for
-     * @param nextOffset where to go on reading
+     * @param batches whole batches in offset order, shared with the store and not to be modified; the first may start
+     *     before the requested offset
+     * @param nextOffset the offset for the next read
      * @param highWatermark every batch ends at or below it
-     * @param memory of the batches, to be closed when they were sent; if it is not, the collector takes it
+     * @param memory backs the batches; close it after sending, or it is left to the garbage collector
      */
     record Found(
             List<ByteBuffer> batches,
@@ -23,8 +23,8 @@ public sealed interface ReadOutcome {
             int leaderEpoch,
             StoredEntries memory)
             implements ReadOutcome {
-        /** The same without any batch, for which there is no room. */
-        public Found without(long offset) {
+        /** Returns a copy without batches, for when they exceed the response budget. */
+        public Found withoutBatches(long offset) {
             return new Found(List.of(), 0, offset, highWatermark, logStartOffset, leaderEpoch, StoredEntries.NONE);
         }
     }

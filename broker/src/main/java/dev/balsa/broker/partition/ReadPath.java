@@ -4,14 +4,14 @@ import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.topic.PartitionId;
 import dev.balsa.log.PartitionLog;
+import dev.balsa.log.entry.AppendState;
 import dev.balsa.log.entry.ControlPayload;
 import dev.balsa.log.entry.EntryFrame;
-import dev.balsa.log.entry.EntryPlace;
 import dev.balsa.log.entry.StoredEntries;
 import dev.balsa.log.entry.StoredEntry;
-import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryKind;
+import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.runtime.MonotonicClock;
 import dev.balsa.raft.runtime.RaftGroup;
 import java.io.IOException;
@@ -28,9 +28,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads of committed records: the newest from memory, on the loop; older ones from segments, on the pool for cold reads. Every
- * read is checked twice: that this replica may serve as leader at this very moment, and that no batch ends beyond the high
- * watermark. Loop only.
+ * Serves committed records: recent ones from memory, older ones from segments on the cold-read pool. Every read checks
+ * that this replica may still serve as leader and that no batch exceeds the high watermark. Event loop only.
  */
 final class ReadPath {
     private static final Logger LOG = LoggerFactory.getLogger(ReadPath.class);
@@ -53,8 +52,8 @@ final class ReadPath {
     private long appliedIndex;
     private int appliedTerm;
     private long highWatermark;
-    /** As committed entries have said; segments hear of it a moment later. */
-    private long givenUpBeforeOffset;
+    /** The log start offset according to committed entries; the segments apply it slightly later. */
+    private long committedStartOffset;
 
     ReadPath(
             RaftGroup group,
@@ -84,47 +83,47 @@ final class ReadPath {
 
     /** Offset of the oldest record. */
     long startOffset() {
-        return Math.max(log.startOffset(), givenUpBeforeOffset);
+        return Math.max(log.startOffset(), committedStartOffset);
     }
 
-    int waiting() {
+    int waiterCount() {
         return waiters.size() + barriers.size();
     }
 
-    // ---- what the group reports -----------------------------------------------------------------------------------
+    // Raft callbacks
 
-    void committed(Entry entry) {
+    void onCommitted(Entry entry) {
         appliedIndex = entry.index();
         appliedTerm = entry.term();
         long nextOffset = EntryFrame.nextOffset(entry);
         recent.add(entry.index(), EntryFrame.baseOffset(entry), nextOffset, log.storedOffset());
         highWatermark = Math.max(highWatermark, nextOffset);
-        givenUpBeforeOffset = Math.max(givenUpBeforeOffset, Math.min(ControlPayload.logStart(entry), highWatermark));
+        committedStartOffset = Math.max(committedStartOffset, Math.min(ControlPayload.logStart(entry), highWatermark));
     }
 
-    /** What was delivered before counts no more; the log begins behind the anchor. */
-    void restarted(Anchor anchor) {
-        appliedIndex = anchor.id().index();
-        appliedTerm = anchor.id().term();
-        long nextOffset = EntryPlace.after(anchor).nextOffset();
+    /** Resets the read state to the end of the snapshot. */
+    void onSnapshotInstalled(SnapshotMetadata snapshot) {
+        appliedIndex = snapshot.id().index();
+        appliedTerm = snapshot.id().term();
+        long nextOffset = AppendState.after(snapshot).nextOffset();
         highWatermark = Math.max(highWatermark, nextOffset);
-        // At once: the segments begin there a moment later.
-        givenUpBeforeOffset = Math.max(givenUpBeforeOffset, nextOffset);
+        // Advance the start now, since the segments are reset asynchronously.
+        committedStartOffset = Math.max(committedStartOffset, nextOffset);
         recent.clear();
     }
 
-    /** @param bytes of records in the entries that were delivered together */
-    void allCommitted(long bytes) {
+    /** @param bytes the record bytes in this batch of committed entries */
+    void afterCommit(long bytes) {
         barriers.check(clock.nanos());
         if (bytes > 0) {
-            waiters.forEach(waiter -> waiter.committed(bytes));
-            waiters.removeIf(CommitWaiter::isOver);
+            waiters.forEach(waiter -> waiter.onCommitted(bytes));
+            waiters.removeIf(CommitWaiter::isDone);
         }
     }
 
-    /** Whoever waits looks again and is told where to go. */
-    void leadershipEnded() {
-        barriers.endAll(leadership.notLeader());
+    /** Wakes all waiters, whose next read returns a leader hint. */
+    void onLeadershipLost() {
+        barriers.failAll(leadership.notLeader());
         List<CommitWaiter> woken = List.copyOf(waiters);
         waiters.clear();
         woken.forEach(CommitWaiter::wake);
@@ -133,27 +132,26 @@ final class ReadPath {
     void tick(long nowNanos) {
         barriers.check(nowNanos);
         waiters.forEach(waiter -> waiter.expire(nowNanos));
-        waiters.removeIf(CommitWaiter::isOver);
-        recent.forgetStored(log.storedOffset());
+        waiters.removeIf(CommitWaiter::isDone);
+        recent.evictStored(log.storedOffset());
     }
 
-    /** Whether nobody waits. */
-    boolean isAtRest() {
-        return waiting() == 0;
+    boolean isIdle() {
+        return waiterCount() == 0;
     }
 
-    // ---- what callers ask -------------------------------------------------------------------------------------------
+    // Requests
 
     void read(ReadRequest request) {
-        Failure refusal = refusal(request);
-        if (refusal != null) {
-            fail(request, refusal);
-        } else if (request.offset() == highWatermark || (request.maxBytes() <= 0 && !request.alwaysOne())) {
-            found(request, StoredEntries.NONE);
+        Failure rejection = checkReadable(request);
+        if (rejection != null) {
+            fail(request, rejection);
+        } else if (request.offset() == highWatermark || (request.maxBytes() <= 0 && !request.minOneBatch())) {
+            complete(request, StoredEntries.NONE);
         } else {
             List<StoredEntry> entries = fromMemory(request);
             if (!entries.isEmpty()) {
-                found(request, StoredEntries.of(entries));
+                complete(request, StoredEntries.of(entries));
             } else if (request.offset() < log.storedOffset()) {
                 readCold(request);
             } else {
@@ -167,54 +165,53 @@ final class ReadPath {
     }
 
     void awaitCommit(CommitWaiter waiter, long beyondOffset) {
-        if (!leadership.leads() || highWatermark > beyondOffset) {
+        if (!leadership.isLeader() || highWatermark > beyondOffset) {
             waiter.wake();
-        } else if (waiting() >= settings.maxFetchWaiters()) {
-            waiter.refuse(tooManyWaiters());
+        } else if (waiterCount() >= settings.maxFetchWaiters()) {
+            waiter.reject(tooManyWaiters());
         } else {
             waiters.add(waiter);
         }
     }
 
     void awaitBarrier(long deadlineNanos, Runnable passed, Consumer<Failure> failed) {
-        Failure refusal = refusal();
-        if (refusal != null) {
-            Callbacks.give(failed, refusal);
-        } else if (waiting() >= settings.maxFetchWaiters()) {
-            Callbacks.give(failed, tooManyWaiters());
+        Failure rejection = checkReadable();
+        if (rejection != null) {
+            Callbacks.complete(failed, rejection);
+        } else if (waiterCount() >= settings.maxFetchWaiters()) {
+            Callbacks.complete(failed, tooManyWaiters());
         } else {
             barriers.await(deadlineNanos, passed, failed);
         }
     }
 
     void bounds(Consumer<OffsetBounds> found, Consumer<Failure> failed) {
-        Failure refusal = refusal();
-        if (refusal != null) {
-            Callbacks.give(failed, refusal);
+        Failure rejection = checkReadable();
+        if (rejection != null) {
+            Callbacks.complete(failed, rejection);
         } else {
-            Callbacks.give(found, new OffsetBounds(startOffset(), highWatermark, leadership.term()));
+            Callbacks.complete(found, new OffsetBounds(startOffset(), highWatermark, leadership.term()));
         }
     }
 
-    /** Why records before this offset cannot be given up here and now; null if they can. */
+    /** Returns the error that prevents deleting records before this offset, or null. */
     @Nullable
-    Failure deletionRefusal(long beforeOffset) {
-        Failure refusal = refusal();
-        if (refusal != null) {
-            return refusal;
+    Failure checkDeletable(long beforeOffset) {
+        Failure rejection = checkReadable();
+        if (rejection != null) {
+            return rejection;
         }
         return beforeOffset < 0 || beforeOffset > highWatermark ? outOfRange(beforeOffset) : null;
     }
 
-    /** Base offset of the first batch with a record of at least this time, -1 if there is none. */
+    /** Finds the base offset of the first batch with a record at or after the timestamp, or -1. */
     void offsetForTimestamp(long timestampMs, LongConsumer found, Consumer<Failure> failed) {
         searchTimestamp(timestampMs, MAX_SEARCHES, found, failed);
     }
 
-    // ---- reading
-    // ------------------------------------------------------------------------------------------------------
+    // Reading
 
-    /** Entries from the one that holds the offset on, with at least one record if there is one in memory. */
+    /** Returns cached entries starting with the one that contains the offset, or none if it is not cached. */
     private List<StoredEntry> fromMemory(ReadRequest request) {
         long index = recent.indexOf(request.offset());
         return index < 0
@@ -228,27 +225,27 @@ final class ReadPath {
         inBackground(
                 () -> {
                     StoredEntries entries = log.readFromOffset(request.offset(), Math.max(request.maxBytes(), 1));
-                    group.execute(() -> coldDone(request, entries));
+                    group.execute(() -> onColdRead(request, entries));
                 },
                 problem -> {
-                    // Retention may have taken it away meanwhile, which is no damage.
-                    Failure refusal = refusal(request);
-                    fail(request, refusal == null ? unreadable(problem) : refusal);
+                    // Retention may have deleted the segment meanwhile, which is not corruption.
+                    Failure rejection = checkReadable(request);
+                    fail(request, rejection == null ? unreadable(problem) : rejection);
                 },
                 failure -> fail(request, failure));
     }
 
-    /** The check is made again: the process may have been frozen while the read was under way. */
-    private void coldDone(ReadRequest request, StoredEntries entries) {
-        Failure refusal = refusal(request);
-        if (refusal != null) {
-            fail(request, refusal);
+    /** Checks again, because the process may have been paused during the read. */
+    private void onColdRead(ReadRequest request, StoredEntries entries) {
+        Failure rejection = checkReadable(request);
+        if (rejection != null) {
+            fail(request, rejection);
         } else {
-            found(request, entries);
+            complete(request, entries);
         }
     }
 
-    private void found(ReadRequest request, StoredEntries entries) {
+    private void complete(ReadRequest request, StoredEntries entries) {
         List<ByteBuffer> batches = new ArrayList<>();
         long sizeBytes = 0;
         long nextOffset = request.offset();
@@ -259,7 +256,7 @@ final class ReadPath {
             }
             ByteBuffer batch = entry.payload();
             boolean fits =
-                    sizeBytes + batch.remaining() <= request.maxBytes() || (batches.isEmpty() && request.alwaysOne());
+                    sizeBytes + batch.remaining() <= request.maxBytes() || (batches.isEmpty() && request.minOneBatch());
             if (!fits || entryEnd > highWatermark) {
                 break;
             }
@@ -267,21 +264,21 @@ final class ReadPath {
             sizeBytes += batch.remaining();
             nextOffset = entryEnd;
         }
-        Callbacks.give(
+        Callbacks.complete(
                 request.done(),
                 new ReadOutcome.Found(
                         batches, sizeBytes, nextOffset, highWatermark, startOffset(), leadership.term(), entries));
     }
 
-    /** Segments first, then what was not in them when that search began. */
+    /** Searches the segments, then the entries that were not yet in segments when the search began. */
     private void searchTimestamp(long timestampMs, int searchesLeft, LongConsumer found, Consumer<Failure> failed) {
-        Failure refusal = searchesLeft == 0 ? tooManyColdReads() : refusal();
-        if (refusal != null) {
-            Callbacks.give(failed, refusal);
+        Failure rejection = searchesLeft == 0 ? tooManyColdReads() : checkReadable();
+        if (rejection != null) {
+            Callbacks.complete(failed, rejection);
             return;
         }
         long fromOffset = startOffset();
-        Runnable again = () -> searchTimestamp(timestampMs, searchesLeft - 1, found, failed);
+        Runnable retry = () -> searchTimestamp(timestampMs, searchesLeft - 1, found, failed);
         inBackground(
                 () -> {
                     long storedIndex = log.storedIndex();
@@ -291,26 +288,26 @@ final class ReadPath {
                                 ? OptionalLong.of(offset < highWatermark ? offset : NO_OFFSET)
                                 : searchMemory(timestampMs, fromOffset, storedIndex + 1);
                         if (result.isEmpty() || fromOffset < startOffset()) {
-                            again.run();
+                            retry.run();
                         } else {
-                            // The batch may begin before what is left of it.
+                            // The batch may begin before the log start offset.
                             long first = result.getAsLong();
-                            long answer = first == NO_OFFSET ? NO_OFFSET : Math.max(first, fromOffset);
-                            Callbacks.run(() -> found.accept(answer));
+                            long match = first == NO_OFFSET ? NO_OFFSET : Math.max(first, fromOffset);
+                            Callbacks.run(() -> found.accept(match));
                         }
                     });
                 },
                 problem -> {
                     if (fromOffset < startOffset()) {
-                        again.run();
+                        retry.run();
                     } else {
-                        Callbacks.give(failed, unreadable(problem));
+                        Callbacks.complete(failed, unreadable(problem));
                     }
                 },
                 failed);
     }
 
-    /** @return -1 if no entry from {@code fromIndex} on fits; empty if some of them have left memory meanwhile */
+    /** @return -1 if no entry from {@code fromIndex} on matches; empty if some were evicted from memory meanwhile */
     private OptionalLong searchMemory(long timestampMs, long fromOffset, long fromIndex) {
         long index = fromIndex;
         while (index <= appliedIndex) {
@@ -331,12 +328,12 @@ final class ReadPath {
     }
 
     /**
-     * A blocking look into segments; {@code read} posts its own result.
+     * Runs a blocking segment read, which posts its own result.
      *
-     * @param failed on the loop, if it could not be read
-     * @param refused if there are too many reads
+     * @param failed called on the event loop if the read throws
+     * @param rejected called if the pool is full
      */
-    private void inBackground(SegmentRead read, Consumer<Exception> failed, Consumer<Failure> refused) {
+    private void inBackground(SegmentRead read, Consumer<Exception> failed, Consumer<Failure> rejected) {
         try {
             coldReads.execute(() -> {
                 try {
@@ -346,7 +343,7 @@ final class ReadPath {
                 }
             });
         } catch (RejectedExecutionException e) {
-            Callbacks.give(refused, tooManyColdReads());
+            Callbacks.complete(rejected, tooManyColdReads());
         }
     }
 
@@ -355,13 +352,12 @@ final class ReadPath {
         void run() throws IOException;
     }
 
-    // ---- checks
-    // -------------------------------------------------------------------------------------------------------
+    // Validation
 
-    private @Nullable Failure refusal(ReadRequest request) {
-        Failure refusal = refusal();
-        if (refusal != null) {
-            return refusal;
+    private @Nullable Failure checkReadable(ReadRequest request) {
+        Failure rejection = checkReadable();
+        if (rejection != null) {
+            return rejection;
         }
         if (request.leaderEpoch() != 0 && request.leaderEpoch() != leadership.term()) {
             return leadership.staleEpoch(request.leaderEpoch());
@@ -371,27 +367,26 @@ final class ReadPath {
                 : null;
     }
 
-    /** Why this replica may not serve reads at this moment; null if it may. */
-    private @Nullable Failure refusal() {
-        if (!leadership.leads()) {
+    /** Returns the error that currently prevents reads, or null. */
+    private @Nullable Failure checkReadable() {
+        if (!leadership.isLeader()) {
             return leadership.notLeader();
         }
-        // Until an entry of its own term has committed and is applied here, a leader does not know all that was
-        // acknowledged.
-        boolean knowsAll = appliedTerm == leadership.term();
-        return knowsAll && group.mayServeReads(clock.nanos()) ? null : leadership.notYetReady();
+        // A leader may miss acknowledged writes until it has applied an entry of its own term.
+        boolean appliedOwnTerm = appliedTerm == leadership.term();
+        return appliedOwnTerm && group.mayServeReads(clock.nanos()) ? null : leadership.notYetReady();
     }
 
     private static void fail(ReadRequest request, Failure failure) {
-        Callbacks.give(request.done(), new ReadOutcome.Failed(failure));
+        Callbacks.complete(request.done(), new ReadOutcome.Failed(failure));
     }
 
     private Failure outOfRange(long offset) {
         long startOffset = startOffset();
         return Failure.of(
                         ErrorReason.OFFSET_OUT_OF_RANGE,
-                        "offset " + offset + " of " + partition + " is not there; it holds " + startOffset + " to "
-                                + highWatermark + " (exclusive)")
+                        "offset " + offset + " of " + partition + " is out of range; the log holds " + startOffset
+                                + " to " + highWatermark + " (exclusive)")
                 .with("log_start_offset", Long.toString(startOffset))
                 .with("high_watermark", Long.toString(highWatermark));
     }
@@ -405,20 +400,20 @@ final class ReadPath {
         return Failure.of(
                         ErrorReason.NO_LEADER,
                         "records of " + partition
-                                + " cannot be read on this broker until they are repaired from another one, its log names the"
-                                + " cause; nothing is lost while other replicas hold them, try again shortly")
+                                + " cannot be read on this broker until they are repaired from another replica; see the "
+                                + "broker log for the cause and try again shortly")
                 .withRetryAfterMs(THROTTLE_RETRY_MS);
     }
 
     private Failure tooManyWaiters() {
-        return throttled(settings.maxFetchWaiters() + " calls wait for the next record of " + partition + " already");
+        return throttled(settings.maxFetchWaiters() + " calls are waiting for records of " + partition + " already");
     }
 
     private static Failure tooManyColdReads() {
-        return throttled("too many reads of old records at once");
+        return throttled("too many concurrent segment reads");
     }
 
-    private static Failure throttled(String why) {
-        return Failure.of(ErrorReason.THROTTLED, why + "; try again shortly").withRetryAfterMs(THROTTLE_RETRY_MS);
+    private static Failure throttled(String reason) {
+        return Failure.of(ErrorReason.THROTTLED, reason + "; try again shortly").withRetryAfterMs(THROTTLE_RETRY_MS);
     }
 }

@@ -3,12 +3,13 @@ package dev.balsa.broker.partition;
 import java.util.function.Consumer;
 
 /**
- * One look at committed records, without waiting for more.
+ * A read of committed records that does not wait for new ones.
  *
- * @param offset the first one wanted; may be the high watermark, then nothing is there yet
- * @param maxBytes bound of the batches' bytes
- * @param alwaysOne return the first batch even if it alone is larger
- * @param leaderEpoch 0, or the only term in which the caller wants to be served
- * @param done called exactly once, on the group's loop: it must not block
+ * @param offset the first offset to read; the high watermark yields an empty result
+ * @param maxBytes limits the total size of the batches
+ * @param minOneBatch return the first batch even if it exceeds the limit
+ * @param leaderEpoch the required term, or 0 for any
+ * @param done called exactly once, on the event loop; must not block
  */
-public record ReadRequest(long offset, int maxBytes, boolean alwaysOne, int leaderEpoch, Consumer<ReadOutcome> done) {}
+public record ReadRequest(
+        long offset, int maxBytes, boolean minOneBatch, int leaderEpoch, Consumer<ReadOutcome> done) {}

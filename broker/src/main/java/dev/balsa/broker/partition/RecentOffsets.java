@@ -1,11 +1,11 @@
 package dev.balsa.broker.partition;
 
 /**
- * Index of the committed entry that holds an offset, for entries that may still be in memory. Entries have consecutive indexes,
- * so the offsets after them in a ring are all that is kept. Loop only.
+ * Maps offsets to Raft indexes for recently committed entries. Indexes are consecutive, so a ring buffer of end offsets
+ * suffices. Event loop only.
  */
 final class RecentOffsets {
-    private static final int KEPT_WHEN_STORED = 256;
+    private static final int MIN_RETAINED_ENTRIES = 256;
     private static final int INITIAL_CAPACITY = 16;
 
     private long[] nextOffsets = new long[INITIAL_CAPACITY];
@@ -14,7 +14,7 @@ final class RecentOffsets {
     private int head;
     private int size;
 
-    /** @param storedOffset offsets below this are in segments, so that forgetting their entries loses nothing */
+    /** @param storedOffset entries below this offset are in segments and may be evicted */
     void add(long index, long baseOffset, long nextOffset, long storedOffset) {
         if (size == 0) {
             firstIndex = index;
@@ -27,12 +27,12 @@ final class RecentOffsets {
         }
         nextOffsets[(head + size) & (nextOffsets.length - 1)] = nextOffset;
         size++;
-        forgetStored(storedOffset);
+        evictStored(storedOffset);
     }
 
-    /** Forgets all but the newest of the entries that segments have. */
-    void forgetStored(long storedOffset) {
-        while (size > KEPT_WHEN_STORED && nextOffsets[head] <= storedOffset) {
+    /** Evicts all but the newest of the entries that are in segments. */
+    void evictStored(long storedOffset) {
+        while (size > MIN_RETAINED_ENTRIES && nextOffsets[head] <= storedOffset) {
             startOffset = nextOffsets[head];
             head = (head + 1) & (nextOffsets.length - 1);
             size--;
@@ -40,7 +40,7 @@ final class RecentOffsets {
         }
     }
 
-    /** The next entry may be any. */
+    /** Empties the buffer, so that the next entry may have any index. */
     void clear() {
         head = 0;
         size = 0;
@@ -54,7 +54,7 @@ final class RecentOffsets {
         return firstIndex;
     }
 
-    /** Index of the entry that holds the record at {@code offset}; -1 if it is older than what is kept, or not committed. */
+    /** Returns the index of the entry containing {@code offset}, or -1 if it is evicted or uncommitted. */
     long indexOf(long offset) {
         if (offset < startOffset) {
             return -1;

@@ -6,9 +6,12 @@ import dev.balsa.raft.log.EntryKind;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
-/** Gives up records on somebody's request: a later log start, answered when it is committed and reads here obey it. Loop only. */
+/**
+ * Implements DeleteRecords by advancing the log start offset. Responds once that is committed and visible to reads.
+ * Event loop only.
+ */
 final class RecordDeletion {
-    /** As an offset: everything that is committed at this moment. */
+    /** Sentinel offset that deletes all committed records. */
     static final long HIGH_WATERMARK = -1;
 
     private final ReadPath reads;
@@ -20,13 +23,13 @@ final class RecordDeletion {
     }
 
     /**
-     * @param beforeOffset records below it are given up; one at or below the log start changes nothing
-     * @param done given the log start after it
+     * @param beforeOffset exclusive; has no effect at or below the log start offset
+     * @param done receives the resulting log start offset
      */
     void delete(long beforeOffset, LongConsumer done, Consumer<Failure> failed) {
-        Failure refusal = reads.deletionRefusal(beforeOffset == HIGH_WATERMARK ? reads.highWatermark() : beforeOffset);
-        if (refusal != null) {
-            Callbacks.give(failed, refusal);
+        Failure rejection = reads.checkDeletable(beforeOffset == HIGH_WATERMARK ? reads.highWatermark() : beforeOffset);
+        if (rejection != null) {
+            Callbacks.complete(failed, rejection);
             return;
         }
         long startOffset = beforeOffset == HIGH_WATERMARK ? reads.highWatermark() : beforeOffset;
@@ -34,15 +37,15 @@ final class RecordDeletion {
             Callbacks.run(() -> done.accept(reads.startOffset()));
             return;
         }
-        control.append(EntryKind.LOG_START, ControlPayload.logStart(startOffset), new ControlPath.Outcome() {
+        control.append(EntryKind.LOG_START, ControlPayload.logStart(startOffset), new ControlPath.Callback() {
             @Override
-            public void committed() {
+            public void onCommitted() {
                 Callbacks.run(() -> done.accept(reads.startOffset()));
             }
 
             @Override
-            public void failed(Failure failure) {
-                Callbacks.give(failed, failure);
+            public void onFailure(Failure failure) {
+                Callbacks.complete(failed, failure);
             }
         });
     }

@@ -11,7 +11,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
-/** The partition replicas of this broker. Any thread. */
+/** The registry of this broker's partition replicas. Thread-safe. */
 public final class Replicas {
     private final RaftHost host;
     private final PartitionPorts ports;
@@ -23,7 +23,7 @@ public final class Replicas {
         this(host, ports, UncommittedBytes.LIMIT_BYTES);
     }
 
-    /** @param maxUncommittedBytes bounds the batches in logs led here that are not committed */
+    /** @param maxUncommittedBytes the limit across all partitions that this broker leads */
     public Replicas(RaftHost host, PartitionPorts ports, long maxUncommittedBytes) {
         this.host = host;
         this.ports = ports;
@@ -31,40 +31,39 @@ public final class Replicas {
     }
 
     /**
-     * Reads the replica's saved state and starts it. Blocks; not for loops. The log's group must not be running here.
+     * Loads the saved state and starts the replica, which must not be running. Blocks, so do not call it on an event
+     * loop.
      *
-     * @throws IOException if the saved state cannot be read; nothing was started then
+     * @throws IOException if the saved state is unreadable; nothing was started
      */
     public PartitionReplica start(PartitionLog log, PartitionSettings settings, RaftSettings raft) throws IOException {
         GroupId group = log.descriptor().group();
         ProducerStateStore.Saved saved = ports.producerStates().load(group);
-        // Reads find by offset only what was delivered or is in segments, so what is between the two is delivered
-        // again.
+        // Reads find only entries that were applied or are in segments, so replay any in between.
         long appliedIndex = Math.min(saved.appliedIndex(), log.storedIndex());
-        // Before the group runs: from then on the store may delete what the log has given up.
-        log.upkeep().holdFrom(ports.producerStates().durableIndex(group) + 1);
-        Starting starting = new Starting();
+        // Pin first: once the group runs, the store may delete segments below the log start.
+        log.maintenance().retainFrom(ports.producerStates().durableIndex(group) + 1);
+        ReplicaHolder holder = new ReplicaHolder();
         host.start(log, raft, new PartitionEntryFactory(ports.wallClock()), appliedIndex, handle -> {
             PartitionReplica replica = new PartitionReplica(handle, log, settings, ports, saved, uncommitted);
-            starting.replica = replica;
+            holder.replica = replica;
             return replica.listener();
         });
-        PartitionReplica replica = starting.replica;
+        PartitionReplica replica = holder.replica;
         if (replica == null) {
             throw new IllegalStateException("the host started " + group + " without a listener");
         }
         byGroup.put(group, replica);
-        // A topic that was made again may start while its predecessor is still stopping: the newer group is the one to
-        // find.
+        // A recreated topic may start while its predecessor is still stopping; the newer group wins.
         byPartition.merge(
                 replica.partition(), replica, (one, other) -> one.group().compareTo(other.group()) > 0 ? one : other);
         return replica;
     }
 
     /**
-     * Ends everything the replica owes and stops its group; no error if it does not run.
+     * Fails the replica's pending requests and stops it.
      *
-     * @param whenStopped run once nothing of the group is called or written any more, at once if it does not run
+     * @param whenStopped runs after the group's last callback and write, or immediately if it is not running
      */
     public void stop(GroupId group, Runnable whenStopped) {
         PartitionReplica replica = byGroup.remove(group);
@@ -73,7 +72,7 @@ public final class Replicas {
             return;
         }
         byPartition.remove(replica.partition(), replica);
-        replica.end();
+        replica.stop();
         host.stop(group, whenStopped);
     }
 
@@ -85,17 +84,17 @@ public final class Replicas {
         return byPartition.get(partition);
     }
 
-    /** In order of their group ids. */
+    /** Returns all replicas, ordered by group id. */
     public List<PartitionReplica> all() {
         return List.copyOf(byGroup.values());
     }
 
-    /** The host asks for the listener while it starts the group, and gives its handle only then. */
-    private static final class Starting {
+    /** Captures the replica, which can only be constructed inside the host's start callback. */
+    private static final class ReplicaHolder {
         private volatile @Nullable PartitionReplica replica;
     }
 
-    /** How many of them lead. */
+    /** Returns the number of partitions that this broker leads. */
     public int leaders() {
         return (int) all().stream().filter(replica -> replica.view().leads()).count();
     }

@@ -2,7 +2,7 @@ package dev.balsa.broker.partition;
 
 import dev.balsa.broker.statemachine.Checkpoint;
 import dev.balsa.broker.statemachine.SnapshotFiles;
-import dev.balsa.broker.store.StagedPieces;
+import dev.balsa.broker.store.StagedSnapshot;
 import dev.balsa.broker.store.StateBatch;
 import dev.balsa.broker.store.StateKeys;
 import dev.balsa.broker.store.StateStore;
@@ -29,16 +29,15 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Producer state of partitions in the state store: one row a producer, and one for the applied index. Beside it the pieces of
- * another replica's state until that takes their place: a row for each, by its position, and one that names the anchor when
- * all are there.
+ * Stores producer state with one row per producer and one for the applied index. An incoming snapshot is kept in a
+ * {@link StagedSnapshot} until it is installed.
  */
 public final class StoredProducers implements ProducerStateStore {
     private static final byte PRODUCER = 2;
     private static final byte STAGED = 3;
     private static final byte STAGED_FOR = 4;
 
-    /** More than the producers that a partition remembers can ever take. */
+    /** Exceeds the largest possible producer state of a partition. */
     private static final long MAX_STAGED_BYTES = 64L << 20;
 
     private static final long FULL_RETRY_MS = 500;
@@ -56,8 +55,8 @@ public final class StoredProducers implements ProducerStateStore {
     private final AtomicBoolean isSnapshotting = new AtomicBoolean();
 
     /**
-     * @param writer runs one task after the other, in order; there is at most one waiting for each group
-     * @param failed told once a change could not be written
+     * @param writer runs tasks serially; at most one save per group is queued
+     * @param failed receives the reason if a write fails
      */
     public StoredProducers(StateStore store, SnapshotFiles snapshots, Executor writer, Consumer<String> failed) {
         this.snapshots = snapshots;
@@ -102,7 +101,7 @@ public final class StoredProducers implements ProducerStateStore {
                 write(group, change);
             } catch (IOException e) {
                 if (DiskFull.isCauseOf(e)) {
-                    // The log holds it all the while; nothing hurries.
+                    // The log still contains the change, so retrying later is safe.
                     CompletableFuture.delayedExecutor(FULL_RETRY_MS, TimeUnit.MILLISECONDS, writer)
                             .execute(() -> save(group, change, whenSaved));
                 } else {
@@ -116,7 +115,7 @@ public final class StoredProducers implements ProducerStateStore {
 
     private void write(GroupId group, Change change) throws IOException {
         if (change.appliedIndex() < replaced.getOrDefault(group, 0L)) {
-            // Of the state before the log began anew.
+            // The change predates the installed snapshot.
             return;
         }
         StateBatch batch = new StateBatch();
@@ -141,7 +140,7 @@ public final class StoredProducers implements ProducerStateStore {
     }
 
     /** Writes the snapshot files that {@link #flushSoon} has requested since the last call. Never blocks. */
-    public void flushIfWanted() {
+    public void writeRequestedSnapshots() {
         if (snapshotsDue.isEmpty() || !isSnapshotting.compareAndSet(false, true)) {
             return;
         }
@@ -184,20 +183,20 @@ public final class StoredProducers implements ProducerStateStore {
         if (chunk.end() > MAX_STAGED_BYTES) {
             throw new IOException("the producer state of " + group + " has over " + MAX_STAGED_BYTES + " bytes");
         }
-        pieces(group).stage(chunk);
+        staging(group).stage(chunk);
     }
 
     @Override
-    public byte @Nullable [] staged(GroupId group, EntryId anchor) throws IOException {
-        return pieces(group).at(anchor);
+    public byte @Nullable [] staged(GroupId group, EntryId snapshot) throws IOException {
+        return staging(group).read(snapshot);
     }
 
     @Override
     public void replace(GroupId group, Saved state) throws IOException {
-        inTurn(() -> {
+        runOnWriter(() -> {
             writeSnapshot(group, state);
             StateBatch batch = replacement(group, state);
-            pieces(group).forget(batch);
+            staging(group).discard(batch);
             store.write(batch);
             store.flush();
             replaced.put(group, state.appliedIndex());
@@ -213,14 +212,14 @@ public final class StoredProducers implements ProducerStateStore {
         return batch.put(Family.PRODUCERS, StateKeys.applied(group), StateKeys.value(state.appliedIndex()));
     }
 
-    private StagedPieces pieces(GroupId group) {
-        return new StagedPieces(
+    private StagedSnapshot staging(GroupId group) {
+        return new StagedSnapshot(
                 store, Family.PRODUCERS, StateKeys.table(group, STAGED), StateKeys.table(group, STAGED_FOR));
     }
 
     @Override
-    public void forget(GroupId group) throws IOException {
-        inTurn(() -> {
+    public void delete(GroupId group) throws IOException {
+        runOnWriter(() -> {
             byte[] prefix = StateKeys.group(group);
             store.write(new StateBatch().deleteRange(Family.PRODUCERS, prefix, StateKeys.after(prefix)));
             snapshots.delete(group);
@@ -233,8 +232,8 @@ public final class StoredProducers implements ProducerStateStore {
         void run() throws IOException;
     }
 
-    /** Behind every change that waits. Blocks. */
-    private void inTurn(Task task) throws IOException {
+    /** Runs the task after all queued writes and waits for it. */
+    private void runOnWriter(Task task) throws IOException {
         CompletableFuture<Void> done = new CompletableFuture<>();
         try {
             writer.execute(() -> {

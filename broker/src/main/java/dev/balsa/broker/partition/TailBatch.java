@@ -2,7 +2,7 @@ package dev.balsa.broker.partition;
 
 import org.jspecify.annotations.Nullable;
 
-/** A batch of an idempotent producer that is not committed: handed to the core, or in the log already. Loop only. */
+/** An idempotent batch that is proposed or appended, but not committed. Event loop only. */
 final class TailBatch {
     private final long producerId;
     private final int epoch;
@@ -29,11 +29,11 @@ final class TailBatch {
         return lastSequence;
     }
 
-    boolean holds(int otherEpoch, int otherBaseSequence, int otherLastSequence) {
+    boolean matches(int otherEpoch, int otherBaseSequence, int otherLastSequence) {
         return epoch == otherEpoch && baseSequence == otherBaseSequence && lastSequence == otherLastSequence;
     }
 
-    /** Where it stands in the log; null until the core has answered. */
+    /** Returns the log position, or null until Raft accepts the proposal. */
     @Nullable
     WrittenBatch written() {
         return written;

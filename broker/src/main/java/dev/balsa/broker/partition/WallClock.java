@@ -1,6 +1,6 @@
 package dev.balsa.broker.partition;
 
-/** Milliseconds since 1970. May jump; used to stamp entries and records, never to measure. */
+/** Milliseconds since the Unix epoch. May jump, so use it for timestamps and never for durations. */
 @FunctionalInterface
 public interface WallClock {
     long millis();

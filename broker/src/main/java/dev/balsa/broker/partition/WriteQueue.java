@@ -6,18 +6,17 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Writes of one partition that wait for their turn, in order of arrival. Bounded in bytes by who adds. Loop only. */
+/** The FIFO queue of a partition's writes that await proposal. The caller enforces the size limit. Event loop only. */
 final class WriteQueue {
-    /** What waits. */
     sealed interface Item {
-        WriteLane lane();
+        WritePipeline pipeline();
 
         long deadlineNanos();
 
-        record Wanted(ProduceWrite write) implements Item {
+        record Write(ProduceWrite write) implements Item {
             @Override
-            public WriteLane lane() {
-                return write.lane();
+            public WritePipeline pipeline() {
+                return write.pipeline();
             }
 
             @Override
@@ -26,12 +25,12 @@ final class WriteQueue {
             }
         }
 
-        /** Has failed a check already, and waits so that it fails its lane after the writes before it. */
-        record Failed(WriteLane lane, Failure failure, long deadlineNanos, Consumer<ProduceOutcome> done)
+        /** A write that has already failed, queued so that its pipeline fails only after the preceding writes. */
+        record Failed(WritePipeline pipeline, Failure failure, long deadlineNanos, Consumer<ProduceOutcome> done)
                 implements Item {
-            void answer() {
-                lane.fail();
-                Callbacks.give(done, new ProduceOutcome.Refused(failure));
+            void complete() {
+                pipeline.fail();
+                Callbacks.complete(done, new ProduceOutcome.Rejected(failure));
             }
         }
     }
@@ -43,24 +42,23 @@ final class WriteQueue {
         return items.isEmpty();
     }
 
-    /** Bytes of the batches that wait. */
     long sizeBytes() {
         return sizeBytes;
     }
 
     void add(ProduceWrite write) {
         sizeBytes += write.batch().sizeBytes();
-        write.lane().enqueued();
-        items.add(new Item.Wanted(write));
+        write.pipeline().enqueued();
+        items.add(new Item.Write(write));
     }
 
-    /** Answers at once if no write of the same lane is before it. */
+    /** Completes the write immediately unless its pipeline has earlier writes queued. */
     void addFailed(Item.Failed failed) {
-        if (failed.lane().isWaiting()) {
-            failed.lane().enqueued();
+        if (failed.pipeline().isWaiting()) {
+            failed.pipeline().enqueued();
             items.add(failed);
         } else {
-            failed.answer();
+            failed.complete();
         }
     }
 
@@ -70,28 +68,28 @@ final class WriteQueue {
     }
 
     void remove() {
-        left(items.remove());
+        onRemoved(items.remove());
     }
 
-    /** Answers those whose time is over; nothing of them was written. */
-    void expire(long nowNanos, Supplier<Failure> tooLate) {
+    /** Fails timed-out writes, none of which were appended. */
+    void expire(long nowNanos, Supplier<Failure> timeout) {
         items.removeIf(item -> {
             boolean expired = nowNanos - item.deadlineNanos() >= 0;
             if (expired) {
-                left(item);
+                onRemoved(item);
                 switch (item) {
-                    case Item.Wanted(ProduceWrite write) -> PendingProduces.refuse(write, tooLate.get());
-                    case Item.Failed failed -> failed.answer();
+                    case Item.Write(ProduceWrite write) -> PendingProduces.reject(write, timeout.get());
+                    case Item.Failed failed -> failed.complete();
                 }
             }
             return expired;
         });
     }
 
-    private void left(Item item) {
-        item.lane().dequeued();
+    private void onRemoved(Item item) {
+        item.pipeline().dequeued();
         switch (item) {
-            case Item.Wanted(ProduceWrite write) -> sizeBytes -= write.batch().sizeBytes();
+            case Item.Write(ProduceWrite write) -> sizeBytes -= write.batch().sizeBytes();
             case Item.Failed failed -> {}
         }
     }

@@ -3,7 +3,7 @@ package dev.balsa.broker.partition;
 import dev.balsa.wire.record.ProducerStamp;
 
 /**
- * A batch of an idempotent producer that stands in the log, as much of it as a duplicate needs for its answer.
+ * The metadata of an appended idempotent batch, as needed to detect and acknowledge a duplicate.
  *
  * @param index Raft index of its entry
  * @param term Raft term of its entry
@@ -20,13 +20,13 @@ public record WrittenBatch(
         return baseOffset + recordCount() - 1;
     }
 
-    /** The sequence number the batch after this one begins with. */
+    /** Returns the expected base sequence of the next batch. */
     public int nextSequence() {
         return ProducerStamp.sequenceAfter(lastSequence, 1);
     }
 
     private int recordCount() {
-        // Sequences wrap from 2^31-1 to 0; the difference in 31 bits is right on both sides of it.
+        // Sequences wrap from 2^31-1 to 0, so subtract modulo 2^31.
         return ((lastSequence - baseSequence) & Integer.MAX_VALUE) + 1;
     }
 }

@@ -1,6 +1,6 @@
 /**
- * One replica of one partition: offsets, deduplication of producers, answering produces at the level asked, and reads up to
- * the high watermark. It must not know gRPC, metadata or other groups.
+ * Partition replicas: offset assignment, producer deduplication, acknowledgements and reads up to the high watermark.
+ * Does not depend on gRPC, metadata or other Raft groups.
  */
 @NullMarked
 package dev.balsa.broker.partition;

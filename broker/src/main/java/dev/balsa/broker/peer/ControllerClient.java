@@ -8,7 +8,7 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.BrokerRegistration;
-import dev.balsa.broker.session.BrokerVitals;
+import dev.balsa.broker.session.BrokerStats;
 import dev.balsa.broker.session.ControllerLink;
 import dev.balsa.proto.internal.v1.AllocateProducerIdsRequest;
 import dev.balsa.proto.internal.v1.BrokerHeartbeatRequest;
@@ -78,20 +78,20 @@ public final class ControllerClient implements ControllerLink {
     }
 
     @Override
-    public CompletableFuture<Pulse> heartbeat(
-            BrokerRegistration registration, long metadataVersion, BrokerVitals vitals) {
+    public CompletableFuture<HeartbeatResult> heartbeat(
+            BrokerRegistration registration, long metadataVersion, BrokerStats stats) {
         BrokerHeartbeatRequest request = BrokerHeartbeatRequest.newBuilder()
                 .setBrokerId(registration.id())
                 .setIncarnation(registration.incarnation().toString())
                 .setMaxFeatureLevel(registration.features().max())
                 .setMetadataVersion(metadataVersion)
-                .setLeaders(vitals.leaders())
-                .setDisk(vitals.disk())
-                .setDamagedRanges(vitals.damagedRanges())
-                .setRepairedRanges(vitals.repairedRanges())
+                .setLeaders(stats.leaders())
+                .setDisk(stats.disk())
+                .setDamagedRanges(stats.corruptRanges())
+                .setRepairedRanges(stats.repairedRanges())
                 .build();
         return call(() -> local.heartbeat(request), ControllerServiceGrpc.getBrokerHeartbeatMethod(), request)
-                .thenApply(response -> new Pulse(response.getControllerId(), response.getAliveList()));
+                .thenApply(response -> new HeartbeatResult(response.getControllerId(), response.getAliveList()));
     }
 
     @Override
@@ -108,9 +108,9 @@ public final class ControllerClient implements ControllerLink {
     }
 
     @Override
-    public CompletableFuture<Void> reportReplicas(GroupId group, int decisions, List<ReplicaId> voters) {
+    public CompletableFuture<Void> reportReplicas(GroupId group, int assignmentEpoch, List<ReplicaId> voters) {
         ReportReplicasRequest.Builder request =
-                ReportReplicasRequest.newBuilder().setGroupId(group.value()).setDecisions(decisions);
+                ReportReplicasRequest.newBuilder().setGroupId(group.value()).setDecisions(assignmentEpoch);
         for (ReplicaId voter : voters) {
             request.addReplicas(ReportedReplica.newBuilder()
                     .setBrokerId(voter.brokerId())

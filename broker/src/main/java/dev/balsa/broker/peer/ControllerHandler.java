@@ -18,7 +18,7 @@ import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
-import dev.balsa.broker.session.BrokerVitals;
+import dev.balsa.broker.session.BrokerStats;
 import dev.balsa.broker.topic.TopicName;
 import dev.balsa.proto.internal.v1.AllocateProducerIdsRequest;
 import dev.balsa.proto.internal.v1.AllocateProducerIdsResponse;
@@ -72,7 +72,7 @@ public final class ControllerHandler {
         return controller
                 .submit(new RegisterBroker(registration), clock.nanos() + timeoutNanos)
                 .thenApply(reply -> {
-                    liveness.heard(registration.id(), BrokerLiveness.NOTHING_SAID, 0);
+                    liveness.onHeartbeat(registration.id(), BrokerLiveness.NO_STATS, 0);
                     return RegisterBrokerResponse.newBuilder()
                             .setMetadataVersion(reply.metadataVersion())
                             .build();
@@ -94,9 +94,9 @@ public final class ControllerHandler {
             return failed(
                     ErrorReason.UNKNOWN_BROKER, "broker " + known.id() + " is registered with other feature levels");
         }
-        liveness.heard(
+        liveness.onHeartbeat(
                 request.getBrokerId(),
-                new BrokerVitals(
+                new BrokerStats(
                         request.getLeaders(),
                         request.getDisk(),
                         request.getDamagedRanges(),

@@ -48,7 +48,7 @@ public final class RepairService extends RepairServiceGrpc.RepairServiceImplBase
         if (log == null || from < 1 || from > request.getToIndex()) {
             throw new IllegalArgumentException("no replica of group " + request.getGroupId() + " with entry " + from);
         }
-        if (from <= log.upkeep().anchor().id().index()) {
+        if (from <= log.maintenance().snapshotMetadata().id().index()) {
             throw new IllegalArgumentException("entry " + from + " has been deleted on this broker");
         }
         if (from > log.storedIndex()) {

@@ -2,11 +2,13 @@ package dev.balsa.broker.retention;
 
 import dev.balsa.raft.log.EntryKind;
 
-/** Where the leader of a partition has control entries appended. Loop only. */
+/** Appends control entries on a partition leader. Event loop only. */
 public interface ControlLog {
     /** Whether everything appended so far is committed or lost. */
-    boolean isSettled();
+    boolean isIdle();
 
-    /** Appends an entry if this replica leads; what is refused or lost is decided anew by whoever leads then. */
+    /**
+     * Appends an entry if this replica leads. Best effort: the next retention check repeats a rejected or lost entry.
+     */
     void append(EntryKind kind, byte[] payload);
 }

@@ -1,6 +1,6 @@
 package dev.balsa.broker.retention;
 
-/** What a replica keeps that it has derived from its log's entries. On its group's loop; never blocks. */
+/** State that a replica derives from its log. Called on the event loop; must not block. */
 public interface DerivedState {
     /** The applied index of the replica's snapshot file, or 0. Later entries are needed to rebuild the state. */
     long durableIndex();

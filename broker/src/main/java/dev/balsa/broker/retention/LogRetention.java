@@ -16,13 +16,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * While this replica leads, has a control entry appended whenever the topic's options ask for a roll or a later log start.
- * Every look starts anew from what the segments and the options say, so nothing has to be remembered over a change of leader.
- * Loop only.
+ * Enforces retention on the leader by appending control entries that roll a segment or advance the log start. Each
+ * check uses only the current segments and configuration, so no state has to survive a leader change. Event loop only.
  */
 public final class LogRetention {
     private static final Logger LOG = LoggerFactory.getLogger(LogRetention.class);
-    private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final RaftGroup group;
     private final PartitionLog log;
@@ -33,11 +32,11 @@ public final class LogRetention {
 
     private @Nullable RetentionPolicy checkedPolicy;
     private int checkedTerm;
-    private long lookedNanos;
-    private boolean hasLooked;
+    private long lastPollNanos;
+    private boolean hasPolled;
     private long checkedNanos;
     private long awaitedIndex;
-    /** In another one, what was appended may have been cut. */
+    /** The awaited entry may be truncated in a later term. */
     private int awaitedTerm;
 
     public LogRetention(RaftGroup group, PartitionLog log, ControlLog control, RetentionPorts ports) {
@@ -50,32 +49,30 @@ public final class LogRetention {
     }
 
     public void tick(long nowNanos) {
-        if (hasLooked && nowNanos - lookedNanos < LOOK_NANOS) {
+        if (hasPolled && nowNanos - lastPollNanos < POLL_INTERVAL_NANOS) {
             return;
         }
-        hasLooked = true;
-        lookedNanos = nowNanos;
+        hasPolled = true;
+        lastPollNanos = nowNanos;
         RaftStatus status = group.status();
-        // What the last round appended shows in the segments a moment after its commit; until then it would be asked
-        // for
-        // again.
+        // Wait until the previous control entries reach the segments, or they would be proposed again.
         boolean awaits = status.term() == awaitedTerm && log.storedIndex() < awaitedIndex;
-        if (status.role() != Role.LEADER || !status.committedInTerm() || !control.isSettled() || awaits) {
+        if (status.role() != Role.LEADER || !status.committedInTerm() || !control.isIdle() || awaits) {
             return;
         }
-        RetentionPolicy wanted = policy.get().orElse(null);
-        boolean isSame = status.term() == checkedTerm && wanted != null && wanted.equals(checkedPolicy);
-        if (wanted == null || (isSame && nowNanos - checkedNanos < checkNanos)) {
+        RetentionPolicy current = policy.get().orElse(null);
+        boolean isSame = status.term() == checkedTerm && current != null && current.equals(checkedPolicy);
+        if (current == null || (isSame && nowNanos - checkedNanos < checkNanos)) {
             return;
         }
-        checkedPolicy = wanted;
+        checkedPolicy = current;
         checkedTerm = status.term();
         checkedNanos = nowNanos;
-        check(wanted);
+        check(current);
     }
 
-    private void check(RetentionPolicy wanted) {
-        RetentionPlan plan = log.upkeep().retention(wanted, clock.nowMs());
+    private void check(RetentionPolicy current) {
+        RetentionPlan plan = log.maintenance().retention(current, clock.nowMs());
         if (plan.rolls()) {
             control.append(
                     EntryKind.ROLL,
@@ -84,7 +81,7 @@ public final class LogRetention {
                             : ControlPayload.roll(plan.rollSegmentBytes()));
         }
         if (plan.advancesLogStart()) {
-            LOG.info("{}: records before offset {} are given up", group.id(), plan.logStartOffset());
+            LOG.info("{}: deleting records before offset {}", group.id(), plan.logStartOffset());
             control.append(EntryKind.LOG_START, ControlPayload.logStart(plan.logStartOffset()));
         }
         if (plan.rolls() || plan.advancesLogStart()) {

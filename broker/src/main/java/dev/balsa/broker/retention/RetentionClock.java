@@ -6,16 +6,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The time that records are aged by. It follows the wall clock, but never runs more than twice as fast as time really passes:
- * a clock that is set forward by years must not delete everything at once, and leaves people the time to notice. Set back,
- * it stands still. Any thread.
+ * The clock for time-based retention. Follows the wall clock at no more than twice real speed, so a forward jump leaves
+ * operators time to react before data expires. Pauses after a backward jump. Thread-safe.
  */
 public final class RetentionClock {
     private static final Logger LOG = LoggerFactory.getLogger(RetentionClock.class);
-    private static final int FASTEST = 2;
+    private static final int MAX_SPEEDUP = 2;
     private static final long NANOS_PER_MS = 1_000_000;
 
-    /** Smaller ones are what clocks do when they are adjusted. */
+    /** Smaller jumps are normal clock adjustments. */
     private static final long REPORTED_JUMP_MS = 60_000;
 
     private final LongSupplier wallClock;
@@ -24,7 +23,7 @@ public final class RetentionClock {
     private long atNanos;
     private boolean isBehind;
 
-    /** @param wallClock milliseconds since 1970 */
+    /** @param wallClock milliseconds since the Unix epoch */
     public RetentionClock(LongSupplier wallClock, MonotonicClock clock) {
         this.wallClock = wallClock;
         this.clock = clock;
@@ -32,20 +31,20 @@ public final class RetentionClock {
         this.atNanos = clock.nanos();
     }
 
-    /** Milliseconds since 1970; never goes back. */
+    /** Returns milliseconds since the Unix epoch; never decreases. */
     public synchronized long nowMs() {
         long wallMs = wallClock.getAsLong();
-        long passedMs = (clock.nanos() - atNanos) / NANOS_PER_MS;
-        long latestMs = nowMs + FASTEST * passedMs;
-        // Not by the whole of what was read: what is less than a millisecond would be lost each time.
-        atNanos += passedMs * NANOS_PER_MS;
+        long elapsedMs = (clock.nanos() - atNanos) / NANOS_PER_MS;
+        long latestMs = nowMs + MAX_SPEEDUP * elapsedMs;
+        // Advance by whole milliseconds, so that the remainder carries over.
+        atNanos += elapsedMs * NANOS_PER_MS;
         nowMs = Math.max(nowMs, Math.min(wallMs, latestMs));
         boolean wasBehind = isBehind;
         isBehind = wallMs - nowMs > REPORTED_JUMP_MS;
         if (isBehind && !wasBehind) {
             LOG.warn(
-                    "the clock of this machine was set forward; retention lags {} ms behind it and catches up at twice"
-                            + " the speed of time; correct the clock if it is wrong, before records expire by it",
+                    "The system clock jumped forward; retention lags it by {} ms and catches up at double "
+                            + "speed. If the clock is wrong, correct it before records expire",
                     wallMs - nowMs);
         }
         return nowMs;

@@ -7,9 +7,9 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * What retention needs from outside.
+ * Dependencies of log retention.
  *
- * @param policies what a partition's topic says at the moment; empty if it is not known, and nothing is given up then
+ * @param policies each group's current policy; if empty, nothing is deleted
  */
 public record RetentionPorts(
         RetentionSettings settings,

@@ -9,17 +9,17 @@ import dev.balsa.raft.runtime.RaftGroup;
 import java.util.List;
 
 /**
- * Retention of a group whose log only feeds a state: what the state has taken in goes, and who lacks it gets the state. Nobody
- * waits for the control entries; one that is lost is decided anew. Loop only.
+ * Retention for a state machine's log: applied entries are deleted, and lagging followers receive a snapshot. Lost
+ * control entries are proposed again by a later check. Event loop only.
  */
 public final class StateLogRetention implements ControlLog {
     private final RaftGroup group;
     private final LogRetention retention;
-    private final SegmentHold hold;
+    private final SegmentPin pin;
     private long lastToken;
 
-    /** Of the entry that is being appended, 0 if none is. */
-    private long askedToken;
+    /** The token of the proposal in flight, or 0. */
+    private long pendingToken;
 
     private long appendedIndex;
     private long committedIndex;
@@ -30,53 +30,53 @@ public final class StateLogRetention implements ControlLog {
         }
         this.group = group;
         this.retention = new LogRetention(group, log, this, ports);
-        this.hold = new SegmentHold(group, log.upkeep(), state, ports.settings());
+        this.pin = new SegmentPin(group, log.maintenance(), state, ports.settings());
     }
 
-    /** Tokens of these entries are below 0; the application's are to be above. */
+    /** Retention uses negative tokens; the state machine must use positive ones. */
     public static boolean owns(long token) {
         return token < 0;
     }
 
     public void tick(long nowNanos) {
         retention.tick(nowNanos);
-        hold.tick(nowNanos);
+        pin.tick(nowNanos);
     }
 
     @Override
-    public boolean isSettled() {
-        return askedToken == 0 && appendedIndex <= committedIndex;
+    public boolean isIdle() {
+        return pendingToken == 0 && appendedIndex <= committedIndex;
     }
 
     @Override
     public void append(EntryKind kind, byte[] payload) {
-        askedToken = --lastToken;
-        group.propose(askedToken, List.of(new ControlProposal(kind, payload)));
+        pendingToken = --lastToken;
+        group.propose(pendingToken, List.of(new ControlProposal(kind, payload)));
     }
 
-    public void proposed(long token, long index) {
+    public void onProposed(long token, long index) {
         appendedIndex = index;
-        answered(token);
+        clearPending(token);
     }
 
-    public void rejected(long token) {
-        answered(token);
+    public void onRejected(long token) {
+        clearPending(token);
     }
 
-    private void answered(long token) {
-        if (token == askedToken) {
-            askedToken = 0;
+    private void clearPending(long token) {
+        if (token == pendingToken) {
+            pendingToken = 0;
         }
     }
 
-    public void committed(Entry entry) {
+    public void onCommitted(Entry entry) {
         committedIndex = entry.index();
     }
 
-    /** What was appended and not committed may be lost. */
-    public void roleChanged(RaftStatus status) {
+    /** Stops waiting for uncommitted entries when leadership is lost. */
+    public void onRoleChange(RaftStatus status) {
         if (status.role() != Role.LEADER) {
-            askedToken = 0;
+            pendingToken = 0;
             appendedIndex = 0;
         }
     }

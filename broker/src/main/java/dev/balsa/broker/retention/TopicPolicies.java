@@ -13,23 +13,23 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** The options of topics as rules for their partitions, as the metadata has them here. Any thread. */
+/** Derives retention policies from the topic configurations in the local metadata image. Thread-safe. */
 public final class TopicPolicies {
     private final MetadataSource metadata;
     private final TopicDefaults defaults;
-    private final RetentionPolicy ofStateLogs;
+    private final RetentionPolicy stateLogPolicy;
 
-    /** @param ofStateLogs for groups whose log only feeds a state: the metadata group, and those of the broker's own topics */
-    public TopicPolicies(MetadataSource metadata, TopicDefaults defaults, RetentionPolicy ofStateLogs) {
+    /** @param stateLogPolicy applies to the metadata log and internal topics */
+    public TopicPolicies(MetadataSource metadata, TopicDefaults defaults, RetentionPolicy stateLogPolicy) {
         this.metadata = metadata;
         this.defaults = defaults;
-        this.ofStateLogs = ofStateLogs;
+        this.stateLogPolicy = stateLogPolicy;
     }
 
-    /** Empty as long as the metadata does not know the group, and when its topic is gone. */
+    /** The supplier returns empty while the group is unknown and after its topic is deleted. */
     public Supplier<Optional<RetentionPolicy>> of(GroupId group) {
         if (group.equals(GroupId.METADATA)) {
-            return () -> Optional.of(ofStateLogs);
+            return () -> Optional.of(stateLogPolicy);
         }
         return () -> {
             MetadataImage image = metadata.image();
@@ -39,9 +39,9 @@ public final class TopicPolicies {
         };
     }
 
-    /** What a state machine has taken in, its log need not say for long, whatever the topic's options are. */
+    /** Internal topics ignore their configuration, because snapshots replace their applied entries. */
     private RetentionPolicy policy(TopicImage topic) {
-        return TopicName.isInternal(topic.name()) ? ofStateLogs : policy(topic.configs());
+        return TopicName.isInternal(topic.name()) ? stateLogPolicy : policy(topic.configs());
     }
 
     private RetentionPolicy policy(Map<String, String> configs) {

@@ -1,7 +1,6 @@
 /**
- * What a partition keeps: while a replica leads, it decides by its topic's options when segments end and what is given up, and
- * has that appended to the log; every replica holds back what it still needs. It must not touch files: only committed entries
- * do anything, and the log store carries them out.
+ * Log retention. The leader replicates segment rolls and log start changes as control entries, and each replica pins
+ * the segments it still needs. Only the log store touches files, after the entries commit.
  */
 @NullMarked
 package dev.balsa.broker.retention;

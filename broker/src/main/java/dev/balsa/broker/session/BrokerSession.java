@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps this broker registered and known to be alive. {@link #tick} is called often and starts whatever is due; at most one
- * call is under way. Questions may be asked on any thread.
+ * Registers this broker with the controller and sends heartbeats. Driven by {@link #tick}, with at most one call in
+ * flight. Thread-safe.
  */
 public final class BrokerSession {
     private static final Logger LOG = LoggerFactory.getLogger(BrokerSession.class);
@@ -27,25 +27,25 @@ public final class BrokerSession {
     private final SessionSettings settings;
     private final ControllerLink link;
     private final MetadataSource metadata;
-    private final Supplier<BrokerVitals> vitals;
+    private final Supplier<BrokerStats> stats;
     private final MonotonicClock clock;
     private final Consumer<String> fatal;
 
     // Guarded by this.
-    private boolean calling;
+    private boolean callInFlight;
     private long dueNanos;
-    private long refusedSinceNanos;
-    private boolean refused;
-    private boolean troubled;
+    private long rejectedSinceNanos;
+    private boolean rejected;
+    private boolean unreachable;
 
     private volatile boolean registered;
     private volatile long requiredVersion = Long.MAX_VALUE;
     private volatile Set<Integer> alive = Set.of();
 
     /**
-     * @param registration what this broker says about itself; asked for at the first tick, when its listeners are bound
-     * @param vitals how this broker is
-     * @param fatal ends the broker, told with the reason
+     * @param registration first called on the first tick, after the listeners are bound
+     * @param stats sent with each heartbeat
+     * @param fatal stops the broker with the given reason
      */
     public BrokerSession(
             int brokerId,
@@ -53,7 +53,7 @@ public final class BrokerSession {
             SessionSettings settings,
             ControllerLink link,
             MetadataSource metadata,
-            Supplier<BrokerVitals> vitals,
+            Supplier<BrokerStats> stats,
             MonotonicClock clock,
             Consumer<String> fatal) {
         this.brokerId = brokerId;
@@ -61,29 +61,29 @@ public final class BrokerSession {
         this.settings = settings;
         this.link = link;
         this.metadata = metadata;
-        this.vitals = vitals;
+        this.stats = stats;
         this.clock = clock;
         this.fatal = fatal;
         this.dueNanos = clock.nanos();
     }
 
-    /** Registered, and everything that was decided before is applied here. */
+    /** Whether the broker is registered and has applied the metadata log up to its registration. */
     public boolean isReady() {
         return registered && metadata.image().version() >= requiredVersion;
     }
 
-    /** As the controller's leader last said; this broker itself always is. */
+    /** Returns the liveness last reported by the controller; always true for this broker. */
     public boolean isAlive(int otherId) {
         return otherId == brokerId || alive.contains(otherId);
     }
 
-    /** Starts what is due. */
+    /** Sends a registration or heartbeat if one is due. */
     public void tick() {
         synchronized (this) {
-            if (calling || clock.nanos() - dueNanos < 0) {
+            if (callInFlight || clock.nanos() - dueNanos < 0) {
                 return;
             }
-            calling = true;
+            callInFlight = true;
         }
         if (registered) {
             heartbeat();
@@ -93,47 +93,47 @@ public final class BrokerSession {
     }
 
     private void register() {
-        BrokerRegistration wanted = registration.get();
-        var _ = link.register(wanted)
-                .whenComplete((version, thrown) -> ended(thrown, () -> {
+        BrokerRegistration self = registration.get();
+        var _ = link.register(self)
+                .whenComplete((version, thrown) -> onComplete(thrown, () -> {
                     requiredVersion = version;
                     registered = true;
-                    LOG.info("registered as broker {} at {}", wanted.id(), wanted.endpoint());
+                    LOG.info("registered as broker {} at {}", self.id(), self.endpoint());
                     return 0;
                 }));
     }
 
     private void heartbeat() {
-        var _ = link.heartbeat(registration.get(), metadata.image().version(), vitals.get())
-                .whenComplete((pulse, thrown) -> ended(thrown, () -> {
-                    alive = new TreeSet<>(pulse.alive());
+        var _ = link.heartbeat(registration.get(), metadata.image().version(), stats.get())
+                .whenComplete((result, thrown) -> onComplete(thrown, () -> {
+                    alive = new TreeSet<>(result.alive());
                     return settings.heartbeatNanos();
                 }));
     }
 
     @FunctionalInterface
-    private interface Success {
-        /** @return how long to wait before the next call */
-        long take();
+    private interface SuccessHandler {
+        /** @return the nanoseconds until the next call */
+        long handle();
     }
 
-    private synchronized void ended(@Nullable Throwable thrown, Success success) {
-        long pauseNanos;
+    private synchronized void onComplete(@Nullable Throwable thrown, SuccessHandler success) {
+        long delayNanos;
         if (thrown == null) {
-            refused = false;
-            if (troubled) {
-                LOG.info("the controller answers again");
+            rejected = false;
+            if (unreachable) {
+                LOG.info("the controller is reachable again");
             }
-            troubled = false;
-            pauseNanos = success.take();
+            unreachable = false;
+            delayNanos = success.handle();
         } else {
-            pauseNanos = failed(thrown);
+            delayNanos = onFailure(thrown);
         }
-        dueNanos = clock.nanos() + pauseNanos;
-        calling = false;
+        dueNanos = clock.nanos() + delayNanos;
+        callInFlight = false;
     }
 
-    private long failed(Throwable thrown) {
+    private long onFailure(Throwable thrown) {
         Failure failure = failureOf(thrown);
         if (failure.reason() == ErrorReason.UNKNOWN_BROKER) {
             LOG.info("the controller does not know this broker: {}", failure.message());
@@ -141,24 +141,24 @@ public final class BrokerSession {
             return 0;
         }
         if (failure.reason() == ErrorReason.INVALID_CONFIG) {
-            refused(failure);
+            onRejected(failure);
             return settings.heartbeatNanos();
         }
-        if (registered && !troubled) {
-            troubled = true;
-            LOG.warn("the controller does not answer: {}: {}", failure.reason(), failure.message());
+        if (registered && !unreachable) {
+            unreachable = true;
+            LOG.warn("heartbeat to the controller failed: {}: {}", failure.reason(), failure.message());
         }
         return registered ? settings.heartbeatNanos() : settings.retryNanos();
     }
 
-    private void refused(Failure failure) {
+    private void onRejected(Failure failure) {
         long nowNanos = clock.nanos();
-        if (!refused) {
-            refused = true;
-            refusedSinceNanos = nowNanos;
-            LOG.warn("the controller refuses this broker: {}", failure.message());
-        } else if (nowNanos - refusedSinceNanos >= settings.refusedNanos()) {
-            fatal.accept("the controller refuses this broker: " + failure.message());
+        if (!rejected) {
+            rejected = true;
+            rejectedSinceNanos = nowNanos;
+            LOG.warn("the controller rejected this broker: {}", failure.message());
+        } else if (nowNanos - rejectedSinceNanos >= settings.rejectionTimeoutNanos()) {
+            fatal.accept("the controller rejected this broker: " + failure.message());
         }
     }
 

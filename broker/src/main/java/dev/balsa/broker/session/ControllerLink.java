@@ -7,35 +7,36 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Calls to the controller's leader, wherever it is. Any thread, never blocks; every call ends within a bounded time. Failures
- * are {@link dev.balsa.broker.error.FailureException}.
+ * A client of the active controller, local or remote. Thread-safe and non-blocking. Every call has a timeout and fails
+ * with {@link dev.balsa.broker.error.FailureException}.
  */
 public interface ControllerLink {
     /**
-     * @param controllerId broker id of the controller's leader
-     * @param alive brokers it holds for alive
+     * @param controllerId the active controller's broker id
+     * @param alive the brokers that it considers alive
      */
-    record Pulse(int controllerId, List<Integer> alive) {
-        public Pulse {
+    record HeartbeatResult(int controllerId, List<Integer> alive) {
+        public HeartbeatResult {
             alive = List.copyOf(alive);
         }
     }
 
-    /** @param firstProducerId the block's first id */
+    /** A block of consecutive producer ids. */
     record IdBlock(long firstProducerId, int count) {}
 
-    /** @return the metadata version that a broker has to have applied to be up to date */
+    /** @return the metadata version that the broker must apply to be up to date */
     CompletableFuture<Long> register(BrokerRegistration registration);
 
     /** @param metadataVersion metadata log index applied here */
-    CompletableFuture<Pulse> heartbeat(BrokerRegistration registration, long metadataVersion, BrokerVitals vitals);
+    CompletableFuture<HeartbeatResult> heartbeat(
+            BrokerRegistration registration, long metadataVersion, BrokerStats stats);
 
     CompletableFuture<IdBlock> allocateProducerIds(ReplicaId broker);
 
     /**
-     * A group led here has exactly these voters.
+     * Reports the committed voters of a group that this broker leads.
      *
-     * @param decisions number of the decision about the partition that this answers
+     * @param assignmentEpoch identifies the target assignment that was reached
      */
-    CompletableFuture<Void> reportReplicas(GroupId group, int decisions, List<ReplicaId> voters);
+    CompletableFuture<Void> reportReplicas(GroupId group, int assignmentEpoch, List<ReplicaId> voters);
 }

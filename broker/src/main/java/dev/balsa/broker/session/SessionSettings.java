@@ -1,9 +1,9 @@
 package dev.balsa.broker.session;
 
 /**
- * @param heartbeatNanos between two signs of life
- * @param retryNanos between two tries to register
- * @param refusedNanos a registration that is refused for this long ends the broker; less would end one that restarts with a
- *     fresh directory while its predecessor still counts as alive
+ * @param heartbeatNanos the heartbeat interval
+ * @param retryNanos the delay between registration attempts
+ * @param rejectionTimeoutNanos the broker stops after being rejected for this long; must outlast its predecessor's
+ *     session when it restarts with an empty directory
  */
-public record SessionSettings(long heartbeatNanos, long retryNanos, long refusedNanos) {}
+public record SessionSettings(long heartbeatNanos, long retryNanos, long rejectionTimeoutNanos) {}

@@ -1,6 +1,6 @@
 /**
- * This broker's standing with the controller: it registers, says that it lives, and learns who else does. It must not know
- * how calls reach the controller.
+ * This broker's session with the controller: registration, heartbeats and peer liveness. Independent of the RPC
+ * transport.
  */
 @NullMarked
 package dev.balsa.broker.session;

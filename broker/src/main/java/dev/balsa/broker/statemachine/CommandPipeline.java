@@ -135,7 +135,7 @@ final class CommandPipeline<S, C extends Request<?>, R> {
             // A term has one open proposal at most, so the term identifies it.
             group.propose(
                     term,
-                    List.of(new FactProposal(
+                    List.of(new RecordProposal(
                             machine.encode(batch), batch.records().size(), batch.timeMs())));
         }
     }

@@ -79,14 +79,14 @@ final class PendingResponses<S> {
         }
         group.readIndex(new ReadCallback() {
             @Override
-            public void ready(long index) {
+            public void onReady(long index) {
                 barrier.readIndex = index;
                 startNextBarrier();
                 onConfirmed.run();
             }
 
             @Override
-            public void failed(RejectReason reason) {
+            public void onFailed(RejectReason reason) {
                 // Usually a role change follows, which fails the requests with a leader hint.
                 mustRetry = true;
             }

@@ -10,7 +10,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The rows of one group that are about to take the place of those in force. */
+/** The rows of one group's snapshot, before they replace the stored state. */
 final class StagedRows implements StateRows {
     private final Family family;
     private final NavigableMap<byte[], byte[]> rows = new TreeMap<>(Arrays::compareUnsigned);
@@ -24,13 +24,13 @@ final class StagedRows implements StateRows {
     }
 
     @Override
-    public byte @Nullable [] get(Family asked, byte[] key) {
-        return asked == family ? rows.get(key) : null;
+    public byte @Nullable [] get(Family requested, byte[] key) {
+        return requested == family ? rows.get(key) : null;
     }
 
     @Override
-    public void scan(Family asked, byte[] prefix, Visitor visitor) throws IOException {
-        if (asked == family) {
+    public void scan(Family requested, byte[] prefix, Visitor visitor) throws IOException {
+        if (requested == family) {
             for (Map.Entry<byte[], byte[]> row :
                     rows.subMap(prefix, StateKeys.after(prefix)).entrySet()) {
                 visitor.visit(row.getKey(), row.getValue());

@@ -1,8 +1,8 @@
 package dev.balsa.broker.statemachine;
 
 import dev.balsa.broker.retention.ControlProposal;
+import dev.balsa.log.entry.AppendState;
 import dev.balsa.log.entry.EntryFrame;
-import dev.balsa.log.entry.EntryPlace;
 import dev.balsa.raft.core.EntryFactory;
 import dev.balsa.raft.core.Proposal;
 import dev.balsa.raft.log.Entry;
@@ -12,7 +12,7 @@ import dev.balsa.raft.membership.Configuration;
 import java.util.function.LongSupplier;
 
 /**
- * Stamps entries. Offset and append time follow from the entry before, so a cut log needs no undoing here, and a wall clock that
+ * Derives each entry's offset and append time from its predecessor, so truncation needs no rollback here, and a wall clock that
  * jumps back (or a new leader whose clock is behind) never makes append times decrease.
  */
 public abstract class StampedEntries implements EntryFactory {
@@ -26,14 +26,14 @@ public abstract class StampedEntries implements EntryFactory {
     }
 
     /**
-     * The entry of anything but a control proposal.
+     * Creates the entry for a data proposal.
      *
-     * @throws IllegalArgumentException if this log does not take it
+     * @throws IllegalArgumentException if the proposal type is unsupported
      */
     protected abstract Entry data(Predecessor previous, long index, int term, Proposal proposal);
 
     @Override
-    public final Entry stamp(Predecessor previous, long index, int term, Proposal proposal) {
+    public final Entry create(Predecessor previous, long index, int term, Proposal proposal) {
         return proposal instanceof ControlProposal(EntryKind kind, byte[] payload)
                 ? control(kind, previous, index, term, payload)
                 : data(previous, index, term, proposal);
@@ -45,8 +45,8 @@ public abstract class StampedEntries implements EntryFactory {
     }
 
     @Override
-    public final byte[] detailAfter(Entry entry) {
-        return EntryPlace.after(entry).encode();
+    public final byte[] snapshotContext(Entry entry) {
+        return AppendState.after(entry).encode();
     }
 
     @Override
@@ -59,10 +59,10 @@ public abstract class StampedEntries implements EntryFactory {
     }
 
     protected static long nextOffset(Predecessor previous) {
-        return EntryPlace.after(previous).nextOffset();
+        return AppendState.after(previous).nextOffset();
     }
 
     protected final long appendTimeMs(Predecessor previous) {
-        return Math.max(wallClock.getAsLong(), EntryPlace.after(previous).appendTimeMs());
+        return Math.max(wallClock.getAsLong(), AppendState.after(previous).appendTimeMs());
     }
 }

@@ -2,8 +2,8 @@ package dev.balsa.broker.statemachine;
 
 import dev.balsa.broker.retention.DerivedState;
 import dev.balsa.log.file.DiskFull;
-import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.SnapshotChunk;
+import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.runtime.GroupSnapshots;
 import dev.balsa.raft.runtime.SnapshotReader;
 import java.io.IOException;
@@ -86,7 +86,7 @@ final class StateCheckpointer<S> implements GroupSnapshots, DerivedState {
     }
 
     @Override
-    public SnapshotReader open(Anchor at) throws IOException {
+    public SnapshotReader open(SnapshotMetadata at) throws IOException {
         Checkpoint<S> current = applied.get();
         if (current.index() != at.id().index()) {
             throw new IOException("the state is at index " + current.index() + ", not "
@@ -101,7 +101,7 @@ final class StateCheckpointer<S> implements GroupSnapshots, DerivedState {
     }
 
     @Override
-    public void install(Anchor anchor) throws IOException {
+    public void install(SnapshotMetadata anchor) throws IOException {
         // Replica tasks are derived from the difference between the last applied state and the snapshot.
         store.save(applied.get());
         store.install(anchor.id());

@@ -1,8 +1,8 @@
 package dev.balsa.broker.statemachine;
 
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.movement.ReplicaMover;
-import dev.balsa.broker.movement.WantedReplicas;
+import dev.balsa.broker.movement.ReassignmentDriver;
+import dev.balsa.broker.movement.TargetAssignment;
 import dev.balsa.broker.retention.RetentionPorts;
 import dev.balsa.broker.retention.StateLogRetention;
 import dev.balsa.broker.statemachine.StateMachine.Batch;
@@ -11,9 +11,9 @@ import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.core.RejectReason;
 import dev.balsa.raft.core.Role;
-import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryKind;
+import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.runtime.GroupListener;
 import dev.balsa.raft.runtime.GroupSnapshots;
 import dev.balsa.raft.runtime.RaftGroup;
@@ -62,7 +62,8 @@ public final class StateMachineRuntime<S, C extends Request<?>, R> implements Gr
      * @param assignment the replicas that the group should have
      * @param fatal stops the broker with a reason
      */
-    public record Ports(Executor worker, RetentionPorts retention, WantedReplicas assignment, Consumer<String> fatal) {}
+    public record Ports(
+            Executor worker, RetentionPorts retention, TargetAssignment assignment, Consumer<String> fatal) {}
 
     private final RaftGroup group;
     private final StateMachine<S, C, R> machine;
@@ -72,7 +73,7 @@ public final class StateMachineRuntime<S, C extends Request<?>, R> implements Gr
     private final StoredState<S> store;
     private final StateCheckpointer<S> checkpointer;
     private final StateLogRetention retention;
-    private final ReplicaMover mover;
+    private final ReassignmentDriver reassignment;
 
     private @Nullable CommandPipeline<S, C, R> pipeline;
     private boolean isHalted;
@@ -99,7 +100,7 @@ public final class StateMachineRuntime<S, C extends Request<?>, R> implements Gr
                 ports.worker(),
                 reason -> group.execute(() -> fail("the state of " + group.id() + " cannot be saved: " + reason)));
         this.retention = new StateLogRetention(group, checkpointer, ports.retention());
-        this.mover = new ReplicaMover(group, ports.assignment());
+        this.reassignment = new ReassignmentDriver(group, ports.assignment());
     }
 
     /** Submits a client command. An error response states whether the command may have been written. Thread-safe. */
@@ -184,12 +185,12 @@ public final class StateMachineRuntime<S, C extends Request<?>, R> implements Gr
     }
 
     @Override
-    public void roleChanged(RaftStatus newStatus) {
+    public void onRoleChanged(RaftStatus newStatus) {
         status = newStatus;
         if (isHalted) {
             return;
         }
-        retention.roleChanged(newStatus);
+        retention.onRoleChange(newStatus);
         machine.onRoleChange(newStatus);
         boolean leads = newStatus.role() == Role.LEADER;
         if (pipeline != null && (!leads || pipeline.term() != newStatus.term())) {
@@ -210,28 +211,28 @@ public final class StateMachineRuntime<S, C extends Request<?>, R> implements Gr
     }
 
     @Override
-    public void proposed(long token, long firstIndex, int term) {
+    public void onProposed(long token, long firstIndex, int term) {
         if (StateLogRetention.owns(token)) {
-            retention.proposed(token, firstIndex);
+            retention.onProposed(token, firstIndex);
         } else if (pipeline != null && pipeline.term() == token) {
             pipeline.onProposed(firstIndex);
         }
     }
 
     @Override
-    public void rejected(long token, RejectReason reason) {
+    public void onRejected(long token, RejectReason reason) {
         if (StateLogRetention.owns(token)) {
-            retention.rejected(token);
+            retention.onRejected(token);
         } else if (pipeline != null && pipeline.term() == token) {
             pipeline.onRejected(reason);
         }
     }
 
     @Override
-    public void durable(long durableIndex) {}
+    public void onDurable(long durableIndex) {}
 
     @Override
-    public void committed(List<Entry> entries) {
+    public void onCommitted(List<Entry> entries) {
         for (Entry entry : entries) {
             if (isHalted) {
                 return;
@@ -248,7 +249,7 @@ public final class StateMachineRuntime<S, C extends Request<?>, R> implements Gr
     }
 
     private void apply(Entry entry) throws IOException {
-        retention.committed(entry);
+        retention.onCommitted(entry);
         if (entry.kind() == EntryKind.CONFIGURATION) {
             refreshConfiguration();
         }
@@ -283,7 +284,7 @@ public final class StateMachineRuntime<S, C extends Request<?>, R> implements Gr
     }
 
     @Override
-    public void restarted(Anchor anchor) {
+    public void onSnapshotInstalled(SnapshotMetadata anchor) {
         S before = state();
         applied = store.checkpoint();
         refreshConfiguration();
@@ -292,20 +293,20 @@ public final class StateMachineRuntime<S, C extends Request<?>, R> implements Gr
     }
 
     @Override
-    public void tick(long nowNanos) {
+    public void onTick(long nowNanos) {
         if (isHalted) {
             return;
         }
         if (pipeline != null) {
             pipeline.tick(nowNanos);
-            mover.tick(nowNanos);
+            reassignment.tick(nowNanos);
         }
         checkpointer.tick(nowNanos);
         retention.tick(nowNanos);
     }
 
     @Override
-    public void halted(String reason) {
+    public void onHalted(String reason) {
         halt(reason, options.isEssential());
     }
 

@@ -1,6 +1,6 @@
 package dev.balsa.broker.statemachine;
 
-import dev.balsa.broker.store.StagedPieces;
+import dev.balsa.broker.store.StagedSnapshot;
 import dev.balsa.broker.store.StateBatch;
 import dev.balsa.broker.store.StateKeys;
 import dev.balsa.broker.store.StateRows;
@@ -40,7 +40,7 @@ public abstract class StoredState<S> {
     private final GroupId group;
     private final S empty;
     private final byte[] prefix;
-    private final StagedPieces staged;
+    private final StagedSnapshot staged;
     private volatile Checkpoint<S> saved;
 
     protected StoredState(StateStore store, SnapshotFiles snapshots, GroupId group, S empty) {
@@ -49,7 +49,7 @@ public abstract class StoredState<S> {
         this.group = group;
         this.empty = empty;
         this.prefix = StateKeys.group(group);
-        this.staged = new StagedPieces(store, Family.LOCAL, localKey(STAGED_CHUNKS), localKey(STAGED_COMPLETE));
+        this.staged = new StagedSnapshot(store, Family.LOCAL, localKey(STAGED_CHUNKS), localKey(STAGED_COMPLETE));
         this.saved = new Checkpoint<>(0, empty);
     }
 
@@ -89,7 +89,7 @@ public abstract class StoredState<S> {
      * @return the index after which Raft must deliver entries
      */
     public final long attach(PartitionLog log) {
-        log.upkeep().holdFrom(snapshotIndex() + 1);
+        log.maintenance().retainFrom(snapshotIndex() + 1);
         // A snapshot copied from another replica can be ahead of the log. The runtime skips entries that it covers.
         return Math.min(saved.index(), log.storedIndex());
     }
@@ -104,7 +104,7 @@ public abstract class StoredState<S> {
     /** Deletes everything stored for a removed replica. */
     public final synchronized void delete() throws IOException {
         StateBatch batch = new StateBatch().deleteRange(Family.META, prefix, StateKeys.after(prefix));
-        staged.forget(batch);
+        staged.discard(batch);
         store.write(batch);
         snapshots.delete(group);
     }
@@ -126,7 +126,7 @@ public abstract class StoredState<S> {
     /** Durably installs the staged snapshot that ends at {@code last}. Idempotent. */
     final synchronized void install(EntryId last) throws IOException {
         if (saved.index() < last.index()) {
-            byte[] snapshot = staged.at(last);
+            byte[] snapshot = staged.read(last);
             if (snapshot == null) {
                 throw new IOException("the log of " + group + " starts after index " + last.index()
                         + ", and neither the state database nor " + snapshots.path(group)
@@ -135,7 +135,7 @@ public abstract class StoredState<S> {
                         + " the broker replicates everything from its peers");
             }
             StateBatch batch = new StateBatch();
-            staged.forget(batch);
+            staged.discard(batch);
             replace(decode(snapshot, last.index()), batch);
             store.flush();
         }

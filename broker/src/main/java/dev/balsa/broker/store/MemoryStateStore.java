@@ -14,8 +14,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A state store in memory that can lose the newest batches, as a crash does. For tests and simulated clusters; it keeps every batch it
- * was ever given.
+ * An in-memory state store for tests and simulation. Retains every batch, so it can simulate losing the newest ones in
+ * a crash.
  */
 public final class MemoryStateStore implements StateStore {
     private final List<StateBatch> batches = new ArrayList<>();
@@ -29,7 +29,7 @@ public final class MemoryStateStore implements StateStore {
         }
     }
 
-    /** What is left if the process dies now and the last {@code lost} unflushed batches with it. */
+    /** Returns the store as it would be after a crash that loses the last {@code lost} unflushed batches. */
     public synchronized MemoryStateStore crashed(int lost) {
         MemoryStateStore survivor = new MemoryStateStore();
         int kept = Math.max(flushed, batches.size() - lost);
@@ -42,7 +42,7 @@ public final class MemoryStateStore implements StateStore {
         failing = true;
     }
 
-    /** Batches that were written. */
+    /** Returns the number of batches written. */
     public synchronized int writes() {
         return batches.size();
     }
@@ -63,7 +63,7 @@ public final class MemoryStateStore implements StateStore {
     @Override
     public synchronized void write(StateBatch batch) throws IOException {
         if (failing) {
-            throw new IOException("the test lets writes fail");
+            throw new IOException("injected write failure");
         }
         apply(batch);
     }

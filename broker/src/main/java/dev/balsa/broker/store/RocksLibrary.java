@@ -11,13 +11,12 @@ import org.rocksdb.NativeLibraryLoader;
 import org.rocksdb.RocksDB;
 import org.rocksdb.util.Environment;
 
-/** RocksDB's native code. It comes in a jar, out of which every process unpacks it unless it finds it. */
+/** Loads the RocksDB native library, extracting it from its jar unless it is on the library path. */
 public final class RocksLibrary {
     private static final String FILE_NAME = Environment.getJniLibraryFileName("rocksdb");
 
     private RocksLibrary() {}
 
-    /** Makes it ready for use. */
     static void load() throws IOException {
         if (!isInstalled()) {
             loadFromJar();
@@ -31,26 +30,25 @@ public final class RocksLibrary {
     }
 
     /**
-     * Deletes what it has unpacked as soon as that is loaded, which the process does not mind. Left to the end of the process, 17 MB would stay
-     * behind each broker that is killed.
+     * Deletes the extracted file right after loading it. Deleting on exit would leak 17 MB whenever a broker is killed.
      */
     private static void loadFromJar() throws IOException {
-        Path unpacked = Files.createTempDirectory("balsa-rocksdb");
+        Path tempDirectory = Files.createTempDirectory("balsa-rocksdb");
         try {
-            NativeLibraryLoader.getInstance().loadLibrary(unpacked.toString());
+            NativeLibraryLoader.getInstance().loadLibrary(tempDirectory.toString());
         } finally {
-            Files.deleteIfExists(unpacked.resolve(FILE_NAME));
-            Files.delete(unpacked);
+            Files.deleteIfExists(tempDirectory.resolve(FILE_NAME));
+            Files.delete(tempDirectory);
         }
     }
 
     /**
-     * Puts the library of this machine into a directory. A process that has the directory in its {@code java.library.path}
-     * starts without unpacking 17 MB first.
+     * Extracts this platform's library. A process with the directory on its {@code java.library.path} skips the 17 MB
+     * extraction at startup.
      *
-     * @throws IOException if there is none for this machine, or it cannot be written
+     * @throws IOException if the platform is unsupported or the write fails
      */
-    public static void unpackInto(Path directory) throws IOException {
+    public static void extractTo(Path directory) throws IOException {
         try (InputStream library = RocksDB.class.getClassLoader().getResourceAsStream(FILE_NAME)) {
             if (library == null) {
                 throw new IOException("RocksDB has no " + FILE_NAME);

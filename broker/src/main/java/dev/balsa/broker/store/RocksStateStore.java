@@ -45,11 +45,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The one RocksDB of a broker. Its own write-ahead log is off: the Raft logs are the log, and every batch carries the index it
- * is the state of. Flushes are atomic over the families, so that what survives a crash is a prefix of what was written.
+ * The broker's RocksDB state store. The WAL is disabled, because the Raft logs serve that purpose and every batch
+ * includes its applied index. Flushes are atomic across column families, so a crash preserves a prefix of the writes.
  *
- * <p>Calling into a closed RocksDB is a segmentation fault, not an exception, hence the gate: operations hold it shared,
- * {@link #close} holds it alone.
+ * <p>Calling a closed RocksDB segfaults, so operations hold a read lock and {@link #close} takes the write lock.
  */
 public final class RocksStateStore implements StateStore {
     private static final Logger LOG = LoggerFactory.getLogger(RocksStateStore.class);
@@ -57,13 +56,13 @@ public final class RocksStateStore implements StateStore {
     private static final long WRITE_BUFFERS_BYTES = 8L << 20;
     private static final long WRITE_BUFFER_BYTES = 2L << 20;
     /**
-     * A flush writes the buffers, and may be followed by a compaction. One that finds no room half way leaves a database that takes no
-     * writes for some seconds, so none is begun.
+     * Space for a flush and a compaction. Running out midway would block writes for seconds, so no flush starts with
+     * less.
      */
-    private static final long FLUSH_ROOM_BYTES = 2 * WRITE_BUFFERS_BYTES;
+    private static final long MIN_FREE_BYTES_TO_FLUSH = 2 * WRITE_BUFFERS_BYTES;
 
-    private final ReadWriteLock gate = new ReentrantReadWriteLock();
-    /** Native objects, in the order they were made; closed in the reverse one. RocksDB has no finalizers to fall back on. */
+    private final ReadWriteLock closeLock = new ReentrantReadWriteLock();
+    /** Native objects, closed in reverse order of creation. RocksDB has no finalizers to fall back on. */
     private final Deque<AutoCloseable> natives = new ArrayDeque<>();
 
     private final Map<Family, ColumnFamilyHandle> families = new EnumMap<>(Family.class);
@@ -72,7 +71,7 @@ public final class RocksStateStore implements StateStore {
     private final Path directory;
     private @Nullable RocksDB database;
     private volatile @Nullable String failure;
-    /** Those that RocksDB has got over by itself. */
+    /** The number of background errors that RocksDB has recovered from. */
     private volatile long backgroundErrorsSeen;
 
     private RocksStateStore(FileIo files, Path directory) {
@@ -81,10 +80,10 @@ public final class RocksStateStore implements StateStore {
     }
 
     /**
-     * Opens or creates the database and verifies its checksums. A corrupt database is moved to {@code <directory>.corrupt}
-     * and replaced by an empty one, which the replicas refill from their snapshot files and logs.
+     * Opens or creates the database and verifies its checksums. A corrupt database is moved to {@code
+     * <directory>.corrupt} and replaced by an empty one, which the replicas refill from their snapshot files and logs.
      *
-     * @param files asked for the room that is left; RocksDB does its own reading and writing
+     * @param files used only to check free space
      */
     public static RocksStateStore open(FileIo files, Path directory) throws IOException {
         RocksLibrary.load();
@@ -149,7 +148,7 @@ public final class RocksStateStore implements StateStore {
                 .setCreateIfMissing(true)
                 .setCreateMissingColumnFamilies(true)
                 .setAtomicFlush(true)
-                // Closing flushes itself, or has reasons not to.
+                // close() flushes explicitly when that is safe.
                 .setAvoidFlushDuringShutdown(true)
                 .setMaxBackgroundJobs(2)
                 .setMaxOpenFiles(128)
@@ -157,7 +156,7 @@ public final class RocksStateStore implements StateStore {
                 .setStatsDumpPeriodSec(0)
                 .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
                 .setWriteBufferManager(own(new WriteBufferManager(WRITE_BUFFERS_BYTES, cache)));
-        // One options object for all families: each one that is made without a table gets an 8 MiB cache of its own.
+        // Shared by all families; without a table config, each would allocate its own 8 MiB cache.
         ColumnFamilyOptions familyOptions = own(new ColumnFamilyOptions())
                 .setWriteBufferSize(WRITE_BUFFER_BYTES)
                 .setMaxWriteBufferNumber(2)
@@ -175,7 +174,7 @@ public final class RocksStateStore implements StateStore {
         own(database);
         handles.forEach(this::own);
         database.verifyChecksum();
-        // The handles come in the order of the descriptors, behind the one of the default family.
+        // Handles are in descriptor order; skip the default family.
         Iterator<ColumnFamilyHandle> next = handles.listIterator(1);
         for (Family family : Family.values()) {
             families.put(family, next.next());
@@ -184,13 +183,13 @@ public final class RocksStateStore implements StateStore {
 
     @Override
     public byte @Nullable [] get(Family family, byte[] key) throws IOException {
-        return inside("read", rocks -> rocks.get(handle(family), key));
+        return withDatabase("read", rocks -> rocks.get(handle(family), key));
     }
 
     @Override
     public void scan(Family family, byte[] prefix, Visitor visitor) throws IOException {
         List<byte[]> rows = new ArrayList<>();
-        inside("read", rocks -> {
+        withDatabase("read", rocks -> {
             try (Slice end = new Slice(StateKeys.after(prefix));
                     ReadOptions options = new ReadOptions().setIterateUpperBound(end);
                     RocksIterator iterator = rocks.newIterator(handle(family), options)) {
@@ -209,7 +208,7 @@ public final class RocksStateStore implements StateStore {
 
     @Override
     public void write(StateBatch batch) throws IOException {
-        inside("written", rocks -> {
+        withDatabase("written", rocks -> {
             try (WriteBatch writes = new WriteBatch();
                     WriteOptions options = new WriteOptions().setDisableWAL(true)) {
                 for (Change change : batch.changes()) {
@@ -231,39 +230,39 @@ public final class RocksStateStore implements StateStore {
 
     @Override
     public void flush() throws IOException {
-        if (!hasRoomToFlush()) {
+        if (!hasSpaceToFlush()) {
             throw new IOException("the state database in " + directory + " is not flushed: no space left on device");
         }
-        inside("flushed", rocks -> {
+        withDatabase("flushed", rocks -> {
             flush(rocks);
             return families;
         });
     }
 
-    private boolean hasRoomToFlush() throws IOException {
-        return files.usableBytes(directory) >= FLUSH_ROOM_BYTES;
+    private boolean hasSpaceToFlush() throws IOException {
+        return files.usableBytes(directory) >= MIN_FREE_BYTES_TO_FLUSH;
     }
 
     @Override
     public @Nullable String failure() {
         if (failure == null) {
             try {
-                inside("written", this::lookAtBackgroundWork);
+                withDatabase("written", this::checkBackgroundErrors);
             } catch (IOException e) {
-                // Kept in the field, unless it passes or the database is closed.
+                // The field is now set, unless the error is transient or the database is closed.
                 return failure;
             }
         }
         return failure;
     }
 
-    /** RocksDB works on threads of its own: what fails there fails no call until somebody writes again, so nothing is written. */
-    private long lookAtBackgroundWork(RocksDB rocks) throws RocksDBException {
+    /** RocksDB reports a background error only on the next write, so this probes with an empty batch. */
+    private long checkBackgroundErrors(RocksDB rocks) throws RocksDBException {
         long errors = rocks.getLongProperty("rocksdb.background-errors");
         if (errors > backgroundErrorsSeen) {
-            try (WriteBatch nothing = new WriteBatch();
+            try (WriteBatch empty = new WriteBatch();
                     WriteOptions options = new WriteOptions().setDisableWAL(true)) {
-                rocks.write(options, nothing);
+                rocks.write(options, empty);
             }
             backgroundErrorsSeen = errors;
         }
@@ -278,8 +277,8 @@ public final class RocksStateStore implements StateStore {
 
     @Override
     public void close() throws IOException {
-        Lock alone = gate.writeLock();
-        alone.lock();
+        Lock exclusive = closeLock.writeLock();
+        exclusive.lock();
         try {
             RocksDB rocks = database;
             if (rocks == null) {
@@ -288,8 +287,8 @@ public final class RocksStateStore implements StateStore {
             database = null;
 
             try {
-                // What is not flushed comes again from the logs.
-                if (failure == null && hasRoomToFlush()) {
+                // Unflushed state is replayed from the logs.
+                if (failure == null && hasSpaceToFlush()) {
                     flush(rocks);
                 }
             } finally {
@@ -298,7 +297,7 @@ public final class RocksStateStore implements StateStore {
         } catch (RocksDBException e) {
             throw failed("flushed", e);
         } finally {
-            alone.unlock();
+            exclusive.unlock();
         }
     }
 
@@ -307,8 +306,8 @@ public final class RocksStateStore implements StateStore {
         T run(RocksDB rocks) throws RocksDBException;
     }
 
-    private <T extends @Nullable Object> T inside(String what, Operation<T> operation) throws IOException {
-        Lock shared = gate.readLock();
+    private <T extends @Nullable Object> T withDatabase(String action, Operation<T> operation) throws IOException {
+        Lock shared = closeLock.readLock();
         shared.lock();
         try {
             RocksDB rocks = database;
@@ -317,22 +316,23 @@ public final class RocksStateStore implements StateStore {
             }
             return operation.run(rocks);
         } catch (RocksDBException e) {
-            throw failed(what, e);
+            throw failed(action, e);
         } finally {
             shared.unlock();
         }
     }
 
-    private IOException failed(String what, RocksDBException e) {
-        failed("it cannot be " + what, e.getStatus());
-        return new IOException("the state database in " + directory + " cannot be " + what + ": " + e.getMessage(), e);
+    private IOException failed(String action, RocksDBException e) {
+        failed("it cannot be " + action, e.getStatus());
+        return new IOException(
+                "the state database in " + directory + " cannot be " + action + ": " + e.getMessage(), e);
     }
 
-    /** @param status null if RocksDB was not asked at all */
-    private void failed(String what, @Nullable Status status) {
-        // It goes on by itself when there is room again.
+    /** @param status null if the error did not come from native code */
+    private void failed(String action, @Nullable Status status) {
+        // RocksDB recovers from a full disk by itself.
         if (status != null && status.getSubCode() != Status.SubCode.NoSpace && failure == null) {
-            failure = "the state database in " + directory + " has failed: " + what + ": " + status.getCodeString()
+            failure = "the state database in " + directory + " has failed: " + action + ": " + status.getCodeString()
                     + " " + status.getState();
         }
     }
@@ -351,7 +351,7 @@ public final class RocksStateStore implements StateStore {
             try {
                 natives.pop().close();
             } catch (Exception e) {
-                throw new IllegalStateException("a native object of the state database does not close", e);
+                throw new IllegalStateException("failed to close a native object of the state database", e);
             }
         }
     }

@@ -4,9 +4,8 @@ import dev.balsa.broker.store.StateStore.Family;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Changes that are written together or not at all, applied in order. Not safe for several threads. */
+/** An atomic, ordered batch of changes. Not thread-safe. */
 public final class StateBatch {
-    /** One change. */
     sealed interface Change {
         record Put(Family family, byte[] key, byte[] value) implements Change {}
 
@@ -27,7 +26,7 @@ public final class StateBatch {
         return this;
     }
 
-    /** @param to the first key that stays */
+    /** @param to exclusive */
     public StateBatch deleteRange(Family family, byte[] from, byte[] to) {
         changes.add(new Change.DeleteRange(family, from, to));
         return this;

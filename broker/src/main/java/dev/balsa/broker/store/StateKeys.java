@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.UUID;
 
-/** Keys whose byte order is the order of what they stand for. */
+/** Encodes state store keys big-endian, so that byte order matches numeric order. */
 public final class StateKeys {
     private static final byte APPLIED = 1;
 
@@ -20,7 +20,7 @@ public final class StateKeys {
         return ByteBuffer.allocate(9).putLong(group.value()).put(table).array();
     }
 
-    /** Of the row that says up to which entry the group's other rows are applied. */
+    /** Returns the key of the group's applied index. */
     public static byte[] applied(GroupId group) {
         return table(group, APPLIED);
     }
@@ -68,7 +68,7 @@ public final class StateKeys {
         return ByteBuffer.allocate(12).putLong(id.index()).putInt(id.term()).array();
     }
 
-    /** The first key behind all that begin with the prefix. */
+    /** Returns the exclusive upper bound of the keys with this prefix. */
     public static byte[] after(byte[] prefix) {
         int last = prefix.length - 1;
         while (last >= 0 && prefix[last] == (byte) 0xFF) {

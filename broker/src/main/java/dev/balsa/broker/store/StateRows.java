@@ -4,9 +4,8 @@ import dev.balsa.broker.store.StateStore.Family;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** Rows that can be read: those in force, or those of a state that is not in place yet. */
+/** Read access to the rows of the state store or of a staged snapshot. */
 public interface StateRows {
-    /** Receives what {@link #scan} finds. */
     @FunctionalInterface
     interface Visitor {
         void visit(byte[] key, byte[] value) throws IOException;
@@ -14,6 +13,6 @@ public interface StateRows {
 
     byte @Nullable [] get(Family family, byte[] key) throws IOException;
 
-    /** Visits all keys that begin with the prefix, in byte order, as of one moment. */
+    /** Visits a consistent view of the keys with this prefix, in byte order. */
     void scan(Family family, byte[] prefix, Visitor visitor) throws IOException;
 }

@@ -4,30 +4,30 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A small ordered key-value store. Batches are atomic over all families. They become durable in the order they were written, at
- * the latest with {@link #flush}; a crash before that loses the newest ones, whole. Any thread.
+ * A small ordered key-value store. Batches are atomic across families and become durable in write order, at the latest
+ * on {@link #flush}. A crash may lose the newest unflushed batches. Thread-safe.
  */
 public interface StateStore extends StateRows, AutoCloseable {
-    /** Key spaces of their own. */
+    /** A column family, with its own key space. */
     enum Family {
         /** State of replicated state machines, keys prefixed with the group. */
         META,
         /** Idempotent producers of partitions, keys prefixed with the group. */
         PRODUCERS,
-        /** What only this broker has to know. */
+        /** Unreplicated state of this broker. */
         LOCAL
     }
 
     void write(StateBatch batch) throws IOException;
 
     /**
-     * Makes everything written before durable. Blocks for the disk.
+     * Makes all earlier writes durable. Blocking.
      *
-     * @throws IOException if it cannot; if only room is lacking ({@link dev.balsa.log.file.DiskFull}) it can be tried again
+     * @throws IOException on failure; retriable if the cause is {@link dev.balsa.log.file.DiskFull}
      */
     void flush() throws IOException;
 
-    /** Why the store has failed for good, null while it is well. Any thread. */
+    /** Returns the reason for a permanent failure, or null if the store is healthy. */
     @Nullable
     String failure();
 

@@ -1,6 +1,6 @@
 /**
- * Derived state on disk: what can be made again from the logs, kept so that a restart need not read them from the
- * beginning. All of RocksDB is in here; nothing in here may be the only copy of anything.
+ * Persists state derived from the logs, to shorten replay after a restart. Contains all RocksDB access. Must never hold
+ * the only copy of any data.
  */
 @NullMarked
 package dev.balsa.broker.store;

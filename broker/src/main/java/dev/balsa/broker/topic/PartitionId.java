@@ -1,8 +1,8 @@
 package dev.balsa.broker.topic;
 
-/** One partition of a topic, by name. Comes from requests too, so the name may be anything: print it with {@link #toString} only. */
+/** A topic name and partition number. The name may be untrusted input, so print it only through {@link #toString}. */
 public record PartitionId(String topic, int partition) {
-    /** For messages, with a hostile name made harmless. */
+    /** Escapes the topic name for use in messages. */
     @Override
     public String toString() {
         return TopicName.quoted(topic) + " partition " + partition;

@@ -4,11 +4,13 @@ import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 
-/** The rule for topic names, which is Kafka's: 1 to 249 of {@code a-z A-Z 0-9 . _ -}, and neither {@code .} nor {@code ..}. */
+/**
+ * Validates topic names by Kafka's rule: 1 to 249 of {@code a-z A-Z 0-9 . _ -}, and neither {@code .} nor {@code ..}.
+ */
 public final class TopicName {
     public static final int MAX_LENGTH = 249;
 
-    /** Names that begin so belong to the broker. */
+    /** Reserved for internal topics. */
     public static final String INTERNAL_PREFIX = "__";
 
     private static final int MAX_ECHOED_CHARS = 40;
@@ -38,7 +40,7 @@ public final class TopicName {
     }
 
     /**
-     * Checks the name of a topic that a user wants to make, change or delete.
+     * Checks the name of a topic that a user creates, alters or deletes.
      *
      * @throws FailureException {@code INVALID_NAME}, also for internal names
      */
@@ -46,7 +48,7 @@ public final class TopicName {
         check(name);
         if (isInternal(name)) {
             throw invalid("topic name " + quoted(name) + " begins with " + INTERNAL_PREFIX
-                    + ", which is kept for the broker's own topics");
+                    + ", which is reserved for internal topics");
         }
     }
 
@@ -54,15 +56,12 @@ public final class TopicName {
         return name.startsWith(INTERNAL_PREFIX);
     }
 
-    /** Names that differ only in {@code .} and {@code _} collide in metrics; worth a warning when a topic is made. */
+    /** Whether the names differ only in {@code .} and {@code _}, and so collide in metric names. */
     public static boolean collides(String one, String other) {
         return one.replace('.', '_').equals(other.replace('.', '_'));
     }
 
-    /**
-     * Foreign text made harmless for messages, logs and terminals: printable ASCII stays, everything else is escaped, and only
-     * its beginning is shown.
-     */
+    /** Quotes and truncates untrusted text for messages and logs, escaping everything but printable ASCII. */
     public static String quoted(String text) {
         StringBuilder out = new StringBuilder(MAX_ECHOED_CHARS + 8).append('"');
         int shown = Math.min(text.length(), MAX_ECHOED_CHARS);
@@ -88,10 +87,10 @@ public final class TopicName {
                 || c == '-';
     }
 
-    private static FailureException invalid(String what) {
+    private static FailureException invalid(String problem) {
         return Failure.of(
                         ErrorReason.INVALID_NAME,
-                        what + "; use 1 to " + MAX_LENGTH
+                        problem + "; use 1 to " + MAX_LENGTH
                                 + " of a-z, A-Z, 0-9, '.', '_' and '-', but not \".\" or \"..\"")
                 .toException();
     }

@@ -4,10 +4,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
-/**
- * An option that each topic can have a value of its own for. Names and meanings are Kafka's; values are kept as plain decimal
- * numbers.
- */
+/** A per-topic configuration option, with Kafka's name and meaning. Values are stored as decimal numbers. */
 public enum TopicOption {
     RETENTION_MS("retention.ms", -1, Long.MAX_VALUE, "milliseconds, -1 for no limit", false),
     RETENTION_BYTES("retention.bytes", -1, Long.MAX_VALUE, "bytes of each partition, -1 for no limit", true),
@@ -30,7 +27,7 @@ public enum TopicOption {
         this.isSize = isSize;
     }
 
-    /** As people spell it. */
+    /** Returns the option name, such as {@code retention.ms}. */
     public String key() {
         return key;
     }
@@ -43,13 +40,13 @@ public enum TopicOption {
         return Arrays.stream(values()).map(TopicOption::key).toList();
     }
 
-    /** What is allowed, for people. */
+    /** Describes the valid values. */
     public String range() {
         String numbers = max == Long.MAX_VALUE ? "at least " + min : min + " to " + max;
         return numbers + " " + unit + (isSize ? ", also as KiB, MiB or GiB" : "");
     }
 
-    /** @throws IllegalArgumentException saying what is wrong with the text and what is allowed */
+    /** @throws IllegalArgumentException if the text is malformed or out of range */
     public long parse(String text) {
         String stripped = text.strip();
         int shift = 0;
@@ -65,11 +62,11 @@ public enum TopicOption {
         try {
             number = Long.parseLong(digits);
         } catch (NumberFormatException e) {
-            throw new IllegalArgumentException(TopicName.quoted(stripped) + " is no number; allowed: " + range(), e);
+            throw new IllegalArgumentException(TopicName.quoted(stripped) + " is not a number; allowed: " + range(), e);
         }
-        boolean hasOverflown = shift > 0 && (number < 0 || number > Long.MAX_VALUE >> shift);
+        boolean overflows = shift > 0 && (number < 0 || number > Long.MAX_VALUE >> shift);
         long value = number << shift;
-        if (hasOverflown || value < min || value > max) {
+        if (overflows || value < min || value > max) {
             throw new IllegalArgumentException(TopicName.quoted(stripped) + " is out of range; allowed: " + range());
         }
         return value;

@@ -1,6 +1,6 @@
 /**
- * What topics and partitions are called and which options a topic has: the rules for names and values, and the safe way to
- * repeat a hostile one. It must not know which topics exist.
+ * Topic and partition names and topic options, with validation and escaping of untrusted input. Does not depend on
+ * cluster metadata.
  */
 @NullMarked
 package dev.balsa.broker.topic;

@@ -3,7 +3,7 @@ package dev.balsa.broker.transport;
 import java.time.Duration;
 import java.util.random.RandomGenerator;
 
-/** Pauses between attempts to connect: none after a connection that stood, then doubling up to a limit, each one jittered. */
+/** Capped exponential reconnect backoff with jitter. The first retry after an established connection is immediate. */
 final class Backoff {
     private final long minNanos;
     private final long maxNanos;
@@ -20,7 +20,7 @@ final class Backoff {
         nextNanos = 0;
     }
 
-    /** Between half of the pause and all of it, so that brokers that lost the same peer do not return in step. */
+    /** Returns 50 to 100% of the current delay, so that brokers do not reconnect in lockstep. */
     long nextPauseNanos() {
         long pause = nextNanos;
         nextNanos = Math.min(maxNanos, Math.max(minNanos, 2 * pause));

@@ -15,12 +15,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.StreamSupport;
 
 /**
- * The few network threads of one broker, shared by its listeners and its channels to others. Netty's own default is two for
- * each core and for each use, which never shrinks.
+ * The Netty event loops shared by a broker's listeners and outbound channels. Netty's default would keep two threads
+ * per core for each use.
  *
- * @param group closed by {@link #close} only
- * @param clientType of channels to other brokers
- * @param serverType of listeners
+ * @param group closed only by {@link #close}
+ * @param clientType the channel class for outbound connections
+ * @param serverType the channel class for listeners
  */
 public record EventLoops(
         EventLoopGroup group, Class<? extends Channel> clientType, Class<? extends ServerChannel> serverType)
@@ -29,7 +29,7 @@ public record EventLoops(
     private static final long QUIET_MS = 0;
     private static final long STOP_MS = 2_000;
 
-    /** One thread for two cores, at most 8. */
+    /** Uses one thread per two cores, at most 8. */
     public static EventLoops forCores(int cores) {
         return withThreads(Math.clamp(cores / 2, 1, MAX_THREADS));
     }
@@ -52,7 +52,7 @@ public record EventLoops(
         return StreamSupport.stream(group.spliterator(), false).count() == 1;
     }
 
-    /** After everything that uses them was closed. Returns when the threads have ended or after 2 s. */
+    /** Call after closing all channels and servers. Waits up to 2 s for the threads to stop. */
     @Override
     public void close() {
         group.shutdownGracefully(QUIET_MS, STOP_MS, TimeUnit.MILLISECONDS).awaitUninterruptibly(STOP_MS);

@@ -15,8 +15,8 @@ import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * What waits for one lane, packed into frames. Room is taken by any thread before messages are added; everything else
- * belongs to the lane's tasks.
+ * Queues one connection's outbound messages and batches them into frames. Any thread may reserve capacity before adding
+ * messages; all other access is confined to the connection's serial tasks.
  */
 final class FrameQueue {
     private static final int MAX_CLAIMS_PER_FRAME = 4096;
@@ -25,7 +25,7 @@ final class FrameQueue {
     private final LeadershipTable leaderships;
     private final int selfId;
     private final long maxBytes;
-    private final AtomicLong takenBytes = new AtomicLong();
+    private final AtomicLong reservedBytes = new AtomicLong();
     private final ArrayDeque<GroupMessage> messages = new ArrayDeque<>();
     private final SortedSet<GroupId> claims = new TreeSet<>();
 
@@ -36,18 +36,18 @@ final class FrameQueue {
         this.maxBytes = maxBytes;
     }
 
-    /** Any thread. @return false if there is no room for so many bytes */
-    boolean takeRoom(long bytes) {
-        if (takenBytes.addAndGet(bytes) <= maxBytes) {
+    /** Reserves capacity, or returns false if the queue is full. Thread-safe. */
+    boolean tryReserve(long bytes) {
+        if (reservedBytes.addAndGet(bytes) <= maxBytes) {
             return true;
         }
-        takenBytes.addAndGet(-bytes);
+        reservedBytes.addAndGet(-bytes);
         return false;
     }
 
-    /** Any thread: the room was taken in vain. */
-    void giveRoom(long bytes) {
-        takenBytes.addAndGet(-bytes);
+    /** Releases reserved capacity. Thread-safe. */
+    void release(long bytes) {
+        reservedBytes.addAndGet(-bytes);
     }
 
     void add(List<GroupMessage> batch) {
@@ -62,16 +62,16 @@ final class FrameQueue {
         return messages.isEmpty() && claims.isEmpty();
     }
 
-    /** @return how many messages were thrown away */
+    /** @return the number of dropped messages */
     int clear() {
         int count = messages.size();
-        messages.forEach(message -> giveRoom(MessageMapper.maxEncodedBytes(message.message())));
+        messages.forEach(message -> release(MessageMapper.maxEncodedBytes(message.message())));
         messages.clear();
         claims.clear();
         return count;
     }
 
-    /** Takes as much as one frame should hold; at least one message if there is any. */
+    /** Dequeues one frame, with at least one message if any is queued. */
     PeerFrame next() {
         PeerFrame.Builder frame = PeerFrame.newBuilder();
         HeartbeatMapper heartbeats = new HeartbeatMapper(frame);
@@ -86,7 +86,7 @@ final class FrameQueue {
             if (!heartbeats.add(message)) {
                 frame.addMessages(MessageMapper.toWire(message));
             }
-            giveRoom(size);
+            release(size);
             bytes += size;
         }
         Iterator<GroupId> waiting = claims.iterator();
@@ -97,7 +97,7 @@ final class FrameQueue {
         return frame.build();
     }
 
-    /** Says what holds now; a leadership that was lost meanwhile is nobody's to claim here. */
+    /** Reads the current leadership, so that a claim is skipped if leadership was lost while it was queued. */
     private void addClaim(PeerFrame.Builder frame, GroupId group) {
         Leadership leadership = leaderships.leadership(group);
         if (leadership != null && leadership.brokerId() == selfId) {

@@ -18,9 +18,11 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Messages and leadership claims between brokers over gRPC. Keeps two lanes to every other broker of the cluster, without end. To be
- * composed as: make the transport, make the host with it, {@link #start} with the host as listener, serve what {@code start}
- * returns on the listener for peers.
+ * Carries Raft messages and leadership claims between brokers over gRPC. Maintains a control and a data connection to
+ * every peer, reconnecting indefinitely.
+ *
+ * <p>Create the transport, then the Raft host; pass the host to {@link #start} and register the returned service on the
+ * peer listener.
  */
 public final class GrpcPeerTransport implements PeerTransport {
     private static final long MAINTENANCE_MS = 100;
@@ -30,7 +32,7 @@ public final class GrpcPeerTransport implements PeerTransport {
     private final Map<Integer, PeerLink> links = new ConcurrentHashMap<>();
     private final Set<Integer> unknownPeers = ConcurrentHashMap.newKeySet();
     private volatile @Nullable PeerListener listener;
-    private volatile @Nullable LaneAcceptor acceptor;
+    private volatile @Nullable ConnectionAcceptor acceptor;
     private volatile boolean isClosed;
 
     /**
@@ -42,7 +44,7 @@ public final class GrpcPeerTransport implements PeerTransport {
             PeerAddresses addresses,
             PeerAdmission admission,
             LeadershipTable leaderships,
-            LaneChannels channels,
+            RaftChannels channels,
             ScheduledExecutorService scheduler,
             TransportSettings settings,
             MonotonicClock clock,
@@ -50,20 +52,20 @@ public final class GrpcPeerTransport implements PeerTransport {
         this.addresses = addresses;
         this.ports = new TransportPorts(
                 self, admission, settings, clock, random, leaderships, channels, new TransportCounters(), scheduler);
-        leaderships.addListener(this::leadershipChanged);
+        leaderships.addListener(this::onLeaderChange);
     }
 
     /**
-     * Begins to connect to the other brokers. To be called once; until then messages are dropped.
+     * Starts connecting to peers. Call it once; earlier messages are dropped.
      *
-     * @param peerListener hears of messages and losses from now on
-     * @return the service for the listener for peers
+     * @param peerListener receives messages and connection failures
+     * @return the service to register on the peer listener
      */
     public BindableService start(PeerListener peerListener) {
         listener = peerListener;
-        LaneAcceptor accepting = new LaneAcceptor(ports, peerListener, this::peerSeen);
+        ConnectionAcceptor accepting = new ConnectionAcceptor(ports, peerListener, this::onPeerConnected);
         acceptor = accepting;
-        addressesChanged();
+        onAddressesChanged();
         var _ = ports.scheduler()
                 .scheduleWithFixedDelay(
                         () -> links.values().forEach(PeerLink::maintain),
@@ -73,26 +75,26 @@ public final class GrpcPeerTransport implements PeerTransport {
         return accepting;
     }
 
-    /** To be called when {@link PeerAddresses#current} returns something else than before. Any thread. */
-    public synchronized void addressesChanged() {
-        PeerListener hears = listener;
-        if (isClosed || hears == null) {
+    /** Reloads {@link PeerAddresses#current}. Thread-safe. */
+    public synchronized void onAddressesChanged() {
+        PeerListener peerListener = listener;
+        if (isClosed || peerListener == null) {
             return;
         }
         Map<Integer, PeerAddress> current = addresses.current();
         for (int brokerId : Set.copyOf(links.keySet())) {
             if (!current.containsKey(brokerId)) {
-                PeerLink gone = links.remove(brokerId);
-                if (gone != null) {
-                    gone.close();
+                PeerLink removed = links.remove(brokerId);
+                if (removed != null) {
+                    removed.close();
                 }
             }
         }
         current.forEach((brokerId, address) -> {
             if (brokerId != ports.self().brokerId()) {
-                PeerLink link = links.computeIfAbsent(brokerId, id -> new PeerLink(id, ports, hears));
+                PeerLink link = links.computeIfAbsent(brokerId, id -> new PeerLink(id, ports, peerListener));
                 if (unknownPeers.remove(brokerId)) {
-                    link.messagesWereDropped();
+                    link.markDropped();
                 }
                 link.useAddress(address);
             }
@@ -103,7 +105,7 @@ public final class GrpcPeerTransport implements PeerTransport {
     public void send(int brokerId, List<GroupMessage> messages) {
         PeerLink link = links.get(brokerId);
         if (link == null) {
-            // Whoever follows without a known address gets its answers once the metadata names it.
+            // The peer becomes reachable once the metadata contains its address.
             ports.counters().droppedNotConnected.add(messages.size());
             unknownPeers.add(brokerId);
             return;
@@ -111,23 +113,23 @@ public final class GrpcPeerTransport implements PeerTransport {
         link.send(messages);
     }
 
-    /** Connects at once to a peer that was admitted, or closes all connections with one that no longer is. Any thread. */
-    public void admissionChanged(int brokerId, boolean admitted) {
+    /** Connects immediately to a newly admitted peer, or disconnects one that is no longer admitted. Thread-safe. */
+    public void onAdmissionChanged(int brokerId, boolean admitted) {
         if (admitted) {
-            peerSeen(brokerId);
+            onPeerConnected(brokerId);
             return;
         }
         PeerLink link = links.get(brokerId);
         if (link != null) {
             link.reconnect();
         }
-        LaneAcceptor accepting = acceptor;
+        ConnectionAcceptor accepting = acceptor;
         if (accepting != null) {
             accepting.disconnect(brokerId);
         }
     }
 
-    /** Whether both lanes to this broker stand. */
+    /** Whether both outbound connections to the broker are established. */
     public boolean isConnected(int brokerId) {
         PeerLink link = links.get(brokerId);
         return link != null && link.isUp();
@@ -137,26 +139,26 @@ public final class GrpcPeerTransport implements PeerTransport {
         return ports.counters();
     }
 
-    /** Ends all lanes in both directions. The listener for peers and the network threads belong to the caller. */
+    /** Closes all inbound and outbound connections. The caller owns the peer listener and the network threads. */
     @Override
     public synchronized void close() {
         isClosed = true;
         ports.scheduler().shutdown();
         links.values().forEach(PeerLink::close);
-        LaneAcceptor accepting = acceptor;
+        ConnectionAcceptor accepting = acceptor;
         if (accepting != null) {
             accepting.close();
         }
     }
 
-    private void peerSeen(int brokerId) {
+    private void onPeerConnected(int brokerId) {
         PeerLink link = links.get(brokerId);
         if (link != null) {
             link.retryNow();
         }
     }
 
-    private void leadershipChanged(GroupId group) {
+    private void onLeaderChange(GroupId group) {
         Leadership leadership = ports.leaderships().leadership(group);
         if (leadership != null && leadership.brokerId() == ports.self().brokerId()) {
             List<GroupId> claims = List.of(group);

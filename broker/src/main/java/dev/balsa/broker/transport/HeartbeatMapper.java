@@ -12,25 +12,24 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Heartbeats of many groups in one frame, as numbers in a row: a thousand groups at rest exchange tens of thousands a second, and a
- * message each would cost most of what their brokers do then.
+ * Encodes the heartbeats of many groups as flat integer arrays. A thousand idle groups exchange tens of thousands per
+ * second, and one protobuf message each would dominate an idle broker's CPU time.
  */
 final class HeartbeatMapper {
-    private static final int NUMBERS_ASKED = 4;
-    private static final int NUMBERS_ANSWERED = 5;
+    private static final int REQUEST_FIELDS = 4;
+    private static final int RESPONSE_FIELDS = 5;
 
     private final PeerFrame.Builder frame;
     private Heartbeats.@Nullable Builder last;
 
-    /** @param frame that is being filled */
     HeartbeatMapper(PeerFrame.Builder frame) {
         this.frame = frame;
     }
 
-    /** @return false if it is another message */
+    /** @return false if the message is neither a heartbeat nor a heartbeat response */
     boolean add(GroupMessage message) {
         if (message.message() instanceof RaftMessage.Heartbeat heartbeat) {
-            to(message.to().incarnation())
+            batchFor(message.to().incarnation())
                     .addAsked(message.group().value())
                     .addAsked(heartbeat.term())
                     .addAsked(heartbeat.round())
@@ -38,7 +37,7 @@ final class HeartbeatMapper {
             return true;
         }
         if (message.message() instanceof RaftMessage.HeartbeatResponse response) {
-            to(message.to().incarnation())
+            batchFor(message.to().incarnation())
                     .addAnswered(message.group().value())
                     .addAnswered(response.term())
                     .addAnswered(response.round())
@@ -49,8 +48,8 @@ final class HeartbeatMapper {
         return false;
     }
 
-    /** Nearly always the same one: a second data directory was there before the peer's disk was replaced. */
-    private Heartbeats.Builder to(UUID incarnation) {
+    /** Usually reuses the last batch; incarnations differ only after the peer's disk was replaced. */
+    private Heartbeats.Builder batchFor(UUID incarnation) {
         Heartbeats.Builder open = last;
         if (open == null
                 || open.getToIncarnationHigh() != incarnation.getMostSignificantBits()
@@ -64,29 +63,29 @@ final class HeartbeatMapper {
     }
 
     /**
-     * Adds what came together to {@code messages}.
+     * Decodes a heartbeat batch into {@code messages}.
      *
-     * @param from the sender, from its hello
-     * @throws MalformedFrameException if the numbers are not those of heartbeats
+     * @param from the sender, as identified by the handshake
+     * @throws MalformedFrameException if an array length or value is invalid
      */
     static void fromWire(Heartbeats wire, ReplicaId from, int selfBrokerId, List<GroupMessage> messages)
             throws MalformedFrameException {
-        if (wire.getAskedCount() % NUMBERS_ASKED != 0 || wire.getAnsweredCount() % NUMBERS_ANSWERED != 0) {
+        if (wire.getAskedCount() % REQUEST_FIELDS != 0 || wire.getAnsweredCount() % RESPONSE_FIELDS != 0) {
             throw new MalformedFrameException(
-                    wire.getAskedCount() + " and " + wire.getAnsweredCount() + " numbers are no heartbeats");
+                    wire.getAskedCount() + " and " + wire.getAnsweredCount() + " are invalid heartbeat array lengths");
         }
         ReplicaId to = new ReplicaId(selfBrokerId, new UUID(wire.getToIncarnationHigh(), wire.getToIncarnationLow()));
-        for (int i = 0; i < wire.getAskedCount(); i += NUMBERS_ASKED) {
+        for (int i = 0; i < wire.getAskedCount(); i += REQUEST_FIELDS) {
             RaftMessage heartbeat =
-                    new RaftMessage.Heartbeat(small(wire.getAsked(i + 1)), wire.getAsked(i + 2), wire.getAsked(i + 3));
+                    new RaftMessage.Heartbeat(toInt(wire.getAsked(i + 1)), wire.getAsked(i + 2), wire.getAsked(i + 3));
             messages.add(new GroupMessage(group(wire.getAsked(i)), from, to, heartbeat));
         }
-        for (int i = 0; i < wire.getAnsweredCount(); i += NUMBERS_ANSWERED) {
+        for (int i = 0; i < wire.getAnsweredCount(); i += RESPONSE_FIELDS) {
             RaftMessage response = new RaftMessage.HeartbeatResponse(
-                    small(wire.getAnswered(i + 1)),
+                    toInt(wire.getAnswered(i + 1)),
                     wire.getAnswered(i + 2),
                     wire.getAnswered(i + 3),
-                    DiskState.ofCode(small(wire.getAnswered(i + 4))));
+                    DiskState.ofCode(toInt(wire.getAnswered(i + 4))));
             messages.add(new GroupMessage(group(wire.getAnswered(i)), from, to, response));
         }
     }
@@ -98,9 +97,10 @@ final class HeartbeatMapper {
         return new GroupId(id);
     }
 
-    private static int small(long number) throws MalformedFrameException {
+    private static int toInt(long number) throws MalformedFrameException {
         if (number != (int) number) {
-            throw new MalformedFrameException("a heartbeat holds " + number + " as a term or a state of a disk");
+            throw new MalformedFrameException(
+                    "heartbeat value " + number + " is out of range for a term or disk state");
         }
         return (int) number;
     }

@@ -1,6 +1,6 @@
 package dev.balsa.broker.transport;
 
-/** A peer sent what cannot be a message of this protocol. */
+/** Thrown when a peer's frame violates the protocol. */
 final class MalformedFrameException extends Exception {
     private static final long serialVersionUID = 1L;
 

@@ -19,30 +19,33 @@ import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.message.RaftMessage;
 import dev.balsa.raft.runtime.GroupMessage;
-import dev.balsa.wire.transport.OwnBytes;
+import dev.balsa.wire.transport.ByteStrings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 
-/** Between the messages of the groups, heartbeats apart, and those on the wire. Entries are verified on the way in: a bad one never reaches a core. */
+/**
+ * Converts Raft messages other than heartbeats to and from protobuf. Verifies inbound entries, so corrupt ones never
+ * reach Raft.
+ */
 final class MessageMapper {
-    /** Group id, incarnation and the numbers of the largest message without entries. */
+    /** Covers the group id, the incarnation and the largest message's fixed fields. */
     private static final int FIXED_BYTES = 96;
 
-    private static final int BYTES_AROUND_ENTRY = 6;
+    private static final int ENTRY_OVERHEAD_BYTES = 6;
 
     private MessageMapper() {}
 
-    /** At least what the message takes on the wire. */
+    /** Returns an upper bound on the encoded size. */
     static long maxEncodedBytes(RaftMessage message) {
         long bytes = FIXED_BYTES;
-        if (message instanceof RaftMessage.AppendRequest append) {
+        if (message instanceof RaftMessage.AppendEntries append) {
             for (Entry entry : append.entries()) {
-                bytes += entry.sizeBytes() + BYTES_AROUND_ENTRY;
+                bytes += entry.sizeBytes() + ENTRY_OVERHEAD_BYTES;
             }
         }
-        if (message instanceof RaftMessage.Restart restart) {
-            bytes += RestartMapper.variableBytes(restart);
+        if (message instanceof RaftMessage.InstallSnapshot install) {
+            bytes += SnapshotMapper.variableBytes(install);
         }
         return bytes;
     }
@@ -56,30 +59,30 @@ final class MessageMapper {
         switch (message.message()) {
             case RaftMessage.PreVoteRequest request -> wire.setPreVoteRequest(wire(request));
             case RaftMessage.PreVoteResponse response -> wire.setPreVoteResponse(wire(response));
-            case RaftMessage.VoteRequest request -> wire.setVoteRequest(wire(request));
+            case RaftMessage.RequestVote request -> wire.setVoteRequest(wire(request));
             case RaftMessage.VoteResponse response -> wire.setVoteResponse(wire(response));
-            case RaftMessage.AppendRequest request -> wire.setAppendRequest(wire(request));
+            case RaftMessage.AppendEntries request -> wire.setAppendRequest(wire(request));
             case RaftMessage.AppendAccepted accepted -> wire.setAppendAccepted(wire(accepted));
             case RaftMessage.AppendRejected rejected -> wire.setAppendRejected(wire(rejected));
             case RaftMessage.Heartbeat _, RaftMessage.HeartbeatResponse _ ->
-                throw new IllegalArgumentException("heartbeats travel together: " + message);
+                throw new IllegalArgumentException("heartbeats must be encoded by HeartbeatMapper: " + message);
             case RaftMessage.ObserverHello hello -> wire.setObserverHello(wire(hello));
-            case RaftMessage.TimeoutNow order -> wire.setTimeoutNow(wire(order));
+            case RaftMessage.TimeoutNow timeoutNow -> wire.setTimeoutNow(wire(timeoutNow));
             case RaftMessage.LeaderHint hint -> wire.setLeaderHint(wire(hint));
-            case RaftMessage.Restart restart -> wire.setRestart(RestartMapper.wire(restart));
-            case RaftMessage.RestartProgress progress -> wire.setRestartProgress(RestartMapper.wire(progress));
+            case RaftMessage.InstallSnapshot install -> wire.setRestart(SnapshotMapper.wire(install));
+            case RaftMessage.SnapshotProgress progress -> wire.setRestartProgress(SnapshotMapper.wire(progress));
         }
         return wire.build();
     }
 
-    /** Whose data directory the message is for. */
+    /** Returns the incarnation that the message is addressed to. */
     static UUID receiver(dev.balsa.proto.internal.v1.GroupMessage wire) {
         return new UUID(wire.getToIncarnationHigh(), wire.getToIncarnationLow());
     }
 
     /**
-     * @param from the sender, from its hello
-     * @throws MalformedFrameException if it is no message of this protocol, or an entry in it is damaged
+     * @param from the sender, as identified by the handshake
+     * @throws MalformedFrameException if the message is invalid or contains a corrupt entry
      */
     static GroupMessage fromWire(dev.balsa.proto.internal.v1.GroupMessage wire, ReplicaId from, int selfBrokerId)
             throws MalformedFrameException {
@@ -102,10 +105,10 @@ final class MessageMapper {
             case OBSERVER_HELLO -> message(wire.getObserverHello());
             case TIMEOUT_NOW -> message(wire.getTimeoutNow());
             case LEADER_HINT -> message(wire.getLeaderHint());
-            case RESTART -> RestartMapper.message(wire.getRestart());
-            case RESTART_PROGRESS -> RestartMapper.message(wire.getRestartProgress());
+            case RESTART -> SnapshotMapper.message(wire.getRestart());
+            case RESTART_PROGRESS -> SnapshotMapper.message(wire.getRestartProgress());
             case MESSAGE_NOT_SET ->
-                throw new MalformedFrameException("a message for group " + wire.getGroupId() + " is of no known kind");
+                throw new MalformedFrameException("a message for group " + wire.getGroupId() + " has an unknown type");
         };
     }
 
@@ -135,7 +138,7 @@ final class MessageMapper {
         return new RaftMessage.PreVoteResponse(wire.getTerm(), wire.getProposedTerm(), wire.getGranted());
     }
 
-    private static VoteRequest wire(RaftMessage.VoteRequest request) {
+    private static VoteRequest wire(RaftMessage.RequestVote request) {
         return VoteRequest.newBuilder()
                 .setTerm(request.term())
                 .setLastIndex(request.lastIndex())
@@ -145,7 +148,7 @@ final class MessageMapper {
     }
 
     private static RaftMessage message(VoteRequest wire) {
-        return new RaftMessage.VoteRequest(wire.getTerm(), wire.getLastIndex(), wire.getLastTerm(), wire.getTransfer());
+        return new RaftMessage.RequestVote(wire.getTerm(), wire.getLastIndex(), wire.getLastTerm(), wire.getTransfer());
     }
 
     private static VoteResponse wire(RaftMessage.VoteResponse response) {
@@ -159,7 +162,7 @@ final class MessageMapper {
         return new RaftMessage.VoteResponse(wire.getTerm(), wire.getGranted());
     }
 
-    private static AppendRequest wire(RaftMessage.AppendRequest request) {
+    private static AppendRequest wire(RaftMessage.AppendEntries request) {
         AppendRequest.Builder wire = AppendRequest.newBuilder()
                 .setTerm(request.term())
                 .setSession(request.session())
@@ -167,7 +170,7 @@ final class MessageMapper {
                 .setPrevTerm(request.prevTerm())
                 .setCommitIndex(request.commitIndex());
         for (Entry entry : request.entries()) {
-            // Frames are never changed once stamped, so the wire may share them.
+            // Entry frames are immutable, so no copy is needed.
             wire.addEntries(UnsafeByteOperations.unsafeWrap(entry.frame()));
         }
         return wire.build();
@@ -177,14 +180,14 @@ final class MessageMapper {
         List<Entry> entries = new ArrayList<>(wire.getEntriesCount());
         for (ByteString frame : wire.getEntriesList()) {
             try {
-                // The parser has copied each of them into an array of its own, and nobody else keeps the message.
-                entries.add(EntryFrame.ofFrame(OwnBytes.of(frame)));
+                // No copy is needed: the parser gave each entry its own array, and the message is discarded.
+                entries.add(EntryFrame.ofFrame(ByteStrings.takeArray(frame)));
             } catch (CorruptEntryException e) {
                 throw new MalformedFrameException(
-                        "an entry after index " + (wire.getPrevIndex() + entries.size()) + " is damaged", e);
+                        "an entry after index " + (wire.getPrevIndex() + entries.size()) + " is corrupt", e);
             }
         }
-        return new RaftMessage.AppendRequest(
+        return new RaftMessage.AppendEntries(
                 wire.getTerm(),
                 wire.getSession(),
                 wire.getPrevIndex(),
@@ -226,8 +229,8 @@ final class MessageMapper {
                 wire.getLastIndex());
     }
 
-    private static TimeoutNow wire(RaftMessage.TimeoutNow order) {
-        return TimeoutNow.newBuilder().setTerm(order.term()).build();
+    private static TimeoutNow wire(RaftMessage.TimeoutNow timeoutNow) {
+        return TimeoutNow.newBuilder().setTerm(timeoutNow.term()).build();
     }
 
     private static RaftMessage message(TimeoutNow wire) {

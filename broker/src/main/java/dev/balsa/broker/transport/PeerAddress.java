@@ -1,6 +1,6 @@
 package dev.balsa.broker.transport;
 
-/** Where a broker listens for other brokers. */
+/** The address of a broker's peer listener. */
 public record PeerAddress(String host, int port) {
     public PeerAddress {
         if (port < 1 || port > 65535) {

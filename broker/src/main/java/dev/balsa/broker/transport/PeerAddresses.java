@@ -3,8 +3,8 @@ package dev.balsa.broker.transport;
 import java.util.Map;
 
 /**
- * The brokers of the cluster and where they listen for each other: from the configuration at first, from the metadata later.
- * Called by any thread, so what it returns must not change; the next call may return something else.
+ * Supplies peer addresses, first from the configuration and later from the metadata. Must be thread-safe and never
+ * modify a map it has returned.
  */
 @FunctionalInterface
 public interface PeerAddresses {

@@ -11,9 +11,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** Everything this broker has towards one other: both lanes, and the judgement whether it is dead or merely out of reach. */
-final class PeerLink implements OutgoingLane.Owner {
-    /** Reports of dropped messages are no closer than this: they are steps of every group shared with the peer. */
+/** Owns both outbound connections to one peer and distinguishes a crashed peer from an unreachable one. */
+final class PeerLink implements OutboundConnection.Listener {
+    /** Rate-limits drop reports, since each one is processed by every group shared with the peer. */
     private static final long REPORT_PAUSE_UP_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private static final long REPORT_PAUSE_DOWN_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -21,9 +21,9 @@ final class PeerLink implements OutgoingLane.Owner {
     private final int peerId;
     private final TransportPorts ports;
     private final PeerListener listener;
-    private final OutgoingLane control;
-    private final OutgoingLane data;
-    private final AtomicBoolean isRefusalReported = new AtomicBoolean();
+    private final OutboundConnection control;
+    private final OutboundConnection data;
+    private final AtomicBoolean isCrashReported = new AtomicBoolean();
     private final AtomicBoolean isDropUnreported = new AtomicBoolean();
     private final AtomicLong lastReportNanos;
 
@@ -32,8 +32,8 @@ final class PeerLink implements OutgoingLane.Owner {
         this.ports = ports;
         this.listener = listener;
         this.lastReportNanos = new AtomicLong(ports.clock().nanos() - REPORT_PAUSE_DOWN_NANOS);
-        this.control = new OutgoingLane(peerId, LaneKind.CONTROL, ports, this);
-        this.data = new OutgoingLane(peerId, LaneKind.DATA, ports, this);
+        this.control = new OutboundConnection(peerId, ConnectionType.CONTROL, ports, this);
+        this.data = new OutboundConnection(peerId, ConnectionType.DATA, ports, this);
     }
 
     boolean isUp() {
@@ -52,9 +52,9 @@ final class PeerLink implements OutgoingLane.Owner {
             if (MessageMapper.maxEncodedBytes(message.message())
                     > ports.settings().messageMaxBytes()) {
                 ports.counters().droppedTooLarge.increment();
-                messagesDropped(data);
+                onMessagesDropped(data);
             } else {
-                (LaneKind.of(message.message()) == LaneKind.DATA ? forData : forControl).add(message);
+                (ConnectionType.of(message.message()) == ConnectionType.DATA ? forData : forControl).add(message);
             }
         }
         if (!forControl.isEmpty()) {
@@ -65,8 +65,8 @@ final class PeerLink implements OutgoingLane.Owner {
         }
     }
 
-    /** Something was dropped for want of this link; reported with the first lane that comes up. */
-    void messagesWereDropped() {
+    /** Notes that messages were dropped before this link existed, to be reported once it connects. */
+    void markDropped() {
         isDropUnreported.set(true);
     }
 
@@ -96,23 +96,23 @@ final class PeerLink implements OutgoingLane.Owner {
     }
 
     @Override
-    public void laneUp(OutgoingLane lane) {
-        if (lane.kind() == LaneKind.CONTROL) {
-            isRefusalReported.set(false);
+    public void onConnected(OutboundConnection connection) {
+        if (connection.type() == ConnectionType.CONTROL) {
+            isCrashReported.set(false);
         }
-        // Windows that count messages dropped before must be open when the first new ones can go out.
+        // Raft must reset in-flight windows that still count dropped messages before it sends new ones.
         reportDrops(true);
     }
 
     /**
-     * The control lane judges: refused or reset means that the process is gone, told once until it was there again, so that groups it
-     * led are taken over in a fraction of the election timeout.
+     * A refused or reset control connection means that the peer process is down. Reporting this, once per outage, lets
+     * its groups fail over in a fraction of the election timeout.
      */
     @Override
-    public void laneLost(OutgoingLane lane, Loss loss, boolean wasUp) {
-        boolean isDead = loss == Loss.REFUSED || loss == Loss.RESET;
-        if (lane.kind() == LaneKind.CONTROL && isDead && isRefusalReported.compareAndSet(false, true)) {
-            listener.refused(peerId);
+    public void onDisconnected(OutboundConnection connection, DisconnectReason reason, boolean wasUp) {
+        boolean isDead = reason == DisconnectReason.REFUSED || reason == DisconnectReason.RESET;
+        if (connection.type() == ConnectionType.CONTROL && isDead && isCrashReported.compareAndSet(false, true)) {
+            listener.onConnectionRefused(peerId);
         }
         if (wasUp) {
             isDropUnreported.set(true);
@@ -121,9 +121,9 @@ final class PeerLink implements OutgoingLane.Owner {
     }
 
     @Override
-    public void messagesDropped(OutgoingLane lane) {
-        // Only appends hold a window; whatever else is dropped is repeated by its sender.
-        if (lane.kind() == LaneKind.DATA) {
+    public void onMessagesDropped(OutboundConnection connection) {
+        // Only data messages occupy an in-flight window; control messages are resent anyway.
+        if (connection.type() == ConnectionType.DATA) {
             isDropUnreported.set(true);
             reportDrops(false);
         }
@@ -136,7 +136,7 @@ final class PeerLink implements OutgoingLane.Owner {
         boolean isDue = isUrgent || now - last >= pause;
         if (isDue && isDropUnreported.get() && lastReportNanos.compareAndSet(last, now)) {
             isDropUnreported.set(false);
-            listener.unreachable(peerId);
+            listener.onUnreachable(peerId);
         }
     }
 }

@@ -1,7 +1,7 @@
 package dev.balsa.broker.transport;
 
 import dev.balsa.proto.internal.v1.PeerServiceGrpc;
-import dev.balsa.wire.transport.WholeFrameReads;
+import dev.balsa.wire.transport.FrameAlignedAllocator;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallExecutorSupplier;
@@ -12,20 +12,20 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Settings of the listener for other brokers; services are added by whoever composes the broker. */
+/** Configures the gRPC server for peer connections; the caller adds the services. */
 public final class PeerListeners {
-    /** Frames of a data lane in flight; fixed, because the automatic window takes rounds of probing to grow. */
+    /** Bytes in flight per data connection. Fixed, because the auto-tuned window needs several round trips to grow. */
     static final int FLOW_CONTROL_WINDOW_BYTES = 4 << 20;
 
     private static final int MAX_METADATA_BYTES = 8 << 10;
     private static final int MAX_CALLS_PER_CONNECTION = 64;
     private static final long MIN_PEER_KEEP_ALIVE_SECONDS = 5;
-    /** A quarter of a MiB. */
-    private static final int MOST_FRAMES_A_READ = 16;
+    /** 256 KiB of HTTP/2 frames. */
+    private static final int MAX_FRAMES_PER_READ = 16;
 
     private PeerListeners() {}
 
-    /** @param executor runs the handlers of all services but the lanes, whose handlers only decode and enqueue */
+    /** @param executor runs all handlers except those of the Raft streams, which only decode and enqueue */
     public static NettyServerBuilder builder(
             InetSocketAddress address, TransportSettings settings, EventLoops loops, Executor executor) {
         return NettyServerBuilder.forAddress(address)
@@ -33,8 +33,9 @@ public final class PeerListeners {
                 .workerEventLoopGroup(loops.group())
                 .channelType(loops.serverType())
                 .executor(executor)
-                .callExecutor(new LanesOnEventLoop())
-                .withChildOption(ChannelOption.RECVBUF_ALLOCATOR, WholeFrameReads.fromClients(MOST_FRAMES_A_READ))
+                .callExecutor(new RaftStreamsOnEventLoop())
+                .withChildOption(
+                        ChannelOption.RECVBUF_ALLOCATOR, FrameAlignedAllocator.fromClients(MAX_FRAMES_PER_READ))
                 .flowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
                 .maxInboundMessageSize(settings.inboundMaxBytes())
                 .maxInboundMetadataSize(MAX_METADATA_BYTES)
@@ -45,12 +46,13 @@ public final class PeerListeners {
                 .keepAliveTimeout(settings.keepAliveTimeout().toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    private static final class LanesOnEventLoop implements ServerCallExecutorSupplier {
-        private static final String LANE = PeerServiceGrpc.getLaneMethod().getFullMethodName();
+    private static final class RaftStreamsOnEventLoop implements ServerCallExecutorSupplier {
+        private static final String RAFT_STREAM_METHOD =
+                PeerServiceGrpc.getLaneMethod().getFullMethodName();
 
         @Override
         public <ReqT, RespT> @Nullable Executor getExecutor(ServerCall<ReqT, RespT> call, Metadata metadata) {
-            return call.getMethodDescriptor().getFullMethodName().equals(LANE) ? Runnable::run : null;
+            return call.getMethodDescriptor().getFullMethodName().equals(RAFT_STREAM_METHOD) ? Runnable::run : null;
         }
     }
 }

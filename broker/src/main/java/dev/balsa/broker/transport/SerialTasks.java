@@ -6,8 +6,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Runs tasks one after another on whichever thread finds none running, so that what they guard needs neither a lock nor a thread of
- * its own.
+ * Runs tasks one at a time on the submitting threads, so the state they access needs neither a lock nor a dedicated
+ * thread.
  */
 final class SerialTasks {
     private static final System.Logger LOG = System.getLogger(SerialTasks.class.getName());
@@ -15,7 +15,7 @@ final class SerialTasks {
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     private final AtomicInteger waiting = new AtomicInteger();
 
-    /** Runs the task now or leaves it to the thread that runs one now. Also from within a task. */
+    /** Runs the task now, or queues it for the thread that is already running one. Reentrant. */
     void submit(Runnable task) {
         tasks.add(task);
         if (waiting.getAndIncrement() == 0) {
@@ -29,7 +29,7 @@ final class SerialTasks {
             try {
                 task.run();
             } catch (RuntimeException e) {
-                LOG.log(Level.ERROR, "a task of a peer lane failed", e);
+                LOG.log(Level.ERROR, "A peer connection task failed", e);
             }
         } while (waiting.decrementAndGet() != 0);
     }

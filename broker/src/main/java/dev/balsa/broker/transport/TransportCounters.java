@@ -2,7 +2,7 @@ package dev.balsa.broker.transport;
 
 import java.util.concurrent.atomic.LongAdder;
 
-/** What happened since the start. Any thread. */
+/** Cumulative counters of the peer transport. Thread-safe. */
 public final class TransportCounters {
     final LongAdder framesSent = new LongAdder();
     final LongAdder framesReceived = new LongAdder();
@@ -11,10 +11,10 @@ public final class TransportCounters {
     final LongAdder droppedTooLarge = new LongAdder();
     final LongAdder droppedWrongIncarnation = new LongAdder();
     final LongAdder badFrames = new LongAdder();
-    final LongAdder refusedHellos = new LongAdder();
+    final LongAdder rejectedHandshakes = new LongAdder();
     final LongAdder connectionsLost = new LongAdder();
 
-    /** The counters at one moment; messages are counted one by one. */
+    /** A point-in-time copy. The drop counters count messages, not frames. */
     public record Snapshot(
             long framesSent,
             long framesReceived,
@@ -23,7 +23,7 @@ public final class TransportCounters {
             long droppedTooLarge,
             long droppedWrongIncarnation,
             long badFrames,
-            long refusedHellos,
+            long rejectedHandshakes,
             long connectionsLost) {}
 
     public Snapshot snapshot() {
@@ -35,7 +35,7 @@ public final class TransportCounters {
                 droppedTooLarge.sum(),
                 droppedWrongIncarnation.sum(),
                 badFrames.sum(),
-                refusedHellos.sum(),
+                rejectedHandshakes.sum(),
                 connectionsLost.sum());
     }
 }

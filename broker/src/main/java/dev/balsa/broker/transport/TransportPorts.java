@@ -7,7 +7,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
-/** What every lane needs. {@code random} and {@code scheduler} are used by many threads. */
+/** Dependencies shared by all peer connections. {@code random} and {@code scheduler} must be thread-safe. */
 record TransportPorts(
         PeerIdentity self,
         PeerAdmission admission,
@@ -15,16 +15,16 @@ record TransportPorts(
         MonotonicClock clock,
         RandomGenerator random,
         LeadershipTable leaderships,
-        LaneChannels channels,
+        RaftChannels channels,
         TransportCounters counters,
         ScheduledExecutorService scheduler) {
-    /** Does nothing any more once the transport is closed. */
-    void later(long nanos, Runnable task) {
+    /** Has no effect once the transport is closed. */
+    void schedule(long nanos, Runnable task) {
         try {
             var _ = scheduler.schedule(task, nanos, TimeUnit.NANOSECONDS);
         } catch (RejectedExecutionException closed) {
             System.getLogger(TransportPorts.class.getName())
-                    .log(System.Logger.Level.DEBUG, "the transport is closed, a lane does not connect again");
+                    .log(System.Logger.Level.DEBUG, "Not reconnecting because the transport is closed");
         }
     }
 }

@@ -3,20 +3,22 @@ package dev.balsa.broker.transport;
 import java.time.Duration;
 
 /**
- * @param controlQueueBytes messages that wait for one peer's control lane, by their estimated size
- * @param dataQueueBytes the same for its data lane
- * @param frameTargetBytes a frame is closed when it has reached this size
- * @param frameMaxBytes a frame with several messages never gets larger
- * @param messageMaxBytes a single message never gets larger; also bounds what is accepted
- * @param controlRequests frames taken from one control lane before the groups have taken the ones before
- * @param dataRequests the same for a data lane
- * @param reconnectMin first pause between two attempts to connect
- * @param reconnectMax longest pause between two attempts to connect
- * @param connectTimeout for the connection itself
- * @param helloTimeout from the begin of an attempt until the peer has said who it is
- * @param signOfLife a lane that was silent for so long sends an empty frame, so that a cut is noticed in time
- * @param keepAliveTime without traffic after which a connection is probed
- * @param keepAliveTimeout after which an unanswered probe, or data that nobody acknowledges, ends a connection
+ * Limits and timeouts of the peer transport.
+ *
+ * @param controlQueueBytes the estimated size of queued control messages per peer
+ * @param dataQueueBytes the same for data messages
+ * @param frameTargetBytes the size at which a frame is complete
+ * @param frameMaxBytes the limit for a frame with several messages
+ * @param messageMaxBytes the limit for one message, outbound or inbound
+ * @param controlRequests unconsumed inbound frames allowed per control connection
+ * @param dataRequests the same per data connection
+ * @param reconnectMin the initial reconnect backoff
+ * @param reconnectMax the maximum reconnect backoff
+ * @param connectTimeout the TCP connect timeout
+ * @param handshakeTimeout from the start of an attempt until the handshake response
+ * @param idlePingInterval idle time after which an empty frame is sent to detect a network partition
+ * @param keepAliveTime idle time before a gRPC keepalive ping
+ * @param keepAliveTimeout closes a connection whose ping or data stays unacknowledged
  */
 public record TransportSettings(
         int controlQueueBytes,
@@ -29,11 +31,11 @@ public record TransportSettings(
         Duration reconnectMin,
         Duration reconnectMax,
         Duration connectTimeout,
-        Duration helloTimeout,
-        Duration signOfLife,
+        Duration handshakeTimeout,
+        Duration idlePingInterval,
         Duration keepAliveTime,
         Duration keepAliveTimeout) {
-    /** Largest batch (8 MiB) with the headers around it. */
+    /** The largest batch (8 MiB) plus headers. */
     private static final int LARGEST_MESSAGE_BYTES = (8 << 20) + (64 << 10);
 
     public static final TransportSettings DEFAULT = new TransportSettings(
@@ -52,7 +54,7 @@ public record TransportSettings(
             Duration.ofSeconds(20),
             Duration.ofSeconds(5));
 
-    /** What a listener accepts: a largest message with room for the frame around it. */
+    /** Returns the listener's size limit: the largest message plus framing. */
     int inboundMaxBytes() {
         return messageMaxBytes + (64 << 10);
     }

@@ -1,6 +1,6 @@
 /**
- * The way between brokers: two gRPC lanes for each ordered pair, messages of all groups gathered into frames, claims of
- * leadership. It must not know what a message means to its group.
+ * The Raft transport: two gRPC connections per ordered broker pair, which carry batched messages of all groups and
+ * leadership claims. Does not interpret Raft messages.
  */
 @NullMarked
 package dev.balsa.broker.transport;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.BrokerRegistration;
-import dev.balsa.broker.session.BrokerVitals;
+import dev.balsa.broker.session.BrokerStats;
 import dev.balsa.broker.session.ControllerLink;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
@@ -27,8 +27,8 @@ class ProducerIdBlocksTest {
         }
 
         @Override
-        public CompletableFuture<Pulse> heartbeat(
-                BrokerRegistration registration, long metadataVersion, BrokerVitals vitals) {
+        public CompletableFuture<HeartbeatResult> heartbeat(
+                BrokerRegistration registration, long metadataVersion, BrokerStats vitals) {
             throw new UnsupportedOperationException();
         }
 

@@ -108,7 +108,8 @@ class ConfigReaderTest {
         ConfigReader reader = new ConfigReader()
                 .environment(Map.of("BALSA_JOURNAL_FILE", "9", "BALSA_BOOTSTRAP", "h:1", "HOME", "/"));
         reader.read();
-        assertEquals(List.of("BALSA_JOURNAL_FILE sets nothing; did you mean BALSA_JOURNAL_FILES?"), reader.warnings());
+        assertEquals(
+                List.of("BALSA_JOURNAL_FILE matches no option; did you mean BALSA_JOURNAL_FILES?"), reader.warnings());
     }
 
     @ParameterizedTest

@@ -13,12 +13,12 @@ class PortBlockTest {
     @Test
     void nobodyElseGetsABlockThatIsHeld() throws IOException {
         int first;
-        try (PortBlock one = PortBlock.take();
-                PortBlock other = PortBlock.take()) {
+        try (PortBlock one = PortBlock.reserve();
+                PortBlock other = PortBlock.reserve()) {
             first = one.first();
             assertTrue(Math.abs(first - other.first()) >= PortBlock.SIZE, first + " and " + other.first());
         }
-        try (PortBlock again = PortBlock.take()) {
+        try (PortBlock again = PortBlock.reserve()) {
             assertTrue(again.first() <= first, "given back with its end");
         }
     }
@@ -26,11 +26,11 @@ class PortBlockTest {
     @Test
     void aBlockWithAPortInUseIsLeftAlone() throws IOException {
         int first;
-        try (PortBlock block = PortBlock.take()) {
+        try (PortBlock block = PortBlock.reserve()) {
             first = block.first();
         }
         try (ServerSocket user = new ServerSocket(first + 7, 1, InetAddress.getLoopbackAddress());
-                PortBlock block = PortBlock.take()) {
+                PortBlock block = PortBlock.reserve()) {
             assertEquals(first + 7, user.getLocalPort());
             assertNotEquals(first, block.first());
         }

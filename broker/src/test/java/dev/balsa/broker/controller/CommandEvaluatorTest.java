@@ -12,7 +12,7 @@ import dev.balsa.broker.controller.ControllerCommand.AllocateProducerIds;
 import dev.balsa.broker.controller.ControllerCommand.AlterTopic;
 import dev.balsa.broker.controller.ControllerCommand.CreateTopic;
 import dev.balsa.broker.controller.ControllerCommand.DeleteTopic;
-import dev.balsa.broker.controller.ControllerCommand.MovePartition;
+import dev.balsa.broker.controller.ControllerCommand.ReassignPartition;
 import dev.balsa.broker.controller.ControllerCommand.RegisterBroker;
 import dev.balsa.broker.controller.ControllerCommand.ReportReplicas;
 import dev.balsa.broker.error.ErrorReason;
@@ -67,7 +67,7 @@ class CommandEvaluatorTest {
 
     private CommandResult carryOut(ControllerCommand command) throws FailureException {
         Decision decision = evaluator.evaluate(image, command);
-        image = new ImageBuilder(image).applyAll(decision.facts()).image();
+        image = new ImageBuilder(image).applyAll(decision.records()).image();
         return decision.result();
     }
 
@@ -106,7 +106,7 @@ class CommandEvaluatorTest {
         MetadataImage one = new ImageBuilder(MetadataImage.EMPTY)
                 .applyAll(evaluator
                         .evaluate(MetadataImage.EMPTY, new RegisterBroker(broker(1, 1)))
-                        .facts())
+                        .records())
                 .image();
         CommandResult made = alone.evaluate(one, topic("b", 0, 0)).result();
         assertEquals(1, ((CommandResult.TopicChanged) made).topic().replicationFactor());
@@ -172,7 +172,7 @@ class CommandEvaluatorTest {
                 new AlterTopic("t", Map.of("retention.ms", "1"), List.of("retention.ms"), false));
         assertRefused(ErrorReason.UNKNOWN_TOPIC, new AlterTopic("nowhere", Map.of(), List.of(), false));
         AlterTopic same = new AlterTopic("t", Map.of("retention.ms", "60000"), List.of("segment.ms"), false);
-        assertTrue(evaluator.evaluate(image, same).facts().isEmpty(), "nothing changes");
+        assertTrue(evaluator.evaluate(image, same).records().isEmpty(), "nothing changes");
         carryOut(new AlterTopic("t", Map.of("retention.ms", "7"), List.of(), true));
         assertEquals(Map.of("retention.bytes", "1073741824", "retention.ms", "60000"), configs());
     }
@@ -182,7 +182,7 @@ class CommandEvaluatorTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"retention.sm,did you mean retention.ms?", "cleanup.policy,there are retention.ms"})
+    @CsvSource({"retention.sm,did you mean retention.ms?", "cleanup.policy,valid options are retention.ms"})
     void anUnknownOptionIsNamedWithTheOneThatMayHaveBeenMeant(String key, String advice) {
         for (ControllerCommand command : List.of(
                 new CreateTopic("t", 1, 1, Map.of(key, "1"), false),
@@ -232,7 +232,7 @@ class CommandEvaluatorTest {
     @Test
     void checkingChangesNothing() throws FailureException {
         Decision decision = evaluator.evaluate(image, new CreateTopic("t", 3, 2, Map.of(), true));
-        assertTrue(decision.facts().isEmpty());
+        assertTrue(decision.records().isEmpty());
         assertEquals(
                 3,
                 ((CommandResult.TopicChanged) decision.result())
@@ -247,7 +247,7 @@ class CommandEvaluatorTest {
     void aBrokerIdBelongsToOneLivingDataDirectory() throws FailureException {
         assertTrue(evaluator
                 .evaluate(image, new RegisterBroker(broker(1, 1)))
-                .facts()
+                .records()
                 .isEmpty());
         assertRefused(ErrorReason.INVALID_CONFIG, new RegisterBroker(broker(1, 99)));
         alive.remove(1);
@@ -277,8 +277,8 @@ class CommandEvaluatorTest {
         return requireNonNull(image.topic("logs")).partitions().getFirst();
     }
 
-    private static MovePartition move(Integer... brokers) {
-        return new MovePartition("logs", 0, List.of(brokers), false);
+    private static ReassignPartition move(Integer... brokers) {
+        return new ReassignPartition("logs", 0, List.of(brokers), false);
     }
 
     @Test
@@ -290,23 +290,23 @@ class CommandEvaluatorTest {
         carryOut(move(2, 3, 4));
         assertEquals(before, onlyPartition().replicas(), "only the group itself can say who votes");
         assertEquals(List.of(2, 3, 4), onlyPartition().target());
-        List<ReplicaId> wanted = image.wantedReplicas(onlyPartition());
+        List<ReplicaId> wanted = image.targetReplicas(onlyPartition());
 
-        carryOut(new ReportReplicas(onlyPartition().group(), onlyPartition().decisions(), before));
+        carryOut(new ReportReplicas(onlyPartition().group(), onlyPartition().assignmentEpoch(), before));
         assertEquals(List.of(2, 3, 4), onlyPartition().target(), "a report of before changes nothing");
-        carryOut(new ReportReplicas(onlyPartition().group(), onlyPartition().decisions(), wanted));
+        carryOut(new ReportReplicas(onlyPartition().group(), onlyPartition().assignmentEpoch(), wanted));
         assertEquals(wanted, onlyPartition().replicas());
         assertEquals(List.of(), onlyPartition().target());
         assertTrue(evaluator
                 .evaluate(
                         image,
                         new ReportReplicas(
-                                onlyPartition().group(), onlyPartition().decisions(), wanted))
-                .facts()
+                                onlyPartition().group(), onlyPartition().assignmentEpoch(), wanted))
+                .records()
                 .isEmpty());
         assertTrue(evaluator
                 .evaluate(image, new ReportReplicas(new GroupId(77), 0, wanted))
-                .facts()
+                .records()
                 .isEmpty());
     }
 
@@ -316,12 +316,12 @@ class CommandEvaluatorTest {
         alive.remove(3);
         register(broker(3, 99));
         ReplicaId anew = new ReplicaId(3, new UUID(3, 99));
-        assertTrue(image.wantedReplicas(onlyPartition()).contains(anew));
+        assertTrue(image.targetReplicas(onlyPartition()).contains(anew));
         assertTrue(onlyPartition().replicas().contains(new ReplicaId(3, new UUID(3, 3))));
         assertEquals(
                 Configuration.EMPTY, onlyPartition().configurationFor(anew), "it votes for nobody before it is told");
         carryOut(new ReportReplicas(
-                onlyPartition().group(), onlyPartition().decisions(), image.wantedReplicas(onlyPartition())));
+                onlyPartition().group(), onlyPartition().assignmentEpoch(), image.targetReplicas(onlyPartition())));
         assertTrue(onlyPartition().replicas().contains(anew));
         assertEquals(
                 Configuration.EMPTY,
@@ -333,17 +333,17 @@ class CommandEvaluatorTest {
         carryOut(topic("logs", 1, 3));
         register(new BrokerRegistration(5, new UUID(5, 5), "h:5", "p:5", "", true));
         register(broker(6, 6));
-        assertRefused(ErrorReason.UNKNOWN_TOPIC, new MovePartition("none", 0, List.of(1), false));
-        assertRefused(ErrorReason.UNKNOWN_PARTITION, new MovePartition("logs", 1, List.of(1), false));
-        assertRefused(ErrorReason.UNKNOWN_PARTITION, new MovePartition("logs", -1, List.of(1), false));
+        assertRefused(ErrorReason.UNKNOWN_TOPIC, new ReassignPartition("none", 0, List.of(1), false));
+        assertRefused(ErrorReason.UNKNOWN_PARTITION, new ReassignPartition("logs", 1, List.of(1), false));
+        assertRefused(ErrorReason.UNKNOWN_PARTITION, new ReassignPartition("logs", -1, List.of(1), false));
         assertRefused(ErrorReason.INVALID_REPLICATION_FACTOR, move());
         assertRefused(ErrorReason.INVALID_REPLICATION_FACTOR, move(1, 1));
         assertRefused(ErrorReason.UNKNOWN_BROKER, move(1, 9));
         assertRefused(ErrorReason.UNKNOWN_BROKER, move(1, 5));
         assertRefused(ErrorReason.TOO_FEW_BROKERS, move(1, 6));
         assertTrue(evaluator
-                .evaluate(image, new MovePartition("logs", 0, List.of(1, 2), true))
-                .facts()
+                .evaluate(image, new ReassignPartition("logs", 0, List.of(1, 2), true))
+                .records()
                 .isEmpty());
     }
 
@@ -359,19 +359,19 @@ class CommandEvaluatorTest {
         List<Integer> away = List.of(1, 2, 3, 4, 5, 6).stream()
                 .filter(id -> !home.contains(id))
                 .toList();
-        carryOut(new MovePartition("logs", 0, away, false));
-        int abandoned = onlyPartition().decisions();
-        List<ReplicaId> there = image.wantedReplicas(onlyPartition());
-        carryOut(new MovePartition("logs", 0, home, false));
+        carryOut(new ReassignPartition("logs", 0, away, false));
+        int abandoned = onlyPartition().assignmentEpoch();
+        List<ReplicaId> there = image.targetReplicas(onlyPartition());
+        carryOut(new ReassignPartition("logs", 0, home, false));
         assertTrue(image.placedReplicas(onlyPartition()).containsAll(there));
-        List<ReplicaId> back = image.wantedReplicas(onlyPartition());
+        List<ReplicaId> back = image.targetReplicas(onlyPartition());
         assertTrue(
                 evaluator
                         .evaluate(image, new ReportReplicas(onlyPartition().group(), abandoned - 1, back))
-                        .facts()
+                        .records()
                         .isEmpty(),
                 "said before the move began: the group has been elsewhere since");
-        carryOut(new ReportReplicas(onlyPartition().group(), onlyPartition().decisions(), back));
+        carryOut(new ReportReplicas(onlyPartition().group(), onlyPartition().assignmentEpoch(), back));
         assertEquals(back, image.placedReplicas(onlyPartition()));
     }
 
@@ -393,7 +393,7 @@ class CommandEvaluatorTest {
     void newControllerGivesBrokersTimeToRegister() throws FailureException {
         AtomicLong nanos = new AtomicLong();
         BrokerLiveness liveness = new BrokerLiveness(nanos::get, 100);
-        liveness.beganToLead();
+        liveness.onBecomeLeader();
         assertEquals(ErrorReason.NO_LEADER, rejection(liveness, List.of(4), 1));
         assertEquals(ErrorReason.NO_LEADER, rejection(liveness, List.of(), 4));
         assertEquals(

@@ -10,16 +10,16 @@ import dev.balsa.broker.controller.ControllerCommand.RegisterBroker;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerRegistration;
-import dev.balsa.broker.metadata.FactBatch;
 import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataDelta;
-import dev.balsa.broker.metadata.MetadataFact;
-import dev.balsa.broker.metadata.MetadataFact.DirectoriesFenced;
-import dev.balsa.broker.metadata.MetadataFact.FeatureLevelRaised;
 import dev.balsa.broker.metadata.MetadataFormatException;
 import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecord.DirectoriesFenced;
+import dev.balsa.broker.metadata.MetadataRecord.FeatureLevelRaised;
+import dev.balsa.broker.metadata.MetadataRecordBatch;
 import dev.balsa.broker.store.MemoryStateStore;
 import dev.balsa.broker.testing.TestState;
 import dev.balsa.raft.ReplicaId;
@@ -45,8 +45,8 @@ class FeatureControlTest {
 
     /** Passes the records through the codec and the store, as a follower that restarts would. */
     private void apply(ControllerCommand command) throws Exception {
-        List<MetadataFact> records = FactBatch.decode(
-                FactBatch.encode(evaluator.evaluate(image, command).facts(), 0));
+        List<MetadataRecord> records = MetadataRecordBatch.decode(
+                MetadataRecordBatch.encode(evaluator.evaluate(image, command).records(), 0));
         MetadataDelta delta = new ImageBuilder(image)
                 .version(image.version() + 1)
                 .applyAll(records)
@@ -88,7 +88,7 @@ class FeatureControlTest {
 
     @Test
     void recordAboveTheClusterLevelIsRejected() {
-        List<MetadataFact> records = List.of(new DirectoriesFenced(List.of(directory(2))));
+        List<MetadataRecord> records = List.of(new DirectoriesFenced(List.of(directory(2))));
         FailureException rejected =
                 assertThrows(FailureException.class, () -> FeatureControl.checkEnabled(image, records));
         assertEquals(ErrorReason.UNSUPPORTED_VERSION, rejected.failure().reason());
@@ -96,8 +96,8 @@ class FeatureControlTest {
 
     @Test
     void brokerDoesNotApplyALevelThatItDoesNotSupport() {
-        ByteBuffer batch = FactBatch.encode(List.of(new FeatureLevelRaised(99)), 0);
-        String message = assertThrows(MetadataFormatException.class, () -> FactBatch.decode(batch))
+        ByteBuffer batch = MetadataRecordBatch.encode(List.of(new FeatureLevelRaised(99)), 0);
+        String message = assertThrows(MetadataFormatException.class, () -> MetadataRecordBatch.decode(batch))
                 .toString();
         assertTrue(message.contains("feature level 99"), message);
     }

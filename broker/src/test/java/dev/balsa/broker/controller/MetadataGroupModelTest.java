@@ -13,7 +13,7 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataPublisher;
-import dev.balsa.broker.statemachine.FactEntryFactory;
+import dev.balsa.broker.statemachine.RecordEntryFactory;
 import dev.balsa.broker.store.MemoryStateStore;
 import dev.balsa.broker.testing.ManualClock;
 import dev.balsa.broker.testing.NoMoves;
@@ -85,7 +85,7 @@ class MetadataGroupModelTest {
             this.seed = seed;
             this.random = new Random(seed);
             for (int i = 0; i < REPLICAS; i++) {
-                groups[i] = new ScriptedGroup(i, new FactEntryFactory(wallClock));
+                groups[i] = new ScriptedGroup(i, new RecordEntryFactory(wallClock));
                 stores[i] = new MemoryStateStore();
                 start(i);
             }
@@ -190,7 +190,7 @@ class MetadataGroupModelTest {
             }
             stores[i] = stores[i].crashed(random.nextInt(20));
             List<Entry> log = List.copyOf(committedLog);
-            groups[i] = new ScriptedGroup(i, new FactEntryFactory(wallClock));
+            groups[i] = new ScriptedGroup(i, new RecordEntryFactory(wallClock));
             groups[i].log.addAll(log);
             start(i);
         }

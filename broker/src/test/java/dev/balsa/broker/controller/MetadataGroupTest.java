@@ -15,7 +15,7 @@ import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataPublisher;
 import dev.balsa.broker.statemachine.Checkpoint;
-import dev.balsa.broker.statemachine.FactEntryFactory;
+import dev.balsa.broker.statemachine.RecordEntryFactory;
 import dev.balsa.broker.store.MemoryStateStore;
 import dev.balsa.broker.testing.ManualClock;
 import dev.balsa.broker.testing.NoMoves;
@@ -51,7 +51,7 @@ class MetadataGroupTest {
     private Executor worker = Runnable::run;
 
     private final InstantSource wallClock = InstantSource.fixed(Instant.ofEpochMilli(1_000));
-    private final ScriptedGroup group = new ScriptedGroup(1, new FactEntryFactory(wallClock));
+    private final ScriptedGroup group = new ScriptedGroup(1, new RecordEntryFactory(wallClock));
     private final MemoryStateStore memory = new MemoryStateStore();
     private final MetadataPublisher publisher = new MetadataPublisher(MetadataImage.EMPTY);
     private final List<String> fatal = new ArrayList<>();
@@ -263,16 +263,16 @@ class MetadataGroupTest {
         retention.policy(new RetentionPolicy(RetentionPolicy.UNLIMITED, 1_000, 1_000, Long.MAX_VALUE));
         group.run();
         group.commit(group.log.size());
-        group.segments.upkeep().plan(new RetentionPlan(0, 7));
-        controller.listener().tick(nowNanos);
+        group.segments.maintenance().plan(new RetentionPlan(0, 7));
+        controller.listener().onTick(nowNanos);
         group.run();
         List<Entry> appended = group.log.subList((int) group.committed, group.log.size());
         assertEquals(
                 List.of(EntryKind.ROLL, EntryKind.LOG_START),
                 appended.stream().map(Entry::kind).toList());
         assertEquals(7, ControlPayload.logStart(appended.getLast()));
-        group.segments.upkeep().plan(new RetentionPlan(0, 9));
-        controller.listener().tick(nowNanos + 60 * SECOND);
+        group.segments.maintenance().plan(new RetentionPlan(0, 9));
+        controller.listener().onTick(nowNanos + 60 * SECOND);
         group.run();
         assertEquals(2, group.log.size() - group.committed, "nothing more before that has been committed");
         group.commit(group.log.size());

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.ImageBuilder;
-import dev.balsa.broker.metadata.MetadataFact.PartitionCreated;
-import dev.balsa.broker.metadata.MetadataFact.TopicCreated;
 import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataRecord.PartitionCreated;
+import dev.balsa.broker.metadata.MetadataRecord.TopicCreated;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;

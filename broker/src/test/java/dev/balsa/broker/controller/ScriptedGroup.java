@@ -9,9 +9,9 @@ import dev.balsa.raft.core.Proposal;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.core.RejectReason;
 import dev.balsa.raft.core.Role;
-import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.Predecessor;
+import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.runtime.ChangeCallback;
 import dev.balsa.raft.runtime.GroupDescriptor;
@@ -75,7 +75,7 @@ final class ScriptedGroup implements RaftGroup {
         term = newTerm;
         leader = self;
         log.add(entries.noop(previous(), log.size() + 1L, term));
-        listener().roleChanged(status());
+        listener().onRoleChanged(status());
     }
 
     void follow(int newTerm, @Nullable ReplicaId newLeader, List<Entry> leadersLog) {
@@ -83,7 +83,7 @@ final class ScriptedGroup implements RaftGroup {
         term = newTerm;
         leader = newLeader;
         failReads(RejectReason.NOT_LEADER);
-        listener().roleChanged(status());
+        listener().onRoleChanged(status());
         log.clear();
         log.addAll(leadersLog);
     }
@@ -92,17 +92,17 @@ final class ScriptedGroup implements RaftGroup {
         List<Entry> news = List.copyOf(log.subList((int) committed, (int) index));
         committed = index;
         if (!news.isEmpty()) {
-            listener().committed(news);
+            listener().onCommitted(news);
         }
     }
 
     void tick(long nowNanos) {
         confirmReads();
-        listener().tick(nowNanos);
+        listener().onTick(nowNanos);
     }
 
     private Predecessor previous() {
-        return log.isEmpty() ? Anchor.beginning(Configuration.EMPTY) : log.getLast();
+        return log.isEmpty() ? SnapshotMetadata.initial(Configuration.EMPTY) : log.getLast();
     }
 
     private @Nullable Entry last() {
@@ -134,15 +134,15 @@ final class ScriptedGroup implements RaftGroup {
     public void propose(long token, List<? extends Proposal> proposals) {
         if (role != Role.LEADER || overloaded) {
             RejectReason reason = overloaded ? RejectReason.OVERLOADED : RejectReason.NOT_LEADER;
-            tasks.add(() -> listener().rejected(token, reason));
+            tasks.add(() -> listener().onRejected(token, reason));
             return;
         }
         long first = log.size() + 1L;
         for (Proposal proposal : proposals) {
-            log.add(entries.stamp(previous(), log.size() + 1L, term, proposal));
+            log.add(entries.create(previous(), log.size() + 1L, term, proposal));
         }
         int inTerm = term;
-        tasks.add(() -> listener().proposed(token, first, inTerm));
+        tasks.add(() -> listener().onProposed(token, first, inTerm));
     }
 
     @Override
@@ -159,12 +159,12 @@ final class ScriptedGroup implements RaftGroup {
 
     /** A quorum responds to the oldest ReadIndex round. */
     void confirmOneRead() {
-        reads.remove().ready(committed);
+        reads.remove().onReady(committed);
     }
 
     void failReads(RejectReason reason) {
         while (!reads.isEmpty()) {
-            reads.remove().failed(reason);
+            reads.remove().onFailed(reason);
         }
     }
 

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataDelta;
-import dev.balsa.broker.metadata.MetadataFact;
 import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.metadata.RandomFacts;
 import dev.balsa.broker.metadata.ReplicaTask;
@@ -41,7 +41,7 @@ class StoredImageTest {
     @TempDir
     Path directory;
 
-    private static MetadataImage apply(StoredImage store, MetadataImage image, List<MetadataFact> facts)
+    private static MetadataImage apply(StoredImage store, MetadataImage image, List<MetadataRecord> facts)
             throws IOException {
         ImageBuilder builder =
                 new ImageBuilder(image).version(image.version() + 1).applyAll(facts);
@@ -71,14 +71,14 @@ class StoredImageTest {
     @Test
     void aCrashLeavesAPrefixFromWhichReplayLeadsToTheSameImage() throws IOException {
         RandomFacts random = new RandomFacts(new Random(41));
-        List<List<MetadataFact>> log = new ArrayList<>();
+        List<List<MetadataRecord>> log = new ArrayList<>();
         MetadataImage image = MetadataImage.EMPTY;
         Path live = directory.resolve("live");
         Path dead = directory.resolve("dead");
         try (RocksStateStore rocks = RocksStateStore.open(new NioFileIo(), live)) {
             StoredImage store = TestState.image(rocks, SELF);
             for (int round = 0; round < 200; round++) {
-                List<MetadataFact> facts = random.next(image);
+                List<MetadataRecord> facts = random.next(image);
                 log.add(facts);
                 image = apply(store, image, facts);
                 if (round == 120) {
@@ -104,7 +104,7 @@ class StoredImageTest {
     void tasksOutliveACrashTogetherWithTheFactsThatAskForThem(long seed) throws IOException {
         Random random = new Random(seed);
         RandomFacts facts = new RandomFacts(random);
-        List<List<MetadataFact>> log = new ArrayList<>();
+        List<List<MetadataRecord>> log = new ArrayList<>();
         List<Map<GroupId, ReplicaTask>> tasksAt = new ArrayList<>(List.of(Map.of()));
         MemoryStateStore memory = new MemoryStateStore();
         StoredImage store = TestState.image(memory, SELF);
@@ -138,7 +138,7 @@ class StoredImageTest {
         }
         GroupId group = store.tasks().firstKey();
         PartitionAssignment placed = Objects.requireNonNull(image.partition(group));
-        apply(store, image, List.of(new MetadataFact.TopicDeleted(placed.topicId())));
+        apply(store, image, List.of(new MetadataRecord.TopicDeleted(placed.topicId())));
 
         store.taskDone(group, ReplicaTask.CREATE);
         assertEquals(ReplicaTask.DELETE, store.tasks().get(group), "the deletion came while the creation was reported");

@@ -30,7 +30,7 @@ class DiskCareTest {
         List<String> fatal = new ArrayList<>();
         try (LogDirectories logs = LogDirectories.open(
                 files, List.of(directory), new LogStoreSettings(1 << 20, 3, new SegmentSettings(1 << 20, 4096)))) {
-            DiskCare care = new DiskCare(
+            DiskMonitor care = new DiskMonitor(
                     1,
                     logs,
                     () -> MetadataImage.EMPTY,
@@ -41,12 +41,12 @@ class DiskCareTest {
                     System::nanoTime,
                     state::get,
                     fatal::add);
-            care.look();
+            care.poll();
             assertNull(care.failure());
             assertEquals(List.of(), fatal);
             state.set("it is broken");
-            care.look();
-            care.look();
+            care.poll();
+            care.poll();
             assertEquals(List.of("it is broken"), fatal);
             assertEquals("it is broken", care.failure(), "told by the exit code");
         }

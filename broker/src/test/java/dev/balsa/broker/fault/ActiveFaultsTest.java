@@ -39,7 +39,7 @@ class ActiveFaultsTest {
     void whoWaitsForASyncGoesOnWhenTheFaultIsHealed() throws InterruptedException {
         Lease lease = faults.inject(new Fault.Pause(), LONG_MS);
         Thread syncing = Thread.ofVirtual().start(faults::failsSync);
-        Awaitility.await().until(() -> lease.strikes() > 0);
+        Awaitility.await().until(() -> lease.hits() > 0);
         assertEquals(List.of(lease), faults.heal(Set.of(lease.id())));
         assertTrue(syncing.join(java.time.Duration.ofSeconds(20)));
         assertEquals(List.of(), faults.heal(Set.of()));
@@ -59,7 +59,7 @@ class ActiveFaultsTest {
         for (int i = 0; i < 10_000; i++) {
             var _ = faults.drops(1, Fault.Direction.IN);
         }
-        assertTrue(lease.strikes() > 2_700 && lease.strikes() < 3_300, () -> lease.strikes() + " with seed 1");
+        assertTrue(lease.hits() > 2_700 && lease.hits() < 3_300, () -> lease.hits() + " with seed 1");
     }
 
     @Test

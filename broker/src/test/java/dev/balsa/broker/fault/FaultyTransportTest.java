@@ -38,19 +38,19 @@ class FaultyTransportTest {
                 public void close() {}
             },
             faults);
-    private final PeerListener listener = transport.inFrontOf(new PeerListener() {
+    private final PeerListener listener = transport.wrap(new PeerListener() {
         @Override
-        public void received(List<GroupMessage> messages) {
+        public void onMessages(List<GroupMessage> messages) {
             messages.forEach(message -> received.add(message.group().value()));
         }
 
         @Override
-        public void unreachable(int brokerId) {
+        public void onUnreachable(int brokerId) {
             unreachable.add(brokerId);
         }
 
         @Override
-        public void refused(int brokerId) {}
+        public void onConnectionRefused(int brokerId) {}
     });
 
     @AfterEach
@@ -68,7 +68,7 @@ class FaultyTransportTest {
     @Test
     void withoutFaultsEverythingPasses() {
         transport.send(2, message(1));
-        listener.received(message(2));
+        listener.onMessages(message(2));
         assertEquals(List.of(1L), sent);
         assertEquals(List.of(2L), received);
         assertEquals(List.of(), unreachable);
@@ -80,7 +80,7 @@ class FaultyTransportTest {
         AtomicInteger taken = new AtomicInteger();
         transport.send(2, message(1));
         transport.send(3, message(2));
-        listener.received(message(3), taken::incrementAndGet);
+        listener.onMessages(message(3), taken::incrementAndGet);
         assertEquals(List.of(2L), sent);
         assertEquals(List.of(2), unreachable);
         assertEquals(List.of(), received);

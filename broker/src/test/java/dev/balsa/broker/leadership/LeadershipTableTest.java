@@ -62,7 +62,7 @@ class LeadershipTableTest {
         assertEquals(Map.of(new GroupId(1), 5, new GroupId(3), 7), table.ownClaims());
         table.observe(new GroupId(1), 6, 3);
         assertEquals(Map.of(new GroupId(3), 7), table.ownClaims());
-        table.forget(new GroupId(3));
+        table.remove(new GroupId(3));
         assertTrue(table.ownClaims().isEmpty());
         assertNull(table.leadership(new GroupId(3)));
     }
@@ -82,7 +82,7 @@ class LeadershipTableTest {
         for (int id = 0; id < 150; id++) {
             table.observe(new GroupId(id), 1, 2);
         }
-        assertEquals(50, table.refusedClaims());
+        assertEquals(50, table.rejectedClaims());
         assertNull(table.leadership(new GroupId(149)));
         assertTrue(table.observe(new GroupId(5), 2, 3), "known groups go on");
     }

@@ -18,14 +18,14 @@ import dev.balsa.broker.group.host.StoredGroups;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataDelta;
-import dev.balsa.broker.metadata.MetadataFact;
-import dev.balsa.broker.metadata.MetadataFact.BrokerRegistered;
-import dev.balsa.broker.metadata.MetadataFact.PartitionCreated;
-import dev.balsa.broker.metadata.MetadataFact.PartitionMoveDecided;
-import dev.balsa.broker.metadata.MetadataFact.ReplicasChanged;
-import dev.balsa.broker.metadata.MetadataFact.TopicCreated;
-import dev.balsa.broker.metadata.MetadataFact.TopicDeleted;
 import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecord.BrokerRegistered;
+import dev.balsa.broker.metadata.MetadataRecord.PartitionCreated;
+import dev.balsa.broker.metadata.MetadataRecord.ReassignmentStarted;
+import dev.balsa.broker.metadata.MetadataRecord.ReplicasChanged;
+import dev.balsa.broker.metadata.MetadataRecord.TopicCreated;
+import dev.balsa.broker.metadata.MetadataRecord.TopicDeleted;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.ReplicaTask;
 import dev.balsa.broker.partition.PartitionPorts;
@@ -197,17 +197,17 @@ class ReplicaLifecycleTest {
         assertEquals(List.of(), fatal);
     }
 
-    private void decide(MetadataFact... facts) throws IOException {
+    private void decide(MetadataRecord... facts) throws IOException {
         ImageBuilder builder =
                 new ImageBuilder(image).version(image.version() + 1).applyAll(List.of(facts));
         MetadataDelta delta = builder.delta();
         TestState.save(images, delta);
         image = delta.image();
-        life().lifecycle.metadataChanged(delta);
+        life().lifecycle.onMetadataChange(delta);
     }
 
-    private static MetadataFact[] topicOfTwo() {
-        return new MetadataFact[] {
+    private static MetadataRecord[] topicOfTwo() {
+        return new MetadataRecord[] {
             new TopicCreated("t", TOPIC, 1, new TreeMap<>()),
             new PartitionCreated(TOPIC, new PartitionImage(0, MINE, List.of(SELF))),
             new PartitionCreated(TOPIC, new PartitionImage(1, NOT_MINE, List.of(OTHER)))
@@ -312,8 +312,8 @@ class ReplicaLifecycleTest {
         decide(topicOfTwo());
         runWork();
         decide(
-                new PartitionMoveDecided(NOT_MINE, List.of(SELF.brokerId())),
-                new PartitionMoveDecided(MINE, List.of(OTHER.brokerId())));
+                new ReassignmentStarted(NOT_MINE, List.of(SELF.brokerId())),
+                new ReassignmentStarted(MINE, List.of(OTHER.brokerId())));
         nextLife();
         runWork();
         assertNotNull(life().replicas.find(MINE), "it votes until the group says that it does not");
@@ -351,7 +351,7 @@ class ReplicaLifecycleTest {
         runWork();
         PartitionReplica before = life().replicas.find(MINE);
         decide(new ReplicasChanged(MINE, List.of(OTHER)));
-        decide(new PartitionMoveDecided(MINE, List.of(SELF.brokerId())));
+        decide(new ReassignmentStarted(MINE, List.of(SELF.brokerId())));
         runWorkUntilNoTaskIsLeft();
         assertSame(before, life().replicas.find(MINE));
         nextLife();
@@ -439,7 +439,7 @@ class ReplicaLifecycleTest {
         MetadataDelta again = new ImageBuilder(MetadataImage.EMPTY)
                 .applyAll(List.of(topicOfTwo()))
                 .delta();
-        life().lifecycle.metadataChanged(again);
+        life().lifecycle.onMetadataChange(again);
         runWork();
         assertEquals(before, life().replicas.find(MINE));
         assertFalse(images.tasks().containsKey(MINE));
@@ -450,7 +450,7 @@ class ReplicaLifecycleTest {
         life();
         decide(registered(SELF), registered(OTHER));
         decide(topicOfTwo());
-        decide(new PartitionMoveDecided(NOT_MINE, List.of(SELF.brokerId())));
+        decide(new ReassignmentStarted(NOT_MINE, List.of(SELF.brokerId())));
         runWork();
 
         caughtUp = false;

@@ -19,9 +19,9 @@ class FactBatchTest {
         RandomFacts random = new RandomFacts(new Random(seed));
         MetadataImage image = MetadataImage.EMPTY;
         for (int round = 0; round < 300; round++) {
-            List<MetadataFact> facts = random.next(image);
-            ByteBuffer batch = FactBatch.encode(facts, 1_000);
-            assertEquals(facts, FactBatch.decode(batch), "seed " + seed + " round " + round);
+            List<MetadataRecord> facts = random.next(image);
+            ByteBuffer batch = MetadataRecordBatch.encode(facts, 1_000);
+            assertEquals(facts, MetadataRecordBatch.decode(batch), "seed " + seed + " round " + round);
             image = new ImageBuilder(image).applyAll(facts).image();
         }
     }
@@ -32,14 +32,14 @@ class FactBatchTest {
         Random random = new Random(seed);
         RandomFacts facts = new RandomFacts(random);
         for (int round = 0; round < 5_000; round++) {
-            ByteBuffer batch = FactBatch.encode(facts.next(MetadataImage.EMPTY), 1_000);
+            ByteBuffer batch = MetadataRecordBatch.encode(facts.next(MetadataImage.EMPTY), 1_000);
             byte[] bytes = new byte[batch.remaining()];
             batch.get(bytes);
             for (int flips = 1 + random.nextInt(4); flips > 0; flips--) {
                 bytes[random.nextInt(bytes.length)] ^= (byte) (1 << random.nextInt(8));
             }
             try {
-                FactBatch.decode(ByteBuffer.wrap(bytes));
+                MetadataRecordBatch.decode(ByteBuffer.wrap(bytes));
             } catch (MetadataFormatException expected) {
                 assertEquals(MetadataFormatException.class, expected.getClass());
             }
@@ -50,12 +50,12 @@ class FactBatchTest {
     @Test
     void aKnownFactInANewerFormIsRefused() {
         byte[] newer = dev.balsa.proto.internal.v1.MetadataFact.newBuilder()
-                .setVersion(FactCodec.VERSION + 1)
+                .setVersion(MetadataRecordCodec.VERSION + 1)
                 .setTopicDeleted(TopicDeleted.newBuilder().setTopicIdLow(1))
                 .build()
                 .toByteArray();
         MetadataFormatException refused =
-                assertThrows(MetadataFormatException.class, () -> FactCodec.decode(ByteBuffer.wrap(newer)));
+                assertThrows(MetadataFormatException.class, () -> MetadataRecordCodec.decode(ByteBuffer.wrap(newer)));
         assertTrue(refused.getMessage().contains("run a newer version"), refused.getMessage());
     }
 
@@ -63,9 +63,7 @@ class FactBatchTest {
     void aFactOfANewerVersionIsNamedAsSuch() {
         byte[] unknown = {(byte) 0xFA, 0x01, 0x00};
         MetadataFormatException refused =
-                assertThrows(MetadataFormatException.class, () -> FactCodec.decode(ByteBuffer.wrap(unknown)));
-        assertEquals(
-                "the metadata log holds a fact of a kind that this version does not know; run a newer version",
-                refused.getMessage());
+                assertThrows(MetadataFormatException.class, () -> MetadataRecordCodec.decode(ByteBuffer.wrap(unknown)));
+        assertEquals("the metadata log contains an unknown record type; run a newer version", refused.getMessage());
     }
 }

@@ -7,11 +7,11 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.broker.metadata.MetadataFact.BrokerRegistered;
-import dev.balsa.broker.metadata.MetadataFact.PartitionCreated;
-import dev.balsa.broker.metadata.MetadataFact.ProducerIdsAllocated;
-import dev.balsa.broker.metadata.MetadataFact.TopicCreated;
-import dev.balsa.broker.metadata.MetadataFact.TopicDeleted;
+import dev.balsa.broker.metadata.MetadataRecord.BrokerRegistered;
+import dev.balsa.broker.metadata.MetadataRecord.PartitionCreated;
+import dev.balsa.broker.metadata.MetadataRecord.ProducerIdsAllocated;
+import dev.balsa.broker.metadata.MetadataRecord.TopicCreated;
+import dev.balsa.broker.metadata.MetadataRecord.TopicDeleted;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.List;
@@ -26,15 +26,15 @@ class ImageBuilderTest {
     private static final UUID TOPIC = new UUID(1, 1);
     private static final ReplicaId REPLICA = new ReplicaId(1, new UUID(7, 7));
 
-    private static MetadataFact topic(String name, UUID id) {
+    private static MetadataRecord topic(String name, UUID id) {
         return new TopicCreated(name, id, 1, new TreeMap<>());
     }
 
-    private static MetadataFact partition(UUID topic, int partition, long group) {
+    private static MetadataRecord partition(UUID topic, int partition, long group) {
         return new PartitionCreated(topic, new PartitionImage(partition, new GroupId(group), List.of(REPLICA)));
     }
 
-    private static MetadataImage image(MetadataFact... facts) {
+    private static MetadataImage image(MetadataRecord... facts) {
         return new ImageBuilder(MetadataImage.EMPTY).applyAll(List.of(facts)).image();
     }
 
@@ -60,7 +60,7 @@ class ImageBuilderTest {
 
         assertTrue(image.partitions().isEmpty());
         assertEquals(2, image.nextGroupId());
-        MetadataFact reuse = partition(new UUID(2, 2), 0, 1);
+        MetadataRecord reuse = partition(new UUID(2, 2), 0, 1);
         ImageBuilder builder = new ImageBuilder(image).apply(topic("logs", new UUID(2, 2)));
         assertThrows(IllegalStateException.class, () -> builder.apply(reuse));
     }
@@ -101,14 +101,14 @@ class ImageBuilderTest {
     @Test
     void contradictionsAreRefused() {
         MetadataImage image = image(topic("a", TOPIC), partition(TOPIC, 0, 1), new ProducerIdsAllocated(1, 10, 1));
-        List<MetadataFact> impossible = List.of(
+        List<MetadataRecord> impossible = List.of(
                 topic("a", new UUID(9, 9)),
                 topic("b", TOPIC),
                 partition(TOPIC, 2, 5),
                 partition(new UUID(9, 9), 0, 5),
                 new TopicDeleted(new UUID(9, 9)),
                 new ProducerIdsAllocated(10, 1, 1));
-        for (MetadataFact fact : impossible) {
+        for (MetadataRecord fact : impossible) {
             assertThrows(IllegalStateException.class, () -> new ImageBuilder(image).apply(fact), fact.toString());
         }
         assertThrows(IllegalStateException.class, () -> new ImageBuilder(image.withVersion(5)).version(4));

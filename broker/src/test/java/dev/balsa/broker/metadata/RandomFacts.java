@@ -1,13 +1,13 @@
 package dev.balsa.broker.metadata;
 
-import dev.balsa.broker.metadata.MetadataFact.BrokerRegistered;
-import dev.balsa.broker.metadata.MetadataFact.PartitionCreated;
-import dev.balsa.broker.metadata.MetadataFact.PartitionMoveDecided;
-import dev.balsa.broker.metadata.MetadataFact.ProducerIdsAllocated;
-import dev.balsa.broker.metadata.MetadataFact.ReplicasChanged;
-import dev.balsa.broker.metadata.MetadataFact.TopicConfigured;
-import dev.balsa.broker.metadata.MetadataFact.TopicCreated;
-import dev.balsa.broker.metadata.MetadataFact.TopicDeleted;
+import dev.balsa.broker.metadata.MetadataRecord.BrokerRegistered;
+import dev.balsa.broker.metadata.MetadataRecord.PartitionCreated;
+import dev.balsa.broker.metadata.MetadataRecord.ProducerIdsAllocated;
+import dev.balsa.broker.metadata.MetadataRecord.ReassignmentStarted;
+import dev.balsa.broker.metadata.MetadataRecord.ReplicasChanged;
+import dev.balsa.broker.metadata.MetadataRecord.TopicConfigured;
+import dev.balsa.broker.metadata.MetadataRecord.TopicCreated;
+import dev.balsa.broker.metadata.MetadataRecord.TopicDeleted;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.ArrayList;
@@ -26,7 +26,7 @@ public final class RandomFacts {
     }
 
     /** The facts of one entry; never empty. */
-    public List<MetadataFact> next(MetadataImage image) {
+    public List<MetadataRecord> next(MetadataImage image) {
         return switch (random.nextInt(8)) {
             case 0 -> List.of(broker());
             case 1 -> List.of(new ProducerIdsAllocated(image.nextProducerId(), 1 + random.nextInt(1_000), 1));
@@ -42,7 +42,7 @@ public final class RandomFacts {
         };
     }
 
-    private MetadataFact broker() {
+    private MetadataRecord broker() {
         int id = random.nextInt(6);
         UUID incarnation = new UUID(id, random.nextInt(3));
         String host = random.nextBoolean() ? "host" : "::1";
@@ -55,14 +55,14 @@ public final class RandomFacts {
                 random.nextInt(4) == 0));
     }
 
-    private List<MetadataFact> topic(MetadataImage image) {
+    private List<MetadataRecord> topic(MetadataImage image) {
         String name = "t" + random.nextInt(1_000_000);
         if (image.topic(name) != null) {
             return List.of(broker());
         }
         TreeMap<String, String> configs = configs();
         UUID id = new UUID(random.nextLong(), random.nextLong());
-        List<MetadataFact> facts = new ArrayList<>(List.of(new TopicCreated(name, id, 1, configs)));
+        List<MetadataRecord> facts = new ArrayList<>(List.of(new TopicCreated(name, id, 1, configs)));
         addPartitions(facts, id, 0, 1 + random.nextInt(4), image.nextGroupId());
         return facts;
     }
@@ -75,17 +75,17 @@ public final class RandomFacts {
         return configs;
     }
 
-    private MetadataFact configured(TopicImage topic) {
+    private MetadataRecord configured(TopicImage topic) {
         return new TopicConfigured(topic.id(), configs());
     }
 
-    private List<MetadataFact> partitions(MetadataImage image, TopicImage topic) {
-        List<MetadataFact> facts = new ArrayList<>();
+    private List<MetadataRecord> partitions(MetadataImage image, TopicImage topic) {
+        List<MetadataRecord> facts = new ArrayList<>();
         addPartitions(facts, topic.id(), topic.partitions().size(), 1 + random.nextInt(3), image.nextGroupId());
         return facts;
     }
 
-    private void addPartitions(List<MetadataFact> facts, UUID topicId, int first, int count, long firstGroup) {
+    private void addPartitions(List<MetadataRecord> facts, UUID topicId, int first, int count, long firstGroup) {
         long group = firstGroup + random.nextInt(3);
         for (int i = 0; i < count; i++) {
             List<ReplicaId> replicas = new ArrayList<>();
@@ -107,11 +107,11 @@ public final class RandomFacts {
         return some.subList(0, 1 + random.nextInt(some.size()));
     }
 
-    private MetadataFact move(PartitionAssignment assignment) {
-        return new PartitionMoveDecided(assignment.partition().group(), shuffled(List.of(0, 1, 2, 3, 4, 5), random));
+    private MetadataRecord move(PartitionAssignment assignment) {
+        return new ReassignmentStarted(assignment.partition().group(), shuffled(List.of(0, 1, 2, 3, 4, 5), random));
     }
 
-    private MetadataFact replicas(PartitionAssignment assignment) {
+    private MetadataRecord replicas(PartitionAssignment assignment) {
         List<ReplicaId> replicas = new ArrayList<>();
         for (int id : shuffled(List.of(0, 1, 2, 3, 4, 5), random)) {
             replicas.add(new ReplicaId(id, new UUID(id, random.nextInt(3))));

@@ -31,34 +31,36 @@ class MovePlanTest {
         return Configuration.ofVoters(List.of(voters));
     }
 
-    private static MovePlan.Step next(Configuration now, List<ReplicaId> wanted, ReplicaId self) {
-        return MovePlan.next(now, wanted, self, replica -> true);
+    private static ReassignmentPlanner.Step next(Configuration now, List<ReplicaId> wanted, ReplicaId self) {
+        return ReassignmentPlanner.next(now, wanted, self, replica -> true);
     }
 
     @Test
     void nothingIsDoneWhereEveryoneIsAlready() {
-        assertInstanceOf(MovePlan.Step.Arrived.class, next(voters(ONE, TWO, THREE), List.of(THREE, ONE, TWO), ONE));
+        assertInstanceOf(
+                ReassignmentPlanner.Step.Done.class, next(voters(ONE, TWO, THREE), List.of(THREE, ONE, TWO), ONE));
     }
 
     @Test
     void noVoterGoesBeforeTheNewOneVotes() {
         Configuration learning = new Configuration(List.of(ONE, TWO, THREE), List.of(FOUR));
         List<ReplicaId> wanted = List.of(ONE, TWO, FOUR);
-        assertEquals(new MovePlan.Step.Change(learning), next(voters(ONE, TWO, THREE), wanted, ONE));
-        assertEquals(new MovePlan.Step.Wait(), MovePlan.next(learning, wanted, ONE, replica -> false));
+        assertEquals(new ReassignmentPlanner.Step.Change(learning), next(voters(ONE, TWO, THREE), wanted, ONE));
+        assertEquals(
+                new ReassignmentPlanner.Step.Wait(), ReassignmentPlanner.next(learning, wanted, ONE, replica -> false));
         Configuration both = voters(ONE, TWO, THREE, FOUR);
-        assertEquals(new MovePlan.Step.Change(both), next(learning, wanted, ONE));
-        assertEquals(new MovePlan.Step.Change(voters(ONE, TWO, FOUR)), next(both, wanted, ONE));
+        assertEquals(new ReassignmentPlanner.Step.Change(both), next(learning, wanted, ONE));
+        assertEquals(new ReassignmentPlanner.Step.Change(voters(ONE, TWO, FOUR)), next(both, wanted, ONE));
     }
 
     @Test
     void aReplacedDiskIsAnotherReplica() {
         List<ReplicaId> wanted = List.of(ONE, TWO, NEW_DISK);
         assertEquals(
-                new MovePlan.Step.Change(new Configuration(List.of(ONE, TWO, THREE), List.of(NEW_DISK))),
+                new ReassignmentPlanner.Step.Change(new Configuration(List.of(ONE, TWO, THREE), List.of(NEW_DISK))),
                 next(voters(ONE, TWO, THREE), wanted, ONE));
         assertEquals(
-                new MovePlan.Step.Change(voters(ONE, TWO, NEW_DISK)),
+                new ReassignmentPlanner.Step.Change(voters(ONE, TWO, NEW_DISK)),
                 next(voters(ONE, TWO, THREE, NEW_DISK), wanted, ONE));
     }
 
@@ -67,30 +69,34 @@ class MovePlanTest {
         List<ReplicaId> wanted = List.of(TWO, NEW_DISK, FOUR);
         Configuration moving = new Configuration(List.of(ONE, TWO, THREE, NEW_DISK), List.of(FOUR));
         assertEquals(
-                new MovePlan.Step.Change(new Configuration(List.of(ONE, TWO, NEW_DISK), List.of(FOUR))),
-                MovePlan.next(moving, wanted, ONE, replica -> !replica.equals(FOUR) && !replica.equals(THREE)));
+                new ReassignmentPlanner.Step.Change(new Configuration(List.of(ONE, TWO, NEW_DISK), List.of(FOUR))),
+                ReassignmentPlanner.next(
+                        moving, wanted, ONE, replica -> !replica.equals(FOUR) && !replica.equals(THREE)));
         assertEquals(
-                new MovePlan.Step.Wait(),
-                MovePlan.next(moving, wanted, ONE, replica -> false),
+                new ReassignmentPlanner.Step.Wait(),
+                ReassignmentPlanner.next(moving, wanted, ONE, replica -> false),
                 "those who are left would have no majority");
         Configuration learning = new Configuration(List.of(ONE, TWO, THREE), List.of(NEW_DISK, FOUR));
         assertEquals(
-                new MovePlan.Step.Wait(),
-                MovePlan.next(learning, wanted, ONE, replica -> false),
+                new ReassignmentPlanner.Step.Wait(),
+                ReassignmentPlanner.next(learning, wanted, ONE, replica -> false),
                 "it stays until the new one votes");
     }
 
     @Test
     void theLeaderLeavesLastAndByAnothersHand() {
-        assertInstanceOf(MovePlan.Step.HandOver.class, next(voters(ONE, TWO, THREE), List.of(TWO, THREE), ONE));
+        assertInstanceOf(
+                ReassignmentPlanner.Step.TransferLeadership.class,
+                next(voters(ONE, TWO, THREE), List.of(TWO, THREE), ONE));
         assertEquals(
-                new MovePlan.Step.Change(voters(TWO, THREE)), next(voters(ONE, TWO, THREE), List.of(TWO, THREE), TWO));
+                new ReassignmentPlanner.Step.Change(voters(TWO, THREE)),
+                next(voters(ONE, TWO, THREE), List.of(TWO, THREE), TWO));
     }
 
     @Test
     void aLearnerOfAnAbandonedMoveGoes() {
         assertEquals(
-                new MovePlan.Step.Change(voters(ONE, TWO, THREE)),
+                new ReassignmentPlanner.Step.Change(voters(ONE, TWO, THREE)),
                 next(new Configuration(List.of(ONE, TWO, THREE), List.of(FOUR)), List.of(ONE, TWO, THREE), ONE));
     }
 
@@ -108,15 +114,15 @@ class MovePlanTest {
             List<ReplicaId> wanted = some(all, random);
             ReplicaId leader = now.voters().get(random.nextInt(now.voters().size()));
             int steps = 0;
-            MovePlan.Step step;
+            ReassignmentPlanner.Step step;
             do {
                 assertTrue(++steps < 100, where + " does not arrive");
                 if (steps < 20 && random.nextInt(5) == 0) {
                     wanted = some(all, random);
                 }
                 boolean caughtUp = random.nextInt(3) > 0;
-                step = MovePlan.next(now, wanted, leader, replica -> caughtUp);
-                if (step instanceof MovePlan.Step.Change(Configuration after)) {
+                step = ReassignmentPlanner.next(now, wanted, leader, replica -> caughtUp);
+                if (step instanceof ReassignmentPlanner.Step.Change(Configuration after)) {
                     assertNotNull(MembershipChange.between(now, after), where + ": several changes at once");
                     assertTrue(after.isVoter(leader), where + ": the leader removes itself");
                     List<ReplicaId> target = wanted;
@@ -126,11 +132,11 @@ class MovePlanTest {
                                 where + ": a voter went too early");
                     }
                     now = after;
-                } else if (step instanceof MovePlan.Step.HandOver) {
+                } else if (step instanceof ReassignmentPlanner.Step.TransferLeadership) {
                     Configuration voting = now;
                     leader = wanted.stream().filter(voting::isVoter).findFirst().orElseThrow();
                 }
-            } while (!(step instanceof MovePlan.Step.Arrived));
+            } while (!(step instanceof ReassignmentPlanner.Step.Done));
             assertEquals(new HashSet<>(wanted), new HashSet<>(now.voters()), where);
             assertEquals(List.of(), now.learners(), where);
         }

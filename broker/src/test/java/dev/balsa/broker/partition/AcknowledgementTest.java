@@ -71,9 +71,9 @@ class AcknowledgementTest {
     void writesThatComeTogetherAreProposedTogetherInOrder() {
         world.group.leadReady(1);
         List<Produced> all = List.of(
-                world.submit(Batches.plain("a"), Acks.QUORUM, new WriteLane(), false),
-                world.submit(Batches.plain("b", "c"), Acks.QUORUM, new WriteLane(), false),
-                world.submit(Batches.plain("d"), Acks.QUORUM, new WriteLane(), false));
+                world.submit(Batches.plain("a"), Acks.QUORUM, new WritePipeline(), false),
+                world.submit(Batches.plain("b", "c"), Acks.QUORUM, new WritePipeline(), false),
+                world.submit(Batches.plain("d"), Acks.QUORUM, new WritePipeline(), false));
         world.group.run();
         assertEquals(1, world.group.proposals());
         world.group.commitAll();
@@ -115,8 +115,8 @@ class AcknowledgementTest {
     void pendingIsMatchedByIndexAndTerm() {
         PendingProduces pending = new PendingProduces(() -> 0, new UncommittedBytes(1_000));
         Produced produced = new Produced();
-        pending.appended(new BatchPlace(5, 1, 10, 10, 0), write(produced));
-        pending.committed(5, 2, () -> Failure.of(ErrorReason.LEADERSHIP_LOST, "another entry stands there"));
+        pending.onAppended(new BatchLocation(5, 1, 10, 10, 0), write(produced));
+        pending.onCommitted(5, 2, () -> Failure.of(ErrorReason.LEADERSHIP_LOST, "another entry stands there"));
         assertEquals(ErrorReason.LEADERSHIP_LOST, produced.failure().reason());
         assertEquals(0, pending.uncommittedBytes());
     }
@@ -126,11 +126,11 @@ class AcknowledgementTest {
     void endOfLeadershipGivesBackToTheBrokerAtOnce() {
         UncommittedBytes inBroker = new UncommittedBytes(1_000);
         PendingProduces pending = new PendingProduces(() -> 0, inBroker);
-        pending.appended(new BatchPlace(5, 1, 10, 10, 0), write(new Produced()));
-        pending.report();
-        assertFalse(inBroker.hasRoom(0, 1_000));
-        pending.endAll(Failure.of(ErrorReason.LEADERSHIP_LOST, "the test"));
-        assertTrue(inBroker.hasRoom(0, 1_000));
+        pending.onAppended(new BatchLocation(5, 1, 10, 10, 0), write(new Produced()));
+        pending.updateBudget();
+        assertFalse(inBroker.hasCapacity(0, 1_000));
+        pending.failAll(Failure.of(ErrorReason.LEADERSHIP_LOST, "the test"));
+        assertTrue(inBroker.hasCapacity(0, 1_000));
     }
 
     @Test
@@ -248,7 +248,7 @@ class AcknowledgementTest {
         world.group.leadReady(7);
         Produced produced = new Produced();
         world.replica.produce(new ProduceWrite(
-                Batches.plain("a"), Acks.QUORUM, 6, world.clock.inMs(100), new WriteLane(), false, produced));
+                Batches.plain("a"), Acks.QUORUM, 6, world.clock.inMs(100), new WritePipeline(), false, produced));
         world.group.run();
         assertEquals(ErrorReason.STALE_LEADER_EPOCH, produced.failure().reason());
         assertEquals(7, produced.failure().leader().leaderEpoch());
@@ -285,7 +285,7 @@ class AcknowledgementTest {
     void callerThatThrowsDoesNotHurtTheReplica() {
         world.group.leadReady(1);
         world.replica.produce(new ProduceWrite(
-                Batches.plain("a"), Acks.QUORUM, 0, world.clock.inMs(100), new WriteLane(), false, outcome -> {
+                Batches.plain("a"), Acks.QUORUM, 0, world.clock.inMs(100), new WritePipeline(), false, outcome -> {
                     throw new IllegalStateException("thrown by the test");
                 }));
         Produced next = world.produce(Batches.plain("b"), Acks.QUORUM);
@@ -295,12 +295,12 @@ class AcknowledgementTest {
 
     private ProduceWrite write(Produced produced) {
         return new ProduceWrite(
-                Batches.plain("a"), Acks.QUORUM, 0, world.clock.inMs(100), new WriteLane(), false, produced);
+                Batches.plain("a"), Acks.QUORUM, 0, world.clock.inMs(100), new WritePipeline(), false, produced);
     }
 
     private Entry entry(long index, int term, String value) {
         return world.group
                 .factory()
-                .stamp(world.group.entries().getLast(), index, term, new BatchProposal(Batches.plain(value)));
+                .create(world.group.entries().getLast(), index, term, new BatchProposal(Batches.plain(value)));
     }
 }

@@ -325,7 +325,7 @@ class IdempotenceTest {
     }
 
     private Produced submit(int baseSequence, int records) {
-        return world.submit(Batches.of(PRODUCER, 0, baseSequence, records), Acks.QUORUM, new WriteLane(), false);
+        return world.submit(Batches.of(PRODUCER, 0, baseSequence, records), Acks.QUORUM, new WritePipeline(), false);
     }
 
     /** What a leader of term 1 has replicated here: its no-op and one batch for each sequence. */

@@ -25,7 +25,7 @@ class LogRetentionTest {
     private static final RetentionPolicy POLICY = new RetentionPolicy(1_000, -1, 2 << 20, 60_000);
 
     private final ReplicaWorld world = new ReplicaWorld();
-    private final FakeUpkeep upkeep = world.group.log().upkeep();
+    private final FakeUpkeep upkeep = world.group.log().maintenance();
 
     private void append(int records) {
         for (int i = 0; i < records; i++) {
@@ -144,10 +144,10 @@ class LogRetentionTest {
         world.group.pin(4, 3);
         tickAfterMs(1_000);
         assertEquals(5, upkeep.heldFromIndex());
-        upkeep.bytesGivenUp(TestRetention.SETTINGS.maxPinnedBytes() + 1);
+        upkeep.bytesPendingDeletion(TestRetention.SETTINGS.maxPinnedBytes() + 1);
         tickAfterMs(1_000);
         assertEquals(11, upkeep.heldFromIndex(), "a replica that does not keep up must not fill this disk");
-        upkeep.bytesGivenUp(TestRetention.SETTINGS.maxPinnedBytes());
+        upkeep.bytesPendingDeletion(TestRetention.SETTINGS.maxPinnedBytes());
         tickAfterMs(1_000);
         assertEquals(5, upkeep.heldFromIndex());
     }
@@ -160,7 +160,7 @@ class LogRetentionTest {
             tickAfterMs(50);
         }
         assertEquals(0, world.states.durableIndex(world.replica.group()), "nothing waits");
-        upkeep.bytesGivenUp(1);
+        upkeep.bytesPendingDeletion(1);
         tickAfterMs(1_000);
         assertEquals(5, world.states.durableIndex(world.replica.group()));
         tickAfterMs(1_000);

@@ -121,7 +121,7 @@ class ProducerLedgerModelTest {
         for (CheckedBatch late : producer.givenUp) {
             Produced answer = world.produce(late, Acks.QUORUM);
             fenced += answer.isThere()
-                            && answer.get() instanceof ProduceOutcome.Refused(var failure)
+                            && answer.get() instanceof ProduceOutcome.Rejected(var failure)
                             && failure.reason() == ErrorReason.PRODUCER_FENCED
                     ? 1
                     : 0;
@@ -169,7 +169,7 @@ class ProducerLedgerModelTest {
                 producer.batches++;
                 sendNext(producer);
             }
-            case ProduceOutcome.Refused(var failure) -> {
+            case ProduceOutcome.Rejected(var failure) -> {
                 assertTrue(
                         switch (failure.reason()) {
                             case LEADERSHIP_LOST, COMMIT_TIMEOUT, THROTTLED, NO_LEADER, NOT_LEADER -> true;

@@ -7,11 +7,11 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.MemoryProducerStates;
 import dev.balsa.broker.testing.ReplicaWorld;
-import dev.balsa.log.entry.EntryPlace;
+import dev.balsa.log.entry.AppendState;
 import dev.balsa.raft.GroupId;
-import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.SnapshotChunk;
+import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.runtime.GroupListener;
 import dev.balsa.raft.runtime.GroupSnapshots;
@@ -28,9 +28,9 @@ import org.junit.jupiter.api.Test;
 class ProducerSnapshotsTest {
     private static final GroupId GROUP = new GroupId(1);
 
-    private static Anchor anchorAfter(Entry entry) {
-        return new Anchor(
-                entry.id(), 0, Configuration.EMPTY, EntryPlace.after(entry).encode());
+    private static SnapshotMetadata anchorAfter(Entry entry) {
+        return new SnapshotMetadata(
+                entry.id(), 0, Configuration.EMPTY, AppendState.after(entry).encode());
     }
 
     private static byte[] read(SnapshotReader reader) throws IOException {
@@ -50,7 +50,7 @@ class ProducerSnapshotsTest {
         }
         leader.group.commitAll();
         List<Entry> entries = leader.group.entries();
-        Anchor anchor = anchorAfter(entries.get(4));
+        SnapshotMetadata anchor = anchorAfter(entries.get(4));
         byte[] bytes = read(snapshots(leader).open(anchor));
 
         // It has old state of its own, which must not shine through.
@@ -60,15 +60,15 @@ class ProducerSnapshotsTest {
         snapshots(follower).stage(new SnapshotChunk(anchor, 0, bytes, true));
         snapshots(follower).install(anchor);
         GroupListener listener = follower.replica.listener();
-        listener.restarted(anchor);
-        listener.committed(entries.subList(5, 9));
+        listener.onSnapshotInstalled(anchor);
+        listener.onCommitted(entries.subList(5, 9));
         assertEquals(8, follower.replica.view().highWatermark());
         assertEquals(4, follower.replica.view().logStartOffset(), "where its log begins");
         assertEquals(entries.size(), saved(follower.states).appliedIndex(), "nothing before it is applied again");
-        listener.committed(entries.subList(9, entries.size()));
+        listener.onCommitted(entries.subList(9, entries.size()));
         Entry more = entries.getLast();
         assertEquals(
-                EntryPlace.after(more).nextOffset(), follower.replica.view().highWatermark());
+                AppendState.after(more).nextOffset(), follower.replica.view().highWatermark());
         save(leader);
         save(follower);
         assertEquals(saved(leader.states), saved(follower.states));
@@ -91,7 +91,8 @@ class ProducerSnapshotsTest {
     @Test
     void stateOlderThanTheLogStartIsDroppedAndRebuiltFromTheRetainedLog() throws IOException {
         ReplicaWorld world = new ReplicaWorld();
-        Anchor anchor = new Anchor(new dev.balsa.raft.log.EntryId(9, 1), 0, Configuration.EMPTY, new byte[0]);
+        SnapshotMetadata anchor =
+                new SnapshotMetadata(new dev.balsa.raft.log.EntryId(9, 1), 0, Configuration.EMPTY, new byte[0]);
         world.states.replace(
                 GROUP,
                 new ProducerStateStore.Saved(
@@ -106,9 +107,10 @@ class ProducerSnapshotsTest {
         MemoryProducerStates states = new MemoryProducerStates();
         states.replace(GROUP, new ProducerStateStore.Saved(20, List.of()));
         ReplicaWorld world = new ReplicaWorld(PartitionSettings.DEFAULT, states, List.of());
-        Anchor anchor = new Anchor(new dev.balsa.raft.log.EntryId(9, 1), 0, Configuration.EMPTY, new byte[0]);
+        SnapshotMetadata anchor =
+                new SnapshotMetadata(new dev.balsa.raft.log.EntryId(9, 1), 0, Configuration.EMPTY, new byte[0]);
         snapshots(world).install(anchor);
-        world.replica.listener().restarted(anchor);
+        world.replica.listener().onSnapshotInstalled(anchor);
         assertEquals(20, saved(states).appliedIndex());
     }
 

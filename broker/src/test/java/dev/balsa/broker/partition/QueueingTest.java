@@ -57,7 +57,7 @@ class QueueingTest {
     @Test
     void throttledBatchFailsItsLaneAfterTheOnesBeforeIt() {
         world.group.leadReady(1);
-        WriteLane lane = new WriteLane();
+        WritePipeline lane = new WritePipeline();
         submit(5);
         Produced before = world.submit(Batches.large(KIB), Acks.QUORUM, lane, false);
         submit(5);
@@ -105,7 +105,7 @@ class QueueingTest {
     @Test
     void failedBatchIsNotOvertakenUntilTheLaneResumes() {
         world.group.leadReady(1);
-        WriteLane lane = new WriteLane();
+        WritePipeline lane = new WritePipeline();
         world.group.rejectProposals(RejectReason.OVERLOADED);
         Produced first = world.submit(Batches.plain("a"), Acks.QUORUM, lane, false);
         world.group.run();
@@ -126,10 +126,10 @@ class QueueingTest {
     @Test
     void laneIsCheckedInItsTurnAndNotOnArrival() {
         world.group.leadReady(1);
-        WriteLane lane = new WriteLane();
+        WritePipeline lane = new WritePipeline();
         Produced first = world.submit(Batches.large(5 * KIB), Acks.QUORUM, lane, false);
         Produced second = world.submit(Batches.plain("b"), Acks.QUORUM, lane, false);
-        Produced other = world.submit(Batches.plain("c"), Acks.QUORUM, new WriteLane(), false);
+        Produced other = world.submit(Batches.plain("c"), Acks.QUORUM, new WritePipeline(), false);
         world.group.run();
         world.group.commitAll();
         assertEquals(ErrorReason.RECORD_TOO_LARGE, first.failure().reason());
@@ -140,10 +140,10 @@ class QueueingTest {
     @Test
     void checkThatFailedOutsideFailsTheLaneInItsTurn() {
         world.group.leadReady(1);
-        WriteLane lane = new WriteLane();
+        WritePipeline lane = new WritePipeline();
         Produced before = world.submit(Batches.plain("a"), Acks.QUORUM, lane, false);
         Produced corrupt = new Produced();
-        world.replica.refuse(
+        world.replica.reject(
                 lane, Failure.of(ErrorReason.CORRUPT_BATCH, "for the test"), world.clock.inMs(100), corrupt);
         Produced after = world.submit(Batches.plain("c"), Acks.QUORUM, lane, false);
         assertFalse(lane.isFailed());
@@ -157,7 +157,7 @@ class QueueingTest {
     @Test
     void laneStaysFailedWhenLeadershipReturns() {
         world.group.leadReady(1);
-        WriteLane lane = new WriteLane();
+        WritePipeline lane = new WritePipeline();
         Produced lost = world.produce(Batches.plain("a"), Acks.QUORUM, lane, false);
         world.group.follow(2, 3);
         world.group.leadReady(3);
@@ -169,7 +169,7 @@ class QueueingTest {
     private List<Produced> submit(int count) {
         List<Produced> all = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            all.add(world.submit(Batches.large(KIB), Acks.QUORUM, new WriteLane(), false));
+            all.add(world.submit(Batches.large(KIB), Acks.QUORUM, new WritePipeline(), false));
         }
         return all;
     }

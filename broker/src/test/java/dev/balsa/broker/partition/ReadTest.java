@@ -43,9 +43,9 @@ class ReadTest {
     @Test
     void theLogKnowsWhetherItIsRead() {
         world.group.leadReady(1);
-        assertTrue(world.group.log().upkeep().servesReaders());
+        assertTrue(world.group.log().maintenance().servesReaders());
         world.group.follow(2, 3);
-        assertFalse(world.group.log().upkeep().servesReaders());
+        assertFalse(world.group.log().maintenance().servesReaders());
     }
 
     /** Segments are written by another thread from what the log was told: what a read returns must not depend on it. */
@@ -297,10 +297,10 @@ class ReadTest {
         full.produce(Batches.plain("a"), Acks.NONE);
         full.group.commitAll();
         Leadership leadership = new Leadership(full.replica.partition());
-        leadership.changed(full.group.status());
+        leadership.update(full.group.status());
         ReadPath reads = new ReadPath(
                 full.group, full.group.log(), full.replica.partition(), leadership, PartitionSettings.DEFAULT, ports);
-        full.group.entries().forEach(reads::committed);
+        full.group.entries().forEach(reads::onCommitted);
         reads.offsetForTimestamp(0, offset -> {}, failures::add);
         assertEquals(ErrorReason.THROTTLED, failures.getFirst().reason());
     }
@@ -319,12 +319,12 @@ class ReadTest {
     private CommitWaiter waiter(long minBytes, List<String> heard) {
         return new CommitWaiter(minBytes, world.clock.inMs(5_000), new CommitWaiter.Listener() {
             @Override
-            public void ready() {
+            public void onReady() {
                 heard.add("ready");
             }
 
             @Override
-            public void refused(Failure failure) {
+            public void onRejected(Failure failure) {
                 heard.add("" + failure.reason());
             }
         });

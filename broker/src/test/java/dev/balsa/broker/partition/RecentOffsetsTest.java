@@ -32,7 +32,7 @@ class RecentOffsetsTest {
             offset = next;
             if (random.nextInt(50) == 0) {
                 storedOffset = offset - random.nextInt(40);
-                recent.forgetStored(storedOffset);
+                recent.evictStored(storedOffset);
             }
             check(recent, all, storedOffset, random, seed);
         }

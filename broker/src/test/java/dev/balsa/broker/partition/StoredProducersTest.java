@@ -11,9 +11,9 @@ import dev.balsa.broker.statemachine.SnapshotFiles;
 import dev.balsa.broker.store.MemoryStateStore;
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.raft.GroupId;
-import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.SnapshotChunk;
+import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -44,7 +44,8 @@ class StoredProducersTest {
         for (int i = 0; i < bytes.length; i++) {
             piece[i] = (byte) bytes[i];
         }
-        return new SnapshotChunk(new Anchor(anchor, 0, Configuration.EMPTY, new byte[0]), position, piece, isLast);
+        return new SnapshotChunk(
+                new SnapshotMetadata(anchor, 0, Configuration.EMPTY, new byte[0]), position, piece, isLast);
     }
 
     private StoredProducers reopened(MemoryStateStore survivor) {
@@ -60,21 +61,21 @@ class StoredProducersTest {
         store.flush();
         assertEquals(0, store.durableIndex(GROUP), "the database alone may be lost");
         store.flushSoon(GROUP);
-        store.flushIfWanted();
+        store.writeRequestedSnapshots();
         store.save(GROUP, change(9, producer(2, 9)), () -> {});
         store.load(GROUP);
         assertEquals(5, store.durableIndex(GROUP));
         StoredProducers survivor = reopened(memory.crashed(1));
         assertEquals(new Saved(5, List.of(producer(1, 5))), survivor.load(GROUP));
         assertEquals(5, survivor.durableIndex(GROUP), "it was read from files that survived");
-        store.flushIfWanted();
+        store.writeRequestedSnapshots();
         assertEquals(5, store.durableIndex(GROUP), "nobody asked");
         store.flushSoon(GROUP);
-        store.flushIfWanted();
+        store.writeRequestedSnapshots();
         assertEquals(9, store.durableIndex(GROUP));
         assertEquals(store.load(GROUP), reopened(new MemoryStateStore()).load(GROUP), "lost database");
         assertEquals(store.load(GROUP), survivor.load(GROUP), "older database");
-        store.forget(GROUP);
+        store.delete(GROUP);
         assertEquals(Saved.NONE, reopened(memory).load(GROUP));
         assertEquals(0, store.durableIndex(GROUP));
     }

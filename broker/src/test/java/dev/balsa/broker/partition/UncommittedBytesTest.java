@@ -12,7 +12,7 @@ class UncommittedBytesTest {
     /** Takes as much as there is for one partition. */
     private long fill(long ownBytes) {
         long own = ownBytes;
-        while (bytes.hasRoom(own, 10)) {
+        while (bytes.hasCapacity(own, 10)) {
             bytes.add(10);
             own += 10;
         }
@@ -22,19 +22,19 @@ class UncommittedBytesTest {
     @Test
     void aPartitionThatDoesNotCommitLeavesHalf() {
         assertEquals(500, fill(0));
-        assertTrue(bytes.hasRoom(0, 500));
-        assertFalse(bytes.hasRoom(0, 501));
+        assertTrue(bytes.hasCapacity(0, 500));
+        assertFalse(bytes.hasCapacity(0, 501));
     }
 
     @Test
     void manyPartitionsLeaveRoomForALargeBatchOfOneThatHasNothing() {
         for (int i = 0; i < 20; i++) {
-            if (bytes.hasRoom(1, 10)) {
+            if (bytes.hasCapacity(1, 10)) {
                 fill(1);
             }
         }
-        assertTrue(bytes.hasRoom(0, 160));
-        assertFalse(bytes.hasRoom(1, 10));
+        assertTrue(bytes.hasCapacity(0, 160));
+        assertFalse(bytes.hasCapacity(1, 10));
     }
 
     @Test
@@ -43,6 +43,6 @@ class UncommittedBytesTest {
         long other = fill(0);
         assertTrue(stuck > other && other > 0);
         bytes.add(-stuck);
-        assertTrue(bytes.hasRoom(other, 10));
+        assertTrue(bytes.hasCapacity(other, 10));
     }
 }

@@ -3,8 +3,8 @@ package dev.balsa.broker.retention;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.balsa.broker.metadata.ImageBuilder;
-import dev.balsa.broker.metadata.MetadataFact;
 import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.topic.TopicDefaults;
 import dev.balsa.log.RetentionPolicy;
@@ -28,14 +28,14 @@ class TopicPoliciesTest {
     private MetadataImage image = MetadataImage.EMPTY;
     private final TopicPolicies policies = new TopicPolicies(() -> image, new TopicDefaults(3 << 20), OF_STATE_LOGS);
 
-    private void apply(MetadataFact... facts) {
+    private void apply(MetadataRecord... facts) {
         image = new ImageBuilder(image).applyAll(List.of(facts)).image();
     }
 
     private void create(String name, Map<String, String> configs) {
         apply(
-                new MetadataFact.TopicCreated(name, ID, 1, new TreeMap<>(configs)),
-                new MetadataFact.PartitionCreated(
+                new MetadataRecord.TopicCreated(name, ID, 1, new TreeMap<>(configs)),
+                new MetadataRecord.PartitionCreated(
                         ID, new PartitionImage(0, GROUP, List.of(new ReplicaId(1, new UUID(1, 1))))));
     }
 
@@ -45,10 +45,10 @@ class TopicPoliciesTest {
         assertEquals(Optional.empty(), policy.get());
         create("t", Map.of("retention.bytes", "77"));
         assertEquals(Optional.of(new RetentionPolicy(WEEK_MS, 77, 3 << 20, WEEK_MS)), policy.get());
-        apply(new MetadataFact.TopicConfigured(
+        apply(new MetadataRecord.TopicConfigured(
                 ID, new TreeMap<>(Map.of("segment.bytes", "1048576", "segment.ms", "5", "retention.ms", "-1"))));
         assertEquals(Optional.of(new RetentionPolicy(-1, -1, 1 << 20, 5)), policy.get());
-        apply(new MetadataFact.TopicDeleted(ID));
+        apply(new MetadataRecord.TopicDeleted(ID));
         assertEquals(Optional.empty(), policy.get());
     }
 

@@ -22,7 +22,7 @@ class BrokerSessionTest {
     /** Remembers what was asked; the test answers. */
     private static final class ScriptedLink implements ControllerLink {
         final List<CompletableFuture<Long>> registrations = new ArrayList<>();
-        final List<CompletableFuture<Pulse>> heartbeats = new ArrayList<>();
+        final List<CompletableFuture<HeartbeatResult>> heartbeats = new ArrayList<>();
 
         @Override
         public CompletableFuture<Long> register(BrokerRegistration registration) {
@@ -31,8 +31,8 @@ class BrokerSessionTest {
         }
 
         @Override
-        public CompletableFuture<Pulse> heartbeat(
-                BrokerRegistration registration, long metadataVersion, BrokerVitals vitals) {
+        public CompletableFuture<HeartbeatResult> heartbeat(
+                BrokerRegistration registration, long metadataVersion, BrokerStats vitals) {
             heartbeats.add(new CompletableFuture<>());
             return heartbeats.getLast();
         }
@@ -58,7 +58,7 @@ class BrokerSessionTest {
             new SessionSettings(500, 100, 2_000),
             link,
             () -> image,
-            () -> new BrokerVitals(7, "OPEN", 0, 0),
+            () -> new BrokerStats(7, "OPEN", 0, 0),
             () -> nowNanos,
             fatal::add);
 
@@ -90,7 +90,7 @@ class BrokerSessionTest {
         session.tick();
         session.tick();
         assertEquals(1, link.heartbeats.size(), "the first heartbeat follows the registration at once");
-        link.heartbeats.getFirst().complete(new ControllerLink.Pulse(2, List.of(2, 3)));
+        link.heartbeats.getFirst().complete(new ControllerLink.HeartbeatResult(2, List.of(2, 3)));
         nowNanos += 499;
         session.tick();
         assertEquals(1, link.heartbeats.size());

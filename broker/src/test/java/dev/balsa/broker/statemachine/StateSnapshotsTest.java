@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.balsa.broker.controller.StoredImage;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataDelta;
-import dev.balsa.broker.metadata.MetadataFact;
 import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.RandomFacts;
@@ -20,9 +20,9 @@ import dev.balsa.broker.testing.TestState;
 import dev.balsa.log.file.NioFileIo;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
-import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.SnapshotChunk;
+import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.runtime.GroupSnapshots;
 import dev.balsa.raft.runtime.SnapshotReader;
@@ -50,7 +50,7 @@ class StateSnapshotsTest {
             throws IOException {
         MetadataImage grown = image;
         for (int round = 0; round < rounds; round++) {
-            List<MetadataFact> facts = random.next(grown);
+            List<MetadataRecord> facts = random.next(grown);
             MetadataDelta delta = new ImageBuilder(grown)
                     .version(grown.version() + 1)
                     .applyAll(facts)
@@ -75,8 +75,8 @@ class StateSnapshotsTest {
         });
     }
 
-    private static Anchor at(long index) {
-        return new Anchor(new EntryId(index, 1), 0, Configuration.EMPTY, new byte[0]);
+    private static SnapshotMetadata at(long index) {
+        return new SnapshotMetadata(new EntryId(index, 1), 0, Configuration.EMPTY, new byte[0]);
     }
 
     private static List<SnapshotChunk> pieces(GroupSnapshots snapshots, long index, int maxBytes) throws IOException {
@@ -105,7 +105,7 @@ class StateSnapshotsTest {
             // The same facts to both, and then some to one only.
             MetadataImage image = MetadataImage.EMPTY;
             for (int round = 0; round < 20; round++) {
-                List<MetadataFact> common = facts.next(image);
+                List<MetadataRecord> common = facts.next(image);
                 MetadataDelta delta = new ImageBuilder(image)
                         .version(image.version() + 1)
                         .applyAll(common)
@@ -160,7 +160,7 @@ class StateSnapshotsTest {
         RandomFacts facts = new RandomFacts(new Random(91));
         MetadataImage image = grow(sender, MetadataImage.EMPTY, facts, 30);
         List<SnapshotChunk> pieces = pieces(snapshots(sender), image.version(), 300);
-        Anchor anchor = at(image.version());
+        SnapshotMetadata anchor = at(image.version());
 
         MemoryStateStore store = new MemoryStateStore();
         GroupSnapshots receiver = snapshots(TestState.image(store, SELF));

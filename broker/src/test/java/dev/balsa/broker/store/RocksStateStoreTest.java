@@ -197,7 +197,7 @@ class RocksStateStoreTest {
         }
 
         @Override
-        protected FileHandle inFrontOf(Path path, FileHandle file) {
+        protected FileHandle wrap(Path path, FileHandle file) {
             return file;
         }
 

@@ -8,9 +8,9 @@ import dev.balsa.raft.core.Proposal;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.core.RejectReason;
 import dev.balsa.raft.core.Role;
-import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.Predecessor;
+import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.runtime.ChangeCallback;
 import dev.balsa.raft.runtime.GroupListener;
@@ -89,7 +89,7 @@ public final class FakeGroup implements RaftGroup {
         term = newTerm;
         leader = self();
         entries.add(factory.noop(previous(), entries.size() + 1, newTerm));
-        listener.roleChanged(status());
+        listener.onRoleChanged(status());
         run();
     }
 
@@ -105,8 +105,8 @@ public final class FakeGroup implements RaftGroup {
         leader = leaderId == null ? null : replica(leaderId);
         List<AskedRead> ended = List.copyOf(reads);
         reads.clear();
-        ended.forEach(read -> read.done.failed(RejectReason.NOT_LEADER));
-        listener.roleChanged(status());
+        ended.forEach(read -> read.done.onFailed(RejectReason.NOT_LEADER));
+        listener.onRoleChanged(status());
         run();
     }
 
@@ -124,7 +124,7 @@ public final class FakeGroup implements RaftGroup {
 
     public void durableAll() {
         durableIndex = entries.size();
-        listener.durable(durableIndex);
+        listener.onDurable(durableIndex);
         run();
     }
 
@@ -137,7 +137,7 @@ public final class FakeGroup implements RaftGroup {
         if (index > deliveredIndex) {
             List<Entry> delivered = List.copyOf(entries.subList((int) deliveredIndex, (int) index));
             deliveredIndex = index;
-            listener.committed(delivered);
+            listener.onCommitted(delivered);
         }
         run();
     }
@@ -162,7 +162,7 @@ public final class FakeGroup implements RaftGroup {
 
     public void tick(ManualClock clock) {
         tick++;
-        listener.tick(clock.nanos());
+        listener.onTick(clock.nanos());
         run();
     }
 
@@ -173,7 +173,7 @@ public final class FakeGroup implements RaftGroup {
         List<AskedRead> ready =
                 reads.stream().filter(read -> read.tick < quorumTick).toList();
         reads.removeAll(ready);
-        ready.forEach(read -> read.done.ready(commitIndex));
+        ready.forEach(read -> read.done.onReady(commitIndex));
         run();
     }
 
@@ -194,7 +194,7 @@ public final class FakeGroup implements RaftGroup {
     public void pin(long index, long ticksSinceContact) {
         pinnedIndex = index;
         peers = List.of(
-                new PeerStatus(replica(2), PeerStatus.Standing.VOTER, index, ticksSinceContact, false, true, false));
+                new PeerStatus(replica(2), PeerStatus.MemberType.VOTER, index, ticksSinceContact, false, true, false));
     }
 
     /** Answers to proposals wait until they are let go. */
@@ -208,7 +208,7 @@ public final class FakeGroup implements RaftGroup {
 
     public void halt() {
         role = Role.HALTED;
-        listener.halted("halted by the test");
+        listener.onHalted("halted by the test");
         run();
     }
 
@@ -229,7 +229,7 @@ public final class FakeGroup implements RaftGroup {
     }
 
     private Predecessor previous() {
-        return entries.isEmpty() ? Anchor.beginning(Configuration.EMPTY) : entries.getLast();
+        return entries.isEmpty() ? SnapshotMetadata.initial(Configuration.EMPTY) : entries.getLast();
     }
 
     @Nullable
@@ -265,21 +265,21 @@ public final class FakeGroup implements RaftGroup {
         proposals++;
         RejectReason reason = role == Role.LEADER ? rejection : RejectReason.NOT_LEADER;
         if (reason != null) {
-            answers.add(() -> listener.rejected(token, reason));
+            answers.add(() -> listener.onRejected(token, reason));
             return;
         }
         long firstIndex = entries.size() + 1;
         int proposedTerm = term;
         for (Proposal batch : batches) {
-            entries.add(factory.stamp(previous(), entries.size() + 1, term, batch));
+            entries.add(factory.create(previous(), entries.size() + 1, term, batch));
         }
-        answers.add(() -> listener.proposed(token, firstIndex, proposedTerm));
+        answers.add(() -> listener.onProposed(token, firstIndex, proposedTerm));
     }
 
     @Override
     public void readIndex(ReadCallback done) {
         if (confirmsReads) {
-            answers.add(() -> done.ready(commitIndex));
+            answers.add(() -> done.onReady(commitIndex));
         } else {
             reads.add(new AskedRead(tick, done));
         }

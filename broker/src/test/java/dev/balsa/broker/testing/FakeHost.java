@@ -46,13 +46,13 @@ public final class FakeHost implements RaftHost {
     }
 
     @Override
-    public void received(List<GroupMessage> messages) {}
+    public void onMessages(List<GroupMessage> messages) {}
 
     @Override
-    public void unreachable(int brokerId) {}
+    public void onUnreachable(int brokerId) {}
 
     @Override
-    public void refused(int brokerId) {}
+    public void onConnectionRefused(int brokerId) {}
 
     @Override
     public void close() {}

@@ -4,11 +4,11 @@ import dev.balsa.log.PartitionLog;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.StoredEntries;
 import dev.balsa.log.entry.StoredEntry;
-import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.EntryKind;
 import dev.balsa.raft.log.RecoveredLog;
+import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.runtime.GroupDescriptor;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -24,7 +24,7 @@ public final class FakeLog implements PartitionLog {
 
     public FakeLog(GroupDescriptor descriptor) {
         this.descriptor = descriptor;
-        this.upkeep = new FakeUpkeep(() -> Anchor.beginning(descriptor.initialConfiguration()));
+        this.upkeep = new FakeUpkeep(() -> SnapshotMetadata.initial(descriptor.initialConfiguration()));
     }
 
     /** Segments before this offset are gone. */
@@ -52,7 +52,7 @@ public final class FakeLog implements PartitionLog {
     }
 
     @Override
-    public void committed(long commitIndex) {}
+    public void onCommitted(long commitIndex) {}
 
     @Override
     public List<EntryId> terms() {
@@ -107,7 +107,7 @@ public final class FakeLog implements PartitionLog {
     }
 
     @Override
-    public FakeUpkeep upkeep() {
+    public FakeUpkeep maintenance() {
         return upkeep;
     }
 }

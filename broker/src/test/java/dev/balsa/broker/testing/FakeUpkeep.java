@@ -1,30 +1,30 @@
 package dev.balsa.broker.testing;
 
-import dev.balsa.log.LogUpkeep;
+import dev.balsa.log.LogMaintenance;
 import dev.balsa.log.RetentionPlan;
 import dev.balsa.log.RetentionPolicy;
-import dev.balsa.log.segment.DamagedRange;
-import dev.balsa.raft.log.Anchor;
+import dev.balsa.log.segment.CorruptRange;
 import dev.balsa.raft.log.Entry;
+import dev.balsa.raft.log.SnapshotMetadata;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 
 /** Asks for what a test says, and remembers what it was told. */
-public final class FakeUpkeep implements LogUpkeep {
+public final class FakeUpkeep implements LogMaintenance {
     public static final RetentionPlan NOTHING = new RetentionPlan(RetentionPlan.NONE, RetentionPlan.NONE);
 
     /** What was asked: the policy and the time. */
     public record Asked(RetentionPolicy policy, long nowMs) {}
 
     public final List<Asked> asked = new ArrayList<>();
-    private final Supplier<Anchor> anchor;
+    private final Supplier<SnapshotMetadata> anchor;
     private RetentionPlan plan = NOTHING;
     private long heldFromIndex = Long.MAX_VALUE;
     private long bytesGivenUp;
     private boolean servesReaders = true;
 
-    FakeUpkeep(Supplier<Anchor> anchor) {
+    FakeUpkeep(Supplier<SnapshotMetadata> anchor) {
         this.anchor = anchor;
     }
 
@@ -33,7 +33,7 @@ public final class FakeUpkeep implements LogUpkeep {
         plan = next;
     }
 
-    public void bytesGivenUp(long bytes) {
+    public void bytesPendingDeletion(long bytes) {
         bytesGivenUp = bytes;
     }
 
@@ -50,7 +50,7 @@ public final class FakeUpkeep implements LogUpkeep {
     }
 
     @Override
-    public void holdFrom(long index) {
+    public void retainFrom(long index) {
         heldFromIndex = index;
     }
 
@@ -59,30 +59,30 @@ public final class FakeUpkeep implements LogUpkeep {
     }
 
     @Override
-    public void serveReaders(boolean now) {
+    public void setServesReaders(boolean now) {
         servesReaders = now;
     }
 
     @Override
-    public long bytesGivenUp() {
+    public long bytesPendingDeletion() {
         return bytesGivenUp;
     }
 
     @Override
-    public List<DamagedRange> damage() {
+    public List<CorruptRange> corruption() {
         return List.of();
     }
 
     @Override
-    public void suspect() {}
+    public void requestScrub() {}
 
     @Override
-    public List<DamagedRange> repair(List<Entry> entries) {
+    public List<CorruptRange> repair(List<Entry> entries) {
         return List.of();
     }
 
     @Override
-    public Anchor anchor() {
+    public SnapshotMetadata snapshotMetadata() {
         return anchor.get();
     }
 }

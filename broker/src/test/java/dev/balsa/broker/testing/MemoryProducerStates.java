@@ -84,7 +84,7 @@ public final class MemoryProducerStates implements ProducerStateStore {
     @Override
     public byte @Nullable [] staged(GroupId group, EntryId anchor) {
         SnapshotChunk chunk = staged.get(group);
-        return chunk != null && chunk.anchor().id().equals(anchor) ? chunk.bytes() : null;
+        return chunk != null && chunk.metadata().id().equals(anchor) ? chunk.bytes() : null;
     }
 
     @Override
@@ -96,7 +96,7 @@ public final class MemoryProducerStates implements ProducerStateStore {
     }
 
     @Override
-    public void forget(GroupId group) {
+    public void delete(GroupId group) {
         groups.remove(group);
     }
 }

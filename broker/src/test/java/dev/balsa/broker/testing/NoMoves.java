@@ -1,16 +1,16 @@
 package dev.balsa.broker.testing;
 
-import dev.balsa.broker.movement.WantedReplicas;
+import dev.balsa.broker.movement.TargetAssignment;
 
 /** A group whose replicas stay where they are. */
-public final class NoMoves implements WantedReplicas {
+public final class NoMoves implements TargetAssignment {
     @Override
-    public Wish wish() {
-        return Wish.NONE;
+    public Target target() {
+        return Target.NONE;
     }
 
     @Override
-    public void arrived(Wish wish) {
+    public void onReached(Target wish) {
         throw new AssertionError("nothing was wanted, " + wish + " arrived");
     }
 }

@@ -10,6 +10,6 @@ public final class Produced extends Answer<ProduceOutcome> {
     }
 
     public Failure failure() {
-        return get(ProduceOutcome.Refused.class).failure();
+        return get(ProduceOutcome.Rejected.class).failure();
     }
 }

@@ -9,7 +9,7 @@ import dev.balsa.broker.partition.ProduceWrite;
 import dev.balsa.broker.partition.ReadOutcome;
 import dev.balsa.broker.partition.ReadRequest;
 import dev.balsa.broker.partition.Replicas;
-import dev.balsa.broker.partition.WriteLane;
+import dev.balsa.broker.partition.WritePipeline;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
@@ -86,17 +86,17 @@ public final class ReplicaWorld {
     }
 
     public Produced produce(CheckedBatch batch, Acks acks) {
-        return produce(batch, acks, new WriteLane(), false);
+        return produce(batch, acks, new WritePipeline(), false);
     }
 
-    public Produced produce(CheckedBatch batch, Acks acks, WriteLane lane, boolean resume) {
+    public Produced produce(CheckedBatch batch, Acks acks, WritePipeline lane, boolean resume) {
         Produced produced = submit(batch, acks, lane, resume);
         group.run();
         return produced;
     }
 
     /** Without running the loop, so that several come in together. */
-    public Produced submit(CheckedBatch batch, Acks acks, WriteLane lane, boolean resume) {
+    public Produced submit(CheckedBatch batch, Acks acks, WritePipeline lane, boolean resume) {
         Produced produced = new Produced();
         replica.produce(new ProduceWrite(batch, acks, 0, clock.inMs(TIMEOUT_MS), lane, resume, produced));
         return produced;

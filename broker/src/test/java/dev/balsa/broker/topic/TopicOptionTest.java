@@ -55,6 +55,6 @@ class TopicOptionTest {
         assertEquals(5 << 20, defaults.valueOf(TopicOption.SEGMENT_BYTES, configs));
         assertEquals(
                 Map.of("retention.bytes", "-1", "segment.bytes", "5242880", "segment.ms", "604800000"),
-                defaults.besides(configs));
+                defaults.defaultsFor(configs));
     }
 }

@@ -27,12 +27,12 @@ class FrameQueueTest {
         for (int i = 0; i < count; i++) {
             batch.add(new GroupMessage(new GroupId(i), REPLICA, REPLICA, message));
         }
-        assertTrue(queue.takeRoom(count * MessageMapper.maxEncodedBytes(message)));
+        assertTrue(queue.tryReserve(count * MessageMapper.maxEncodedBytes(message)));
         queue.add(batch);
     }
 
     private static RaftMessage append(int bytes) {
-        return new RaftMessage.AppendRequest(1, 1, 0, 0, 0, List.of(RandomMessages.data(1, 1, bytes)));
+        return new RaftMessage.AppendEntries(1, 1, 0, 0, 0, List.of(RandomMessages.data(1, 1, bytes)));
     }
 
     @Test
@@ -74,7 +74,7 @@ class FrameQueueTest {
         RaftMessage message = new RaftMessage.Heartbeat(1, 2, 3);
         long size = MessageMapper.maxEncodedBytes(message);
         for (int i = 0; i < 100; i++) {
-            assertTrue(small.takeRoom(size));
+            assertTrue(small.tryReserve(size));
             small.add(List.of(new GroupMessage(new GroupId(1), REPLICA, REPLICA, message)));
             if (i % 2 == 0) {
                 small.next();
@@ -82,9 +82,9 @@ class FrameQueueTest {
                 assertEquals(1, small.clear());
             }
         }
-        assertFalse(small.takeRoom(1_001));
-        assertTrue(small.takeRoom(1_000));
-        assertFalse(small.takeRoom(1));
+        assertFalse(small.tryReserve(1_001));
+        assertTrue(small.tryReserve(1_000));
+        assertFalse(small.tryReserve(1));
     }
 
     @Test

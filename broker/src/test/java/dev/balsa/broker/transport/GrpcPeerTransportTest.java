@@ -57,7 +57,7 @@ class GrpcPeerTransportTest {
 
     private static RaftMessage append(long prevIndex, int bytes) {
         List<Entry> entries = List.of(RandomMessages.data(prevIndex + 1, 1, bytes));
-        return new RaftMessage.AppendRequest(1, 1, prevIndex, 1, 0, entries);
+        return new RaftMessage.AppendEntries(1, 1, prevIndex, 1, 0, entries);
     }
 
     @Test
@@ -85,7 +85,7 @@ class GrpcPeerTransportTest {
             assertEquals(two.replica(), message.to());
             if (message.message() instanceof RaftMessage.Heartbeat heartbeat) {
                 assertEquals(round++, heartbeat.round());
-            } else if (message.message() instanceof RaftMessage.AppendRequest append) {
+            } else if (message.message() instanceof RaftMessage.AppendEntries append) {
                 assertEquals(index++, append.prevIndex());
             }
         }
@@ -184,8 +184,8 @@ class GrpcPeerTransportTest {
         TestBroker stranger = broker(2, 0, "another-cluster", TransportSettings.DEFAULT);
         TestBroker.connect(one, stranger);
         await().atMost(SOON)
-                .until(() -> one.transport.counters().snapshot().refusedHellos() > 0
-                        && stranger.transport.counters().snapshot().refusedHellos() > 0);
+                .until(() -> one.transport.counters().snapshot().rejectedHandshakes() > 0
+                        && stranger.transport.counters().snapshot().rejectedHandshakes() > 0);
         assertFalse(one.isConnectedTo(stranger));
         assertEquals(0, one.refused.get(), "it is not dead");
         one.send(stranger, heartbeat(1));
@@ -198,7 +198,7 @@ class GrpcPeerTransportTest {
         TestBroker three = broker(3);
         one.knows(2, three.address());
         one.knows(4, one.address());
-        await().atMost(SOON).until(() -> one.transport.counters().snapshot().refusedHellos() > 0);
+        await().atMost(SOON).until(() -> one.transport.counters().snapshot().rejectedHandshakes() > 0);
         assertFalse(one.transport.isConnected(2));
         assertFalse(one.transport.isConnected(4));
         one.knows(2, broker(2).address());
@@ -299,7 +299,7 @@ class GrpcPeerTransportTest {
         one.knows(two);
         awaitConnected(one, two);
         one.addresses.remove(2);
-        one.transport.addressesChanged();
+        one.transport.onAddressesChanged();
         assertFalse(one.isConnectedTo(two));
         one.send(two, append(1, 10));
         assertEquals(1, one.transport.counters().snapshot().droppedNotConnected());
@@ -325,8 +325,8 @@ class GrpcPeerTransportTest {
                 reconnectPause,
                 reconnectPause.compareTo(usual.reconnectMax()) > 0 ? reconnectPause : usual.reconnectMax(),
                 usual.connectTimeout(),
-                usual.helloTimeout(),
-                usual.signOfLife(),
+                usual.handshakeTimeout(),
+                usual.idlePingInterval(),
                 usual.keepAliveTime(),
                 usual.keepAliveTimeout());
     }

@@ -87,30 +87,30 @@ class LaneAcceptorTest {
         assertEquals(Status.Code.FAILED_PRECONDITION, status().getCode());
         String description = String.valueOf(status().getDescription());
         assertTrue(description.contains(expected), description);
-        assertEquals(1, broker.transport.counters().snapshot().refusedHellos());
+        assertEquals(1, broker.transport.counters().snapshot().rejectedHandshakes());
     }
 
     @Test
     void answersAHelloWithItsOwn() throws Exception {
-        hello(Hellos.of(PEER, LaneKind.DATA));
-        assertEquals(Hellos.of(broker.identity, LaneKind.DATA), answer.get(10, TimeUnit.SECONDS));
+        hello(PeerHandshake.hello(PEER, ConnectionType.DATA));
+        assertEquals(PeerHandshake.hello(broker.identity, ConnectionType.DATA), answer.get(10, TimeUnit.SECONDS));
     }
 
     @Test
     void refusesAnotherCluster() throws Exception {
         PeerIdentity other = new PeerIdentity("x\n\u001b[31m", 2, PEER.incarnation());
-        refused(Hellos.of(other, LaneKind.CONTROL), "belongs to cluster x??[31m,");
+        refused(PeerHandshake.hello(other, ConnectionType.CONTROL), "belongs to cluster x??[31m,");
     }
 
     @Test
     void refusesItsOwnId() throws Exception {
-        refused(Hellos.of(broker.identity, LaneKind.CONTROL), "this broker's own");
+        refused(PeerHandshake.hello(broker.identity, ConnectionType.CONTROL), "this broker's own");
     }
 
     @Test
     void refusesAnotherVersion() throws Exception {
         refused(
-                Hellos.of(PEER, LaneKind.CONTROL).toBuilder()
+                PeerHandshake.hello(PEER, ConnectionType.CONTROL).toBuilder()
                         .setProtocolVersion(ProtocolVersions.SUPPORTED.max() + 1)
                         .build(),
                 "run the same version");
@@ -118,7 +118,11 @@ class LaneAcceptorTest {
 
     @Test
     void refusesAnUnknownLane() throws Exception {
-        refused(Hellos.of(PEER, LaneKind.CONTROL).toBuilder().setLane(9).build(), "lane 9");
+        refused(
+                PeerHandshake.hello(PEER, ConnectionType.CONTROL).toBuilder()
+                        .setLane(9)
+                        .build(),
+                "connection type 9");
     }
 
     @Test
@@ -129,8 +133,8 @@ class LaneAcceptorTest {
 
     @Test
     void wantsOneHello() throws Exception {
-        hello(Hellos.of(PEER, LaneKind.CONTROL));
-        hello(Hellos.of(PEER, LaneKind.CONTROL));
+        hello(PeerHandshake.hello(PEER, ConnectionType.CONTROL));
+        hello(PeerHandshake.hello(PEER, ConnectionType.CONTROL));
         assertEquals(Status.Code.INVALID_ARGUMENT, status().getCode());
     }
 
@@ -138,7 +142,7 @@ class LaneAcceptorTest {
     void dropsTheConnectionForADamagedEntry() throws Exception {
         byte[] entry = RandomMessages.data(5, 3, 500).frame().clone();
         entry[300] ^= 1;
-        hello(Hellos.of(PEER, LaneKind.DATA));
+        hello(PeerHandshake.hello(PEER, ConnectionType.DATA));
         frame(PeerFrame.newBuilder()
                 .addMessages(GroupMessage.newBuilder()
                         .setGroupId(1)
@@ -153,7 +157,7 @@ class LaneAcceptorTest {
 
     @Test
     void dropsTheConnectionForAnImpossibleClaim() throws Exception {
-        hello(Hellos.of(PEER, LaneKind.CONTROL));
+        hello(PeerHandshake.hello(PEER, ConnectionType.CONTROL));
         frame(PeerFrame.newBuilder()
                 .addClaims(LeadershipClaim.newBuilder().setGroupId(-4).setTerm(1)));
         assertEquals(Status.Code.DATA_LOSS, status().getCode());
@@ -162,7 +166,7 @@ class LaneAcceptorTest {
     @Test
     void dropsTheConnectionForAFrameThatIsTooLarge() throws Exception {
         int tooLarge = TransportSettings.DEFAULT.inboundMaxBytes() + 1;
-        hello(Hellos.of(PEER, LaneKind.DATA));
+        hello(PeerHandshake.hello(PEER, ConnectionType.DATA));
         frame(PeerFrame.newBuilder()
                 .addMessages(GroupMessage.newBuilder()
                         .setAppendRequest(
@@ -176,7 +180,7 @@ class LaneAcceptorTest {
 
     @Test
     void theNewestLaneOfABrokerCounts() throws Exception {
-        hello(Hellos.of(PEER, LaneKind.CONTROL));
+        hello(PeerHandshake.hello(PEER, ConnectionType.CONTROL));
         answer.get(10, TimeUnit.SECONDS);
         StreamObserver<LaneRequest> newer = PeerServiceGrpc.newStub(channel).lane(new StreamObserver<>() {
             @Override
@@ -189,7 +193,7 @@ class LaneAcceptorTest {
             public void onCompleted() {}
         });
         newer.onNext(LaneRequest.newBuilder()
-                .setHello(Hellos.of(PEER, LaneKind.CONTROL))
+                .setHello(PeerHandshake.hello(PEER, ConnectionType.CONTROL))
                 .build());
         assertEquals(Status.Code.ABORTED, status().getCode());
         newer.onNext(LaneRequest.newBuilder()

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(30)
 class LossTest {
     private static final PeerHello HELLO =
-            Hellos.of(new PeerIdentity(TestBroker.CLUSTER, 1, new UUID(1, 1)), LaneKind.CONTROL);
+            PeerHandshake.hello(new PeerIdentity(TestBroker.CLUSTER, 1, new UUID(1, 1)), ConnectionType.CONTROL);
 
     private final EventLoops loops = EventLoops.withThreads(1);
     private final CompletableFuture<Status> ended = new CompletableFuture<>();
@@ -36,18 +36,18 @@ class LossTest {
         return socket;
     }
 
-    private LaneConnection connect(int port) {
-        LaneChannels channels = new NettyLaneChannels(TransportSettings.DEFAULT, loops);
-        LaneConnection connection =
-                new LaneConnection(channels.open(new PeerAddress("127.0.0.1", port)), new LaneConnection.Events() {
+    private PeerStream connect(int port) {
+        RaftChannels channels = new NettyRaftChannels(TransportSettings.DEFAULT, loops);
+        PeerStream connection =
+                new PeerStream(channels.open(new PeerAddress("127.0.0.1", port)), new PeerStream.Listener() {
                     @Override
-                    public void answered(LaneConnection from, PeerHello hello) {}
+                    public void onHello(PeerStream from, PeerHello hello) {}
 
                     @Override
-                    public void writable(LaneConnection from) {}
+                    public void onWritable(PeerStream from) {}
 
                     @Override
-                    public void ended(LaneConnection from, Status status) {
+                    public void onClosed(PeerStream from, Status status) {
                         ended.complete(status);
                     }
                 });
@@ -55,9 +55,9 @@ class LossTest {
         return connection;
     }
 
-    private void assertLoss(Loss expected, LaneConnection connection) throws Exception {
+    private void assertLoss(DisconnectReason expected, PeerStream connection) throws Exception {
         Status status = ended.get(20, TimeUnit.SECONDS);
-        assertEquals(expected, Loss.of(status), () -> status + ", cause " + status.getCause());
+        assertEquals(expected, DisconnectReason.of(status), () -> status + ", cause " + status.getCause());
         connection.close("the test is over");
     }
 
@@ -67,17 +67,17 @@ class LossTest {
         try (ServerSocket socket = listen()) {
             port = socket.getLocalPort();
         }
-        assertLoss(Loss.REFUSED, connect(port));
+        assertLoss(DisconnectReason.REFUSED, connect(port));
     }
 
     @Test
     void theOtherSystemResets() throws Exception {
         try (ServerSocket socket = listen()) {
-            LaneConnection connection = connect(socket.getLocalPort());
+            PeerStream connection = connect(socket.getLocalPort());
             try (Socket accepted = socket.accept()) {
                 accepted.setSoLinger(true, 0);
             }
-            assertLoss(Loss.RESET, connection);
+            assertLoss(DisconnectReason.RESET, connection);
         }
     }
 
@@ -86,19 +86,19 @@ class LossTest {
         try (TestBroker broker = new TestBroker(2, 0);
                 ServerSocket socket = listen()) {
             CompletableFuture<PeerHello> answer = new CompletableFuture<>();
-            LaneChannels channels = new NettyLaneChannels(TransportSettings.DEFAULT, loops);
-            LaneConnection connection = new LaneConnection(
-                    channels.open(new PeerAddress("127.0.0.1", socket.getLocalPort())), new LaneConnection.Events() {
+            RaftChannels channels = new NettyRaftChannels(TransportSettings.DEFAULT, loops);
+            PeerStream connection = new PeerStream(
+                    channels.open(new PeerAddress("127.0.0.1", socket.getLocalPort())), new PeerStream.Listener() {
                         @Override
-                        public void answered(LaneConnection from, PeerHello hello) {
+                        public void onHello(PeerStream from, PeerHello hello) {
                             answer.complete(hello);
                         }
 
                         @Override
-                        public void writable(LaneConnection from) {}
+                        public void onWritable(PeerStream from) {}
 
                         @Override
-                        public void ended(LaneConnection from, Status status) {
+                        public void onClosed(PeerStream from, Status status) {
                             ended.complete(status);
                         }
                     });
@@ -109,7 +109,7 @@ class LossTest {
             Thread.ofPlatform().daemon().start(() -> relay(server, client));
             assertEquals(2, answer.get(20, TimeUnit.SECONDS).getBrokerId());
             client.shutdownOutput();
-            assertLoss(Loss.RESET, connection);
+            assertLoss(DisconnectReason.RESET, connection);
             client.close();
             server.close();
         }
@@ -118,20 +118,23 @@ class LossTest {
     @Test
     void theCallerGivesUp() throws Exception {
         try (ServerSocket socket = listen()) {
-            LaneConnection connection = connect(socket.getLocalPort());
+            PeerStream connection = connect(socket.getLocalPort());
             try (Socket accepted = socket.accept()) {
                 accepted.setKeepAlive(true);
                 connection.close("the test gives up");
-                assertLoss(Loss.OTHER, connection);
+                assertLoss(DisconnectReason.OTHER, connection);
             }
         }
     }
 
     @Test
     void thePeerSaysWhy() {
-        assertEquals(Loss.REJECTED, Loss.of(Status.FAILED_PRECONDITION.withDescription("another cluster")));
-        assertEquals(Loss.OTHER, Loss.of(Status.UNAVAILABLE.withDescription("this broker stops")));
-        assertEquals(Loss.OTHER, Loss.of(Status.DATA_LOSS.withDescription("Network closed")));
+        assertEquals(
+                DisconnectReason.REJECTED,
+                DisconnectReason.of(Status.FAILED_PRECONDITION.withDescription("another cluster")));
+        assertEquals(
+                DisconnectReason.OTHER, DisconnectReason.of(Status.UNAVAILABLE.withDescription("this broker stops")));
+        assertEquals(DisconnectReason.OTHER, DisconnectReason.of(Status.DATA_LOSS.withDescription("Network closed")));
     }
 
     private static void relay(Socket from, Socket to) {

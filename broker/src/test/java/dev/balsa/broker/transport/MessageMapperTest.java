@@ -114,18 +114,18 @@ class MessageMapperTest {
     /** Entries compare by identity of their frames, so they are compared byte by byte. */
     private static void assertSame(
             dev.balsa.raft.runtime.GroupMessage expected, dev.balsa.raft.runtime.GroupMessage actual) {
-        if (!(expected.message() instanceof RaftMessage.AppendRequest sent)) {
+        if (!(expected.message() instanceof RaftMessage.AppendEntries sent)) {
             assertEquals(expected, actual);
             return;
         }
-        RaftMessage.AppendRequest got = assertInstanceOf(RaftMessage.AppendRequest.class, actual.message());
+        RaftMessage.AppendEntries got = assertInstanceOf(RaftMessage.AppendEntries.class, actual.message());
         assertEquals(expected.group(), actual.group());
         assertEquals(expected.from(), actual.from());
         assertEquals(expected.to(), actual.to());
         assertEquals(
-                new RaftMessage.AppendRequest(
+                new RaftMessage.AppendEntries(
                         sent.term(), sent.session(), sent.prevIndex(), sent.prevTerm(), sent.commitIndex(), List.of()),
-                new RaftMessage.AppendRequest(
+                new RaftMessage.AppendEntries(
                         got.term(), got.session(), got.prevIndex(), got.prevTerm(), got.commitIndex(), List.of()));
         assertEquals(sent.entries().size(), got.entries().size());
         for (int i = 0; i < sent.entries().size(); i++) {
@@ -191,9 +191,10 @@ class MessageMapperTest {
         RandomMessages random = new RandomMessages(4);
         for (int kind = 0; kind < RandomMessages.KINDS; kind++) {
             RaftMessage message = random.message(kind);
-            boolean isBulk = message instanceof RaftMessage.AppendRequest || message instanceof RaftMessage.Restart;
-            LaneKind expected = isBulk ? LaneKind.DATA : LaneKind.CONTROL;
-            assertEquals(expected, LaneKind.of(message));
+            boolean isBulk =
+                    message instanceof RaftMessage.AppendEntries || message instanceof RaftMessage.InstallSnapshot;
+            ConnectionType expected = isBulk ? ConnectionType.DATA : ConnectionType.CONTROL;
+            assertEquals(expected, ConnectionType.of(message));
         }
     }
 

@@ -1,14 +1,14 @@
 package dev.balsa.broker.transport;
 
+import dev.balsa.log.entry.AppendState;
 import dev.balsa.log.entry.EntryFrame;
-import dev.balsa.log.entry.EntryPlace;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
-import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.EntryKind;
 import dev.balsa.raft.log.SnapshotChunk;
+import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.message.RaftMessage;
 import dev.balsa.raft.runtime.GroupMessage;
@@ -38,17 +38,17 @@ final class RandomMessages {
         return switch (kind) {
             case 0 -> new RaftMessage.PreVoteRequest(term(), term(), index(), term());
             case 1 -> new RaftMessage.PreVoteResponse(term(), term(), random.nextBoolean());
-            case 2 -> new RaftMessage.VoteRequest(term(), index(), term(), random.nextBoolean());
+            case 2 -> new RaftMessage.RequestVote(term(), index(), term(), random.nextBoolean());
             case 3 -> new RaftMessage.VoteResponse(term(), random.nextBoolean());
-            case 4 -> new RaftMessage.AppendRequest(term(), index(), index(), term(), index(), entries());
+            case 4 -> new RaftMessage.AppendEntries(term(), index(), index(), term(), index(), entries());
             case 5 -> new RaftMessage.AppendAccepted(term(), index(), index());
             case 6 -> new RaftMessage.AppendRejected(term(), index(), index(), term(), index(), index());
             case 7 -> new RaftMessage.Heartbeat(term(), index(), index());
             case 8 -> new RaftMessage.HeartbeatResponse(term(), index(), index());
             case 9 -> new RaftMessage.ObserverHello(term(), index(), term());
             case 10 -> new RaftMessage.TimeoutNow(term());
-            case 11 -> new RaftMessage.Restart(term(), index(), chunk());
-            case 12 -> new RaftMessage.RestartProgress(term(), index(), index());
+            case 11 -> new RaftMessage.InstallSnapshot(term(), index(), chunk());
+            case 12 -> new RaftMessage.SnapshotProgress(term(), index(), index());
             case 13 ->
                 new RaftMessage.LeaderHint(
                         term(), new ReplicaId(random.nextInt(), new UUID(random.nextLong(), random.nextLong())));
@@ -58,8 +58,9 @@ final class RandomMessages {
 
     private SnapshotChunk chunk() {
         long index = Math.max(1, index());
-        byte[] detail = random.nextBoolean() ? new byte[0] : new EntryPlace(index(), index()).encode();
-        Anchor anchor = new Anchor(new EntryId(index, term()), random.nextLong(index), configuration(), detail);
+        byte[] detail = random.nextBoolean() ? new byte[0] : new AppendState(index(), index()).encode();
+        SnapshotMetadata anchor =
+                new SnapshotMetadata(new EntryId(index, term()), random.nextLong(index), configuration(), detail);
         byte[] bytes = new byte[random.nextInt(3_000)];
         random.nextBytes(bytes);
         return new SnapshotChunk(anchor, index(), bytes, random.nextBoolean());

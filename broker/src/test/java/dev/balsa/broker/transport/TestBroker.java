@@ -56,7 +56,7 @@ final class TestBroker implements PeerListener, AutoCloseable {
                 () -> Map.copyOf(addresses),
                 _ -> true,
                 leaderships,
-                new NettyLaneChannels(settings, loops),
+                new NettyRaftChannels(settings, loops),
                 Executors.newSingleThreadScheduledExecutor(
                         Thread.ofPlatform().daemon().factory()),
                 settings,
@@ -83,7 +83,7 @@ final class TestBroker implements PeerListener, AutoCloseable {
 
     void knows(int brokerId, PeerAddress address) {
         addresses.put(brokerId, address);
-        transport.addressesChanged();
+        transport.onAddressesChanged();
     }
 
     void knows(TestBroker other) {
@@ -112,13 +112,13 @@ final class TestBroker implements PeerListener, AutoCloseable {
     }
 
     @Override
-    public void received(List<GroupMessage> messages) {
+    public void onMessages(List<GroupMessage> messages) {
         received.addAll(messages);
     }
 
     @Override
-    public void received(List<GroupMessage> messages, Runnable taken) {
-        received(messages);
+    public void onMessages(List<GroupMessage> messages, Runnable taken) {
+        onMessages(messages);
         if (takesAtOnce) {
             taken.run();
         } else {
@@ -134,12 +134,12 @@ final class TestBroker implements PeerListener, AutoCloseable {
     }
 
     @Override
-    public void unreachable(int brokerId) {
+    public void onUnreachable(int brokerId) {
         unreachable.incrementAndGet();
     }
 
     @Override
-    public void refused(int brokerId) {
+    public void onConnectionRefused(int brokerId) {
         refusedAtNanos.set(System.nanoTime());
         refused.incrementAndGet();
     }

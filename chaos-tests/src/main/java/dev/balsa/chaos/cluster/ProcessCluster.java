@@ -49,7 +49,7 @@ public final class ProcessCluster implements AutoCloseable {
      */
     public static ProcessCluster in(Path home, int brokers, List<String> configs) throws IOException {
         Files.createDirectories(home);
-        ProcessCluster cluster = new ProcessCluster(home, brokers, PortBlock.take(), configs);
+        ProcessCluster cluster = new ProcessCluster(home, brokers, PortBlock.reserve(), configs);
         if (Files.exists(cluster.directory().resolve("cluster.properties"))) {
             cluster.balsa("down", "--dir", cluster.directory().toString());
         }

@@ -42,7 +42,7 @@ public final class SingleBroker implements AutoCloseable {
      */
     public static SingleBroker start(Path directory, FileIo files) throws IOException {
         ConcurrentLinkedQueue<String> fatal = new ConcurrentLinkedQueue<>();
-        PortBlock ports = PortBlock.take();
+        PortBlock ports = PortBlock.reserve();
         Node started;
         try {
             started = Node.start(
@@ -67,7 +67,7 @@ public final class SingleBroker implements AutoCloseable {
                                     "shutdown.timeout.ms",
                                     "100"))
                             .read()),
-                    BrokerPorts.ofMachine().withFiles(files),
+                    BrokerPorts.system().withFiles(files),
                     fatal::add);
         } catch (ConfigException e) {
             ports.close();

@@ -13,7 +13,7 @@ public final class LyingFiles extends ForwardingFileIo {
     }
 
     @Override
-    protected FileHandle inFrontOf(Path path, FileHandle file) {
+    protected FileHandle wrap(Path path, FileHandle file) {
         return new ForwardingFileHandle(file) {
             @Override
             public void force() {}

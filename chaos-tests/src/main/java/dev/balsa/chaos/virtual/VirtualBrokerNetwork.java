@@ -4,7 +4,7 @@ import dev.balsa.broker.BrokerNetwork;
 import dev.balsa.broker.config.Endpoint;
 import dev.balsa.broker.grpc.limits.ClientConnections;
 import dev.balsa.broker.peer.CallChannels;
-import dev.balsa.broker.transport.LaneChannels;
+import dev.balsa.broker.transport.RaftChannels;
 import dev.balsa.broker.transport.TransportSettings;
 import io.grpc.ServerBuilder;
 import java.time.Duration;
@@ -17,7 +17,7 @@ record VirtualBrokerNetwork(VirtualNetwork network, VirtualProcess process) impl
             new VirtualChannel.Patience(TimeUnit.SECONDS.toMicros(20), TimeUnit.SECONDS.toMicros(25));
 
     @Override
-    public LaneChannels lanes(TransportSettings settings) {
+    public RaftChannels raftChannels(TransportSettings settings) {
         // The end of an unanswered probe or of data that nobody acknowledges, whichever there is.
         VirtualChannel.Patience patience = new VirtualChannel.Patience(
                 microseconds(settings.connectTimeout()), microseconds(settings.keepAliveTimeout()));

@@ -45,7 +45,7 @@ final class VirtualHistory implements History {
     void event(HistoryEvent event) {
         long timeNs = TimeUnit.MICROSECONDS.toNanos(world.queue().nowUs());
         lines.add(new HistoryLine(lines.size() + 2, timeNs, event));
-        world.trace().note(Trace.NOBODY, event.getClass().getSimpleName(), lines.size(), event);
+        world.trace().record(Trace.NO_NODE, event.getClass().getSimpleName(), lines.size(), event);
     }
 
     long invoked(int process, Request request) {

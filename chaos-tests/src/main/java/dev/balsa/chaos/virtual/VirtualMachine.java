@@ -248,14 +248,14 @@ final class VirtualMachine {
             isJournalDue = false;
             isJournalIdle = true;
             for (JournaledLogStore store : Objects.requireNonNull(platform).stores()) {
-                isJournalIdle &= !store.turnJournal();
+                isJournalIdle &= !store.stepJournal();
             }
         });
     }
 
     private void upkeep(VirtualProcess self, long delayUs) {
         self.in(delayUs, () -> {
-            Objects.requireNonNull(platform).stores().forEach(JournaledLogStore::turnBackground);
+            Objects.requireNonNull(platform).stores().forEach(JournaledLogStore::stepBackground);
             if (operationsAtStart >= 0 && node != null && node.isReady()) {
                 startupOperations = Math.max(startupOperations, disk.operations() - operationsAtStart);
                 operationsAtStart = -1;
@@ -422,7 +422,7 @@ final class VirtualMachine {
 
     /** Lies from now on about what is synced. A control: promises do not hold then. */
     void lieAboutSyncs() {
-        disk.lieAboutForce();
+        disk.ignoreForce();
         mayBeRolledBack = true;
     }
 }

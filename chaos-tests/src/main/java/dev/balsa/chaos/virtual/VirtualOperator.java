@@ -37,7 +37,7 @@ final class VirtualOperator {
             return;
         }
         Runnable next = () -> execute(steps.subList(1, steps.size()), done);
-        world.trace().note(Trace.NOBODY, "operator", steps.size(), steps.getFirst());
+        world.trace().record(Trace.NO_NODE, "operator", steps.size(), steps.getFirst());
         switch (steps.getFirst()) {
             case OnBroker(Action action, int broker) -> {
                 apply(action, broker);

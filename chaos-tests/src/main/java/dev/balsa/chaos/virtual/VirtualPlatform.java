@@ -82,7 +82,7 @@ final class VirtualPlatform implements BrokerPlatform {
     }
 
     @Override
-    public void once(String name, Runnable task) {
+    public void runDetached(String name, Runnable task) {
         task.run();
     }
 

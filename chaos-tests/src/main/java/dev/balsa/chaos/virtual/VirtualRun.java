@@ -137,7 +137,7 @@ public final class VirtualRun {
                 HistoryHeader.Limits.DEFAULT);
     }
 
-    /** Runs a seed to its end or to its first violation. Any number of threads may run seeds at once. */
+    /** Runs a seed to completion or to its first violation. Thread-safe. */
     public static VirtualResult run(long seed, VirtualOptions options) {
         return new VirtualRun(seed, options).run();
     }

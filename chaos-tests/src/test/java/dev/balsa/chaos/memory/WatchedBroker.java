@@ -38,7 +38,7 @@ final class WatchedBroker implements AutoCloseable {
 
     /** Returns at once; it serves when {@link #createTopic} has returned. */
     static WatchedBroker start(Path home, List<String> configs) throws IOException {
-        PortBlock ports = PortBlock.take();
+        PortBlock ports = PortBlock.reserve();
         Path data = home.resolve("data");
         List<String> lines = new ArrayList<>(List.of(
                 "listener=127.0.0.1:" + ports.first(),

@@ -46,7 +46,7 @@ public final class SpeedUpCommand implements Callable<Integer> {
             throw new CommandFailure(
                     ExitCode.FAILED, "this is not an installation of Balsa", "bin/balsa of a distribution");
         }
-        RocksLibrary.unpackInto(cacheDirectory);
+        RocksLibrary.extractTo(cacheDirectory);
         Path directory = Files.createTempDirectory("balsa-speed-up");
         try {
             Files.createDirectories(directory.resolve("new"));
@@ -62,7 +62,7 @@ public final class SpeedUpCommand implements Callable<Integer> {
 
     /** A whole cluster, because what a broker does with others is half of what it loads. The first broker is recorded. */
     private void record(Path directory, Path serverCache, Path cliCache) throws IOException {
-        try (PortBlock ports = PortBlock.take()) {
+        try (PortBlock ports = PortBlock.reserve()) {
             record(directory, ports.first(), serverCache, cliCache);
         }
     }

@@ -85,7 +85,7 @@ final class DumpCommand implements Callable<Integer> {
     private void journal(JournalInspection journal) throws IOException {
         for (JournalInspection.FileContent file : journal.files()) {
             terminal.line(file.name() + ": " + file.blocks() + " blocks, " + file.frames() + " frames, "
-                    + file.intact() + " blocks as written, " + file.stale() + " older, " + file.damaged()
+                    + file.intact() + " blocks as written, " + file.stale() + " older, " + file.corrupt()
                     + " damaged");
         }
         journal.frames((frame, records) -> {
@@ -109,7 +109,7 @@ final class DumpCommand implements Callable<Integer> {
     }
 
     private void segment(SegmentInspection segments, SegmentInspection.Segment segment) throws IOException {
-        var anchor = segment.anchor();
+        var anchor = segment.prefix();
         terminal.line("  " + segment.file().getFileName() + ": " + segment.countedBytes() + " of "
                 + segment.sizeBytes() + " bytes count, "
                 + (anchor == null ? "header damaged" : "begins after " + anchor.previous()));

@@ -1,7 +1,7 @@
 package dev.balsa.cli.log;
 
 import dev.balsa.log.journal.JournalRecord;
-import dev.balsa.log.segment.EntryPlaces;
+import dev.balsa.log.segment.EntryRefs;
 import dev.balsa.raft.log.Entry;
 import java.util.List;
 
@@ -13,8 +13,8 @@ final class RecordText {
         return switch (record) {
             case JournalRecord.HardStateSet set -> set.group() + " hard state: " + set.state();
             case JournalRecord.Entries entries -> entries.group() + " entries: " + range(entries.entries());
-            case JournalRecord.EntriesInPlace entries ->
-                entries.group() + " entries in segments: " + range(entries.places());
+            case JournalRecord.DirectEntries entries ->
+                entries.group() + " entries in segments: " + range(entries.refs());
             case JournalRecord.Truncated truncated ->
                 truncated.group() + " truncated from index " + truncated.fromIndex();
             case JournalRecord.CommitHint hint -> hint.group() + " committed to index " + hint.commitIndex();
@@ -25,15 +25,15 @@ final class RecordText {
             case JournalRecord.GroupState state ->
                 state.group() + " state: segments to index " + state.position().lastIndex() + ", counts from frame "
                         + state.sinceLsn() + ", " + state.hardState();
-            case JournalRecord.Restarted restarted ->
-                restarted.group() + " begins anew after " + restarted.anchor().previous() + " at offset "
-                        + restarted.anchor().startOffset();
+            case JournalRecord.LogReset restarted ->
+                restarted.group() + " begins anew after " + restarted.prefix().previous() + " at offset "
+                        + restarted.prefix().startOffset();
             case JournalRecord.Checkpoint checkpoint ->
                 "checkpoint: frames before " + checkpoint.liveLsn() + " are free";
         };
     }
 
-    private static String range(EntryPlaces places) {
+    private static String range(EntryRefs places) {
         return places.firstIndex() + " to " + places.lastIndex() + ", " + places.sizeBytes() + " bytes at position "
                 + places.position() + " of the segment from offset " + places.segmentBaseOffset();
     }

@@ -39,7 +39,7 @@ final class VerifyCommand implements Callable<Integer> {
 
     private void verify(StoreInspection store, List<String> faults) throws IOException {
         if (directory.isWhole()) {
-            store.journal().damage().forEach(damage -> faults.add(damage.toString()));
+            store.journal().corruption().forEach(damage -> faults.add(damage.toString()));
             JournalInspection journal = store.journal();
             terminal.line("journal: " + journal.frameCount() + " frames"
                     + (journal.isTorn() ? ", the last write is torn and will be cut" : ""));

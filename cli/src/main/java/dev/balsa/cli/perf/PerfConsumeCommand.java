@@ -72,7 +72,7 @@ final class PerfConsumeCommand implements Callable<Integer> {
     }
 
     private List<TopicPartition> partitions(Map<String, String> options) {
-        try (BalsaAdmin admin = new BalsaAdmin(AdminOptions.among(options))) {
+        try (BalsaAdmin admin = new BalsaAdmin(AdminOptions.selectFrom(options))) {
             return admin.describeTopic(topic).partitions().stream()
                     .map(partition -> new TopicPartition(topic, partition.partition()))
                     .toList();

@@ -36,7 +36,7 @@ final class PerfTopic {
 
     /** Its partitions, once it is there. */
     List<TopicPartition> ensure(Map<String, String> options) {
-        try (BalsaAdmin admin = new BalsaAdmin(AdminOptions.among(options))) {
+        try (BalsaAdmin admin = new BalsaAdmin(AdminOptions.selectFrom(options))) {
             return describe(admin).partitions().stream()
                     .map(partition -> new TopicPartition(name, partition.partition()))
                     .toList();

@@ -22,7 +22,7 @@ final class WantedPartitions {
      */
     static List<TopicPartition> find(Connection connection, String topic, @Nullable Integer partition)
             throws IOException {
-        try (BalsaAdmin admin = new BalsaAdmin(AdminOptions.among(connection.options()))) {
+        try (BalsaAdmin admin = new BalsaAdmin(AdminOptions.selectFrom(connection.options()))) {
             List<TopicPartition> all = admin.describeTopic(topic).partitions().stream()
                     .map(part -> new TopicPartition(topic, part.partition()))
                     .toList();

@@ -45,13 +45,13 @@ final class SimulationReport {
         if (!summary.unreached().isEmpty()) {
             out.format("never reached: %s%n", String.join(", ", summary.unreached()));
         }
-        summary.poor().forEach(seed -> out.format("tested too little: %s%n", seed));
+        summary.underTested().forEach(seed -> out.format("tested too little: %s%n", seed));
         terminal.line(out.toString().stripTrailing());
     }
 
     /** Shows the failure with as few faults as it takes, and how to see it again. */
     void explain(SeedResult failing, SimulationOptions options) {
-        FaultPlanMinimizer.Minimised small = FaultPlanMinimizer.minimise(failing, options, MAX_MINIMISING_RUNS);
+        FaultPlanMinimizer.Minimized small = FaultPlanMinimizer.minimize(failing, options, MAX_MINIMISING_RUNS);
         SeedResult smallest = small.smallest();
         Violation violation = smallest.violation();
         if (violation == null) {

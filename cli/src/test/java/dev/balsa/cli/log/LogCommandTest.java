@@ -63,17 +63,17 @@ class LogCommandTest {
         final CountDownLatch all = new CountDownLatch(1);
 
         @Override
-        public void durable(long ticket) {
+        public void onDurable(long ticket) {
             if (ticket == ENTRIES) {
                 all.countDown();
             }
         }
 
         @Override
-        public void stored(GroupLog log, long index) {}
+        public void onStored(GroupLog log, long index) {}
 
         @Override
-        public void failed(String cause) {
+        public void onFailed(String cause) {
             throw new AssertionError(cause);
         }
     }
@@ -96,7 +96,7 @@ class LogCommandTest {
             for (int i = 1; i <= ENTRIES; i++) {
                 HardState vote = i == 1 ? new HardState(1, self) : null;
                 writer.append(log, new Persist(i, 0, vote, List.of(entry(i)), List.of()));
-                log.committed(i);
+                log.onCommitted(i);
             }
             assertTrue(durable.all.await(60, TimeUnit.SECONDS), "the store is stuck");
         }

@@ -45,34 +45,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates, lists, changes and deletes topics and describes the cluster. Every call blocks until it is answered or
- * {@code default.api.timeout.ms} is over, retries what may succeed later, and throws {@link BalsaException} with a stable reason
- * otherwise. Safe for several threads.
+ * Administers topics, partitions and the cluster. Calls block for up to {@code default.api.timeout.ms}, retry transient
+ * errors, and throw {@link BalsaException} on failure. Thread-safe.
  */
 public final class BalsaAdmin implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BalsaAdmin.class);
-    private static final int MAX_ANSWER_BYTES = 16 << 20;
+    private static final int MAX_RESPONSE_BYTES = 16 << 20;
 
-    /** Of 1000 topics each, if the broker keeps to the contract: more than a cluster holds. */
+    /** Guards against endless pagination. At 1000 topics per page, no cluster reaches it. */
     private static final int MAX_PAGES = 10_000;
 
     private final BrokerCalls calls;
 
     /** @param options see {@link AdminOptions}; unknown keys are logged and ignored */
     public BalsaAdmin(Map<?, ?> options) {
-        this(options, new NettyChannelFactory(MAX_ANSWER_BYTES), new Random());
+        this(options, new NettyChannelFactory(MAX_RESPONSE_BYTES), new Random());
     }
 
     BalsaAdmin(Map<?, ?> options, ChannelFactory channels, RandomGenerator random) {
         OptionValues values = AdminOptions.TABLE.read(options);
         values.logWarnings(LOG);
-        Endpoint.checkAll(AdminOptions.BOOTSTRAP_SERVERS, values.texts(AdminOptions.BOOTSTRAP_SERVERS));
+        Endpoint.checkAll(AdminOptions.BOOTSTRAP_SERVERS, values.list(AdminOptions.BOOTSTRAP_SERVERS));
         this.calls = new BrokerCalls(values, channels, random);
     }
 
     /**
-     * Creates a topic; returns when every partition has a leader. A try whose answer was lost is recognised: if the topic then
-     * exists as asked, that counts as success.
+     * Creates a topic and waits until every partition has a leader. If a response is lost and the retry finds a
+     * matching topic, the call succeeds.
      */
     public TopicDescription createTopic(NewTopic topic) {
         CreateTopicRequest request = CreateTopicRequest.newBuilder()
@@ -82,64 +81,64 @@ public final class BalsaAdmin implements AutoCloseable {
                 .putAllConfigs(topic.configs())
                 .build();
         try {
-            return Answers.topic(
-                    calls.call(TopicServiceGrpc.getCreateTopicMethod(), request).answer());
-        } catch (BrokerCalls.Refused refused) {
-            if (refused.isAmbiguous() && refused.failure().reason() == Reason.REASON_TOPIC_EXISTS) {
+            return ResponseMapper.topic(
+                    calls.call(TopicServiceGrpc.getCreateTopicMethod(), request).response());
+        } catch (BrokerCalls.RejectedException rejected) {
+            if (rejected.isAmbiguous() && rejected.failure().reason() == Reason.REASON_TOPIC_EXISTS) {
                 TopicDescription existing = describeTopic(topic.name());
-                if (isAsAsked(topic, existing)) {
+                if (matches(topic, existing)) {
                     return existing;
                 }
             }
-            throw refused.toException();
+            throw rejected.toException();
         }
     }
 
-    /** Values are compared by their options' names only: brokers keep them in a form of their own. */
-    private static boolean isAsAsked(NewTopic asked, TopicDescription existing) {
-        return asked.configs().keySet().equals(existing.configs().keySet())
-                && (asked.partitions() == 0
-                        || asked.partitions() == existing.partitions().size())
-                && (asked.replicationFactor() == 0 || asked.replicationFactor() == existing.replicationFactor());
+    /** Compares only config keys, because brokers normalize the values. */
+    private static boolean matches(NewTopic requested, TopicDescription existing) {
+        return requested.configs().keySet().equals(existing.configs().keySet())
+                && (requested.partitions() == 0
+                        || requested.partitions() == existing.partitions().size())
+                && (requested.replicationFactor() == 0
+                        || requested.replicationFactor() == existing.replicationFactor());
     }
 
-    /** All topics, ordered by name. */
+    /** Returns all topics, ordered by name. */
     public List<TopicListing> listTopics() {
         List<TopicListing> topics = new ArrayList<>();
         String page = "";
         for (int pages = 0; pages < MAX_PAGES; pages++) {
-            ListTopicsResponse answer = ask(
+            ListTopicsResponse response = call(
                     TopicServiceGrpc.getListTopicsMethod(),
                     ListTopicsRequest.newBuilder().setPageToken(page).build());
-            answer.getTopicsList()
+            response.getTopicsList()
                     .forEach(topic -> topics.add(new TopicListing(
                             topic.getName(), topic.getTopicId(), topic.getPartitions(), topic.getReplicationFactor())));
-            page = answer.getNextPageToken();
+            page = response.getNextPageToken();
             if (page.isEmpty()) {
                 return topics;
             }
         }
-        throw new BalsaException("INTERNAL", "the list of topics does not end", false, true, null);
+        throw new BalsaException("INTERNAL", "topic listing exceeded the page limit", false, true, null);
     }
 
     public TopicDescription describeTopic(String name) {
-        GetTopicResponse answer = ask(
+        GetTopicResponse response = call(
                 TopicServiceGrpc.getGetTopicMethod(),
                 GetTopicRequest.newBuilder().setName(name).build());
-        return Answers.topic(answer);
+        return ResponseMapper.topic(response);
     }
 
     /**
-     * Sets options of a topic or gives them back to their defaults; all of it or nothing. The partitions' leaders follow a moment
-     * later.
+     * Atomically sets or resets topic configs. Partition leaders apply the change asynchronously.
      *
-     * @param set options and their new values
-     * @param reset keys of options that go back to their defaults
-     * @return the topic after the change
-     * @throws BalsaException with reason {@code INVALID_CONFIG} for an unknown option or a value out of range
+     * @param set keys and their new values
+     * @param reset keys to restore to their defaults
+     * @return the updated topic
+     * @throws BalsaException with reason {@code INVALID_CONFIG} for an unknown key or a value out of range
      */
     public TopicDescription alterTopic(String name, Map<String, String> set, Collection<String> reset) {
-        ask(
+        call(
                 TopicServiceGrpc.getAlterTopicMethod(),
                 AlterTopicRequest.newBuilder()
                         .setName(name)
@@ -155,15 +154,16 @@ public final class BalsaAdmin implements AutoCloseable {
             calls.call(
                     TopicServiceGrpc.getDeleteTopicMethod(),
                     DeleteTopicRequest.newBuilder().setName(name).build());
-        } catch (BrokerCalls.Refused refused) {
-            boolean isGone = refused.isAmbiguous() && refused.failure().reason() == Reason.REASON_UNKNOWN_TOPIC;
-            if (!isGone) {
-                throw refused.toException();
+        } catch (BrokerCalls.RejectedException rejected) {
+            boolean alreadyDeleted =
+                    rejected.isAmbiguous() && rejected.failure().reason() == Reason.REASON_UNKNOWN_TOPIC;
+            if (!alreadyDeleted) {
+                throw rejected.toException();
             }
         }
     }
 
-    /** @param total how many partitions the topic shall have; more than it has */
+    /** @param total the new partition count; must exceed the current one */
     public TopicDescription addPartitions(String name, int total) {
         AddPartitionsRequest request = AddPartitionsRequest.newBuilder()
                 .setName(name)
@@ -172,100 +172,100 @@ public final class BalsaAdmin implements AutoCloseable {
         try {
             calls.call(TopicServiceGrpc.getAddPartitionsMethod(), request);
             return describeTopic(name);
-        } catch (BrokerCalls.Refused refused) {
-            if (refused.isAmbiguous() && refused.failure().reason() == Reason.REASON_INVALID_PARTITIONS) {
+        } catch (BrokerCalls.RejectedException rejected) {
+            if (rejected.isAmbiguous() && rejected.failure().reason() == Reason.REASON_INVALID_PARTITIONS) {
                 TopicDescription existing = describeTopic(name);
                 if (existing.partitions().size() == total) {
                     return existing;
                 }
             }
-            throw refused.toException();
+            throw rejected.toException();
         }
     }
 
     /**
-     * Hands leadership of a partition to another of its voters. Producers and consumers notice a short pause, no error.
+     * Transfers leadership of a partition to another voter. Clients see a short delay but no error.
      *
-     * @param toBroker empty for the voter that is furthest
-     * @return the term that has begun
+     * @param toBroker empty to pick the most up-to-date voter
+     * @return the new leader epoch
      */
     public int transferLeadership(TopicPartition partition, OptionalInt toBroker) {
         TransferLeadershipRequest.Builder request =
-                TransferLeadershipRequest.newBuilder().setTarget(wire(partition));
+                TransferLeadershipRequest.newBuilder().setTarget(toProto(partition));
         toBroker.ifPresent(request::setToBroker);
-        return ask(PartitionServiceGrpc.getTransferLeadershipMethod(), request.build())
+        return call(PartitionServiceGrpc.getTransferLeadershipMethod(), request.build())
                 .getLeaderEpoch();
     }
 
     /**
-     * Begins to move a partition's replicas; returns when that is decided. Records stay readable and writable meanwhile. When
-     * {@link PartitionDescription#targetReplicas} is empty again, the move is done. Another call replaces an unfinished move.
+     * Starts a reassignment, replacing any in progress, and returns once it is recorded. The partition stays available.
+     * The reassignment is complete when {@link PartitionDescription#targetReplicas} is empty.
      *
      * @param replicas broker ids, the preferred leader first
      */
     public PartitionDescription reassignPartition(TopicPartition partition, List<Integer> replicas) {
         ReassignPartitionRequest request = ReassignPartitionRequest.newBuilder()
-                .setTarget(wire(partition))
+                .setTarget(toProto(partition))
                 .addAllReplicas(replicas)
                 .build();
-        return Answers.partition(
-                ask(PartitionServiceGrpc.getReassignPartitionMethod(), request).getPartition());
+        return ResponseMapper.partition(
+                call(PartitionServiceGrpc.getReassignPartitionMethod(), request).getPartition());
     }
 
     /**
-     * Gives up all records before an offset, on all replicas and for good; returns when no read gets them any more.
+     * Permanently deletes all records before an offset on all replicas. Returns once they are no longer readable.
      *
-     * @param beforeOffset the first offset to keep; at or below the oldest one it changes nothing. -1 for the end of the
-     *     partition at the time of this call
-     * @return the oldest offset that is left
+     * @param beforeOffset the first offset to keep, or -1 for the current end offset; a no-op at or below the log start
+     *     offset
+     * @return the new log start offset
      * @throws BalsaException with reason {@code OFFSET_OUT_OF_RANGE} for an offset beyond the end
      */
     public long deleteRecords(TopicPartition partition, long beforeOffset) {
-        // Asked for here, once: a call that is tried again must not take what has been written in between.
+        // Resolve the end offset once, so that a retry does not delete records written in the meantime.
         long first = beforeOffset == -1 ? listOffset(partition, new OffsetSpec.Latest()) : beforeOffset;
         DeleteRecordsRequest request = DeleteRecordsRequest.newBuilder()
-                .setTarget(wire(partition))
+                .setTarget(toProto(partition))
                 .setBeforeOffset(first)
                 .build();
-        return ask(PartitionServiceGrpc.getDeleteRecordsMethod(), request).getLogStartOffset();
+        return call(PartitionServiceGrpc.getDeleteRecordsMethod(), request).getLogStartOffset();
     }
 
     /**
-     * Finds an offset of a partition.
+     * Looks up an offset of a partition.
      *
-     * @return -1 if no record is as young as was asked for
+     * @return -1 if no record has a timestamp at or after the requested one
      */
     public long listOffset(TopicPartition partition, OffsetSpec spec) {
         ListOffsetsRequest request = ListOffsetsRequest.newBuilder()
-                .addPartitions(question(spec).setTarget(wire(partition)))
+                .addPartitions(query(spec).setTarget(toProto(partition)))
                 .build();
         try {
             return calls.call(FetchServiceGrpc.getListOffsetsMethod(), request, BalsaAdmin::failure)
-                    .answer()
+                    .response()
                     .getOffsets(0)
                     .getOffset();
-        } catch (BrokerCalls.Refused refused) {
-            throw refused.toException();
+        } catch (BrokerCalls.RejectedException rejected) {
+            throw rejected.toException();
         }
     }
 
-    private static ListOffsetsPartition.Builder question(OffsetSpec spec) {
-        ListOffsetsPartition.Builder question = ListOffsetsPartition.newBuilder();
+    private static ListOffsetsPartition.Builder query(OffsetSpec spec) {
+        ListOffsetsPartition.Builder query = ListOffsetsPartition.newBuilder();
         if (spec instanceof OffsetSpec.Timestamp timestamp) {
-            return question.setTimestampMs(timestamp.timestampMs());
+            return query.setTimestampMs(timestamp.timestampMs());
         }
-        return spec instanceof OffsetSpec.Earliest ? question.setEarliest(true) : question.setLatest(true);
+        return spec instanceof OffsetSpec.Earliest ? query.setEarliest(true) : query.setLatest(true);
     }
 
-    private static @Nullable BrokerFailure failure(ListOffsetsResponse answer) {
-        if (answer.getOffsetsCount() != 1) {
-            return BrokerFailure.ofClient(Status.Code.INTERNAL, "the broker's answer has no outcome");
+    private static @Nullable BrokerFailure failure(ListOffsetsResponse response) {
+        if (response.getOffsetsCount() != 1) {
+            return BrokerFailure.ofClient(Status.Code.INTERNAL, "the broker's response contains no result");
         }
-        ListedOffset listed = answer.getOffsets(0);
+        ListedOffset listed = response.getOffsets(0);
         return listed.hasError() ? BrokerFailure.of(listed.getError()) : null;
     }
 
-    private static dev.balsa.proto.v1.TopicPartition wire(TopicPartition partition) {
+    private static dev.balsa.proto.v1.TopicPartition toProto(TopicPartition partition) {
         return dev.balsa.proto.v1.TopicPartition.newBuilder()
                 .setTopic(partition.topic())
                 .setPartition(partition.partition())
@@ -281,22 +281,23 @@ public final class BalsaAdmin implements AutoCloseable {
         calls.preferResponsiveBroker();
         DescribeReplicationRequest request =
                 DescribeReplicationRequest.newBuilder().setTopic(topic).build();
-        return ask(ClusterServiceGrpc.getDescribeReplicationMethod(), request).getPartitionsList().stream()
-                .map(Answers::replication)
+        return call(ClusterServiceGrpc.getDescribeReplicationMethod(), request).getPartitionsList().stream()
+                .map(ResponseMapper::replication)
                 .toList();
     }
 
     /** Checks the health of the cluster. Needs no controller quorum; takes up to three seconds if a broker is unresponsive. */
     public ClusterDescription describeCluster() {
         calls.preferResponsiveBroker();
-        ClusterDescription cluster =
-                Answers.cluster(ask(ClusterServiceGrpc.getGetClusterMethod(), GetClusterRequest.getDefaultInstance()));
-        calls.learn(cluster.brokers().stream().map(BrokerDescription::endpoint).toList());
+        ClusterDescription cluster = ResponseMapper.cluster(
+                call(ClusterServiceGrpc.getGetClusterMethod(), GetClusterRequest.getDefaultInstance()));
+        calls.addEndpoints(
+                cluster.brokers().stream().map(BrokerDescription::endpoint).toList());
         return cluster;
     }
 
     /**
-     * The replicas on one broker.
+     * Lists the replicas hosted by one broker.
      *
      * @param endpoint the broker's host:port
      * @param topic empty for all topics
@@ -309,12 +310,12 @@ public final class BalsaAdmin implements AutoCloseable {
                         ListReplicasRequest.newBuilder().setTopic(topic).build())
                 .getReplicasList()
                 .stream()
-                .map(Answers::replica)
+                .map(ResponseMapper::replica)
                 .toList();
     }
 
     /**
-     * The data directories of one broker, the one with the metadata group first.
+     * Lists one broker's data directories, starting with the one that holds the metadata log.
      *
      * @param endpoint the broker's host:port
      */
@@ -326,11 +327,11 @@ public final class BalsaAdmin implements AutoCloseable {
                         ListDataDirectoriesRequest.getDefaultInstance())
                 .getDirectoriesList()
                 .stream()
-                .map(Answers::directory)
+                .map(ResponseMapper::directory)
                 .toList();
     }
 
-    /** Consumer groups and their committed offsets; usable as long as this is open. */
+    /** Consumer group administration; usable until this client is closed. */
     public GroupAdmin groups() {
         return new GroupAdmin(calls);
     }
@@ -340,15 +341,15 @@ public final class BalsaAdmin implements AutoCloseable {
         return new MaintenanceAdmin(calls);
     }
 
-    private <Q, R> R ask(MethodDescriptor<Q, R> method, Q request) {
+    private <Q, R> R call(MethodDescriptor<Q, R> method, Q request) {
         try {
-            return calls.call(method, request).answer();
-        } catch (BrokerCalls.Refused refused) {
-            throw refused.toException();
+            return calls.call(method, request).response();
+        } catch (BrokerCalls.RejectedException rejected) {
+            throw rejected.toException();
         }
     }
 
-    /** Ends all calls and connections. */
+    /** Cancels all calls and closes all connections. */
     @Override
     public void close() {
         calls.close();

@@ -33,7 +33,7 @@ import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** Blocking calls to whichever broker answers: brokers forward what another one has to do. */
+/** Blocking RPCs with retry and failover. Any broker can serve a request, forwarding it if necessary. */
 final class BrokerCalls implements AutoCloseable {
     private static final int MAX_BROKERS = 1000;
     private static final long PROBE_GRACE_MS = 200;
@@ -47,7 +47,7 @@ final class BrokerCalls implements AutoCloseable {
 
     BrokerCalls(OptionValues options, ChannelFactory factory, RandomGenerator random) {
         this.channels = new BrokerChannels(factory);
-        this.endpoints = new LinkedHashSet<>(options.texts(AdminOptions.BOOTSTRAP_SERVERS));
+        this.endpoints = new LinkedHashSet<>(options.list(AdminOptions.BOOTSTRAP_SERVERS));
         this.backoff = new Backoff(
                 options.longValue(AdminOptions.RETRY_BACKOFF_MS),
                 options.longValue(AdminOptions.RETRY_BACKOFF_MAX_MS),
@@ -57,20 +57,20 @@ final class BrokerCalls implements AutoCloseable {
     }
 
     /**
-     * What a call came to.
+     * A successful result.
      *
-     * @param ambiguous an earlier try ended without an answer, so it may have been carried out
+     * @param ambiguous whether an earlier attempt may also have taken effect
      */
-    record Outcome<R>(R answer, boolean ambiguous) {}
+    record Outcome<R>(R response, boolean ambiguous) {}
 
-    /** A refusal that no retry would change, with what is known of earlier tries. */
-    static final class Refused extends RuntimeException {
+    /** A non-retriable error. It is ambiguous if an earlier attempt may have taken effect. */
+    static final class RejectedException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
         private final transient BrokerFailure failure;
         private final boolean ambiguous;
 
-        Refused(BrokerFailure failure, boolean ambiguous) {
+        RejectedException(BrokerFailure failure, boolean ambiguous) {
             super(failure.message(), null, false, false);
             this.failure = failure;
             this.ambiguous = ambiguous;
@@ -90,58 +90,61 @@ final class BrokerCalls implements AutoCloseable {
     }
 
     /**
-     * Calls one broker after the other until one answers.
+     * Tries the brokers in turn until one responds.
      *
-     * @throws Refused if a broker gave an answer that more tries would not change
-     * @throws BalsaException if none did in time; it names the last failure
+     * @throws RejectedException on a non-retriable error
+     * @throws BalsaException on timeout, with the last failure
      */
     <Q, R> Outcome<R> call(MethodDescriptor<Q, R> method, Q request) {
-        return call(method, request, answer -> null);
+        return call(method, request, response -> null);
     }
 
-    /** @param failureIn the failure that an answer says, for calls whose answers say it; null if it says none */
-    <Q, R> Outcome<R> call(MethodDescriptor<Q, R> method, Q request, Function<R, @Nullable BrokerFailure> failureIn) {
+    /** @param extractError returns the error embedded in a response, or null */
+    <Q, R> Outcome<R> call(
+            MethodDescriptor<Q, R> method, Q request, Function<R, @Nullable BrokerFailure> extractError) {
         long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(callTimeoutMs);
         boolean ambiguous = false;
         for (int round = 1; ; round++) {
             BrokerFailure last = BrokerFailure.ofClient(Status.Code.UNAVAILABLE, "no broker is known");
             for (String endpoint : snapshot()) {
                 try {
-                    R answer = once(endpoint, method, request, deadlineNanos);
-                    BrokerFailure said = failureIn.apply(answer);
-                    if (said == null) {
-                        return new Outcome<>(answer, ambiguous);
+                    R response = attempt(endpoint, method, request, deadlineNanos);
+                    BrokerFailure error = extractError.apply(response);
+                    if (error == null) {
+                        return new Outcome<>(response, ambiguous);
                     }
-                    throw new CallFailed(said, isDefinite(said));
-                } catch (CallFailed failed) {
+                    throw new AttemptFailedException(error, isDefinite(error));
+                } catch (AttemptFailedException failed) {
                     last = failed.failure;
-                    if (!mayRepeat(last)) {
-                        throw new Refused(last, ambiguous);
+                    if (!shouldRetry(last)) {
+                        throw new RejectedException(last, ambiguous);
                     }
                     ambiguous |= !failed.neverSent;
-                    askLast(endpoint);
+                    deprioritize(endpoint);
                 }
                 if (System.nanoTime() - deadlineNanos > 0) {
                     throw timedOut(last);
                 }
             }
-            pause(backoff.delayMs(round), deadlineNanos, last);
+            backOff(backoff.delayMs(round), deadlineNanos, last);
         }
     }
 
-    /** A topic that the controller does not know is not there; only producers and readers wait for brokers to hear of it. */
-    private static boolean mayRepeat(BrokerFailure failure) {
+    /**
+     * The controller is authoritative for unknown topics; only producers and consumers wait for metadata to propagate.
+     */
+    private static boolean shouldRetry(BrokerFailure failure) {
         return failure.isRetriable()
                 && failure.reason() != Reason.REASON_UNKNOWN_TOPIC
                 && failure.reason() != Reason.REASON_UNKNOWN_PARTITION;
     }
 
-    /** Calls this broker only, once. */
+    /** Calls one specific broker, without retries. */
     <Q, R> R callBroker(String endpoint, MethodDescriptor<Q, R> method, Q request) {
         long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(requestTimeoutMs);
         try {
-            return once(endpoint, method, request, deadlineNanos);
-        } catch (CallFailed failed) {
+            return attempt(endpoint, method, request, deadlineNanos);
+        } catch (AttemptFailedException failed) {
             throw failed.failure.toException(failed.neverSent);
         }
     }
@@ -164,7 +167,7 @@ final class BrokerCalls implements AutoCloseable {
         UnaryCalls calls = new UnaryCalls(channels, Runnable::run);
         for (String endpoint : candidates) {
             calls.start(endpoint, MetadataServiceGrpc.getGetMetadataMethod(), request, timeoutMs, outcome -> {
-                long version = outcome instanceof UnaryCalls.Outcome.Answer<GetMetadataResponse> response
+                long version = outcome instanceof UnaryCalls.Outcome.Success<GetMetadataResponse> response
                         ? response.value().getMetadataVersion()
                         : -1;
                 probes.add(new Probe(endpoint, version));
@@ -185,11 +188,11 @@ final class BrokerCalls implements AutoCloseable {
             throw new InterruptedClientException("interrupted while probing brokers", e);
         }
         candidates.sort(Comparator.comparingLong(endpoint -> -versions.getOrDefault(endpoint, -1L)));
-        candidates.forEach(this::askLast);
+        candidates.forEach(this::deprioritize);
     }
 
-    /** Remembers brokers, for when those named at first are gone. */
-    synchronized void learn(List<String> more) {
+    /** Adds discovered brokers as fallbacks for the bootstrap servers. */
+    synchronized void addEndpoints(List<String> more) {
         for (String endpoint : more) {
             if (endpoints.size() < MAX_BROKERS && !endpoint.isEmpty()) {
                 endpoints.add(endpoint);
@@ -197,8 +200,8 @@ final class BrokerCalls implements AutoCloseable {
         }
     }
 
-    /** A broker that failed is asked after the others from now on: it may be frozen, and cost each call its timeout. */
-    private synchronized void askLast(String endpoint) {
+    /** Moves a broker to the end of the list, so that a frozen one does not cost every call a timeout. */
+    private synchronized void deprioritize(String endpoint) {
         if (endpoints.remove(endpoint)) {
             endpoints.add(endpoint);
         }
@@ -208,12 +211,12 @@ final class BrokerCalls implements AutoCloseable {
         return new ArrayList<>(endpoints);
     }
 
-    private <Q, R> R once(String endpoint, MethodDescriptor<Q, R> method, Q request, long deadlineNanos)
-            throws CallFailed {
+    private <Q, R> R attempt(String endpoint, MethodDescriptor<Q, R> method, Q request, long deadlineNanos)
+            throws AttemptFailedException {
         ManagedChannel channel = channels.get(endpoint);
-        long restMs = TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime());
+        long remainingMs = TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime());
         CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(
-                Math.max(1, Math.min(requestTimeoutMs, restMs)), TimeUnit.MILLISECONDS);
+                Math.max(1, Math.min(requestTimeoutMs, remainingMs)), TimeUnit.MILLISECONDS);
         try {
             return ClientCalls.blockingUnaryCall(channel, method, options, request);
         } catch (StatusRuntimeException e) {
@@ -221,13 +224,13 @@ final class BrokerCalls implements AutoCloseable {
             if (failure.isConnectionLoss()) {
                 channels.discard(endpoint, channel);
             }
-            // A connection that could not be made carried nothing; grpc tells it by its cause only.
+            // Nothing was sent if the connect failed, which gRPC reveals only through the cause.
             boolean neverSent = isDefinite(failure) || e.getStatus().getCause() instanceof ConnectException;
-            throw new CallFailed(failure, neverSent);
+            throw new AttemptFailedException(failure, neverSent);
         }
     }
 
-    /** Whether a broker said that it has not carried the call out. */
+    /** Returns whether the error guarantees that the request had no effect. */
     private static boolean isDefinite(BrokerFailure failure) {
         return switch (failure.reason()) {
             case REASON_UNSPECIFIED, UNRECOGNIZED, REASON_COMMIT_TIMEOUT, REASON_LEADERSHIP_LOST, REASON_INTERNAL ->
@@ -278,19 +281,19 @@ final class BrokerCalls implements AutoCloseable {
         };
     }
 
-    private void pause(long delayMs, long deadlineNanos, BrokerFailure last) {
-        long restMs = TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime());
-        if (restMs <= delayMs) {
+    private void backOff(long delayMs, long deadlineNanos, BrokerFailure last) {
+        long remainingMs = TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime());
+        if (remainingMs <= delayMs) {
             throw timedOut(last);
         }
         try {
             awaitClose(TimeUnit.MILLISECONDS.toNanos(delayMs));
         } catch (InterruptedException e) {
-            throw new InterruptedClientException("interrupted while waiting to try again", e);
+            throw new InterruptedClientException("interrupted during retry backoff", e);
         }
     }
 
-    /** A pause that ends at once when the client is closed; the next try then says so. */
+    /** Sleeps, waking early if the client is closed; the next attempt then fails. */
     private synchronized void awaitClose(long nanos) throws InterruptedException {
         long deadlineNanos = System.nanoTime() + nanos;
         for (long rest = nanos; !closed && rest > 0; rest = deadlineNanos - System.nanoTime()) {
@@ -302,7 +305,7 @@ final class BrokerCalls implements AutoCloseable {
         return last.isTransport()
                 ? new BalsaException(
                         "UNREACHABLE",
-                        "no broker of " + String.join(",", snapshot()) + " answered within " + callTimeoutMs + " ms: "
+                        "no broker of " + String.join(",", snapshot()) + " responded within " + callTimeoutMs + " ms: "
                                 + last.message(),
                         true,
                         false,
@@ -317,13 +320,13 @@ final class BrokerCalls implements AutoCloseable {
         channels.close();
     }
 
-    private static final class CallFailed extends Exception {
+    private static final class AttemptFailedException extends Exception {
         private static final long serialVersionUID = 1L;
 
         private final transient BrokerFailure failure;
         private final boolean neverSent;
 
-        CallFailed(BrokerFailure failure, boolean neverSent) {
+        AttemptFailedException(BrokerFailure failure, boolean neverSent) {
             super(failure.message(), null, false, false);
             this.failure = failure;
             this.neverSent = neverSent;

@@ -1,17 +1,17 @@
 package dev.balsa.client.admin;
 
 /**
- * A registered broker, as a health check found it.
+ * A registered broker as seen by a health check.
  *
  * @param endpoint host:port for clients
- * @param incarnation of its data directory
- * @param controllerVoter it votes on metadata
- * @param lastContactMs since it was last heard from; -1 if unknown
- * @param leaders partitions it leads
- * @param replicas partitions it holds
- * @param disk what its disk takes, as it last said: OPEN, CONGESTED, READ_ONLY while it is full, FAILED; empty if unknown
- * @param damagedRanges on its disk that cannot be read and have not been repaired
- * @param repairedRanges with other brokers' bytes since it started
+ * @param incarnation identifies its data directory
+ * @param controllerVoter whether it is in the controller quorum
+ * @param lastContactMs milliseconds since the last contact; -1 if unknown
+ * @param leaders number of partitions it leads
+ * @param replicas number of replicas it hosts
+ * @param disk last reported state: OPEN, CONGESTED, READ_ONLY (full) or FAILED; empty if unknown
+ * @param damagedRanges corrupt ranges awaiting repair
+ * @param repairedRanges ranges repaired from peers since startup
  */
 public record BrokerDescription(
         int id,

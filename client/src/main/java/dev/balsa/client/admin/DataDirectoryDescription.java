@@ -1,20 +1,20 @@
 package dev.balsa.client.admin;
 
 /**
- * A data directory of a broker, as it says itself. Counters count from the broker's start.
+ * The status of a data directory, reported by its broker. Counters reset when the broker restarts.
  *
- * @param state what it takes: OPEN, CONGESTED, READ_ONLY while it is full, FAILED
- * @param replicas that stand in it
- * @param damagedRanges that cannot be read and have not been repaired
- * @param syncs of its journal
- * @param syncMicros how long one takes, smoothed
- * @param journalBytes written to the journal, padding included
- * @param journalBodyBytes of that the records themselves
- * @param journalFill share of the journal's bound that holds what is still needed, 0 to 1
- * @param checkpoints completed
- * @param scrubbedBytes of segments that were read again in search of damage
- * @param scrubPasses how often all segments have been
- * @param tornWriteCut whether the last write before the broker stopped was torn, and cut off when it started
+ * @param state OPEN, CONGESTED, READ_ONLY (full) or FAILED
+ * @param replicas number of replicas stored in it
+ * @param damagedRanges corrupt ranges awaiting repair
+ * @param syncs number of journal fsyncs
+ * @param syncMicros smoothed fsync latency
+ * @param journalBytes bytes written to the journal, including padding
+ * @param journalBodyBytes the part of those bytes taken by journal records
+ * @param journalFill fraction of the journal's capacity in use, 0 to 1
+ * @param checkpoints number of completed checkpoints
+ * @param scrubbedBytes segment bytes verified by the scrubber
+ * @param scrubPasses completed passes over all segments
+ * @param tornWriteCut whether recovery truncated a torn write at startup
  */
 public record DataDirectoryDescription(
         String path,

@@ -22,7 +22,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Lists, describes and changes consumer groups; calls block and fail as {@link BalsaAdmin}'s do. Safe for several threads. */
+/** Administers consumer groups. Calls block, retry and fail like those of {@link BalsaAdmin}. Thread-safe. */
 public final class GroupAdmin {
     private static final int MAX_PAGES = 10_000;
 
@@ -33,38 +33,37 @@ public final class GroupAdmin {
     }
 
     /**
-     * All groups, ordered by name.
+     * Returns all groups, ordered by name.
      *
-     * @throws BalsaException {@code NO_LEADER} if some coordinator cannot be asked, rather than leaving its groups out
+     * @throws BalsaException {@code NO_LEADER} if a coordinator is unreachable; the list is never partial
      */
     public List<GroupListing> list() {
         List<GroupListing> groups = new ArrayList<>();
         String page = "";
         for (int pages = 0; pages < MAX_PAGES; pages++) {
-            ListGroupsResponse answer = ask(
+            ListGroupsResponse response = call(
                     GroupServiceGrpc.getListGroupsMethod(),
                     ListGroupsRequest.newBuilder().setPageToken(page).build());
-            if (answer.getUnreachablePartitionsCount() > 0) {
+            if (response.getUnreachablePartitionsCount() > 0) {
                 throw new BalsaException(
                         "NO_LEADER",
-                        answer.getUnreachablePartitionsCount()
-                                + " coordinators cannot be asked at the moment; try again shortly",
+                        response.getUnreachablePartitionsCount() + " coordinators are unreachable; try again shortly",
                         true,
                         true,
                         null);
             }
-            answer.getGroupsList().forEach(group -> groups.add(GroupAnswers.listing(group)));
-            page = answer.getNextPageToken();
+            response.getGroupsList().forEach(group -> groups.add(GroupResponseMapper.listing(group)));
+            page = response.getNextPageToken();
             if (page.isEmpty()) {
                 return groups;
             }
         }
-        throw new BalsaException("INTERNAL", "the list of groups does not end", false, true, null);
+        throw new BalsaException("INTERNAL", "group listing exceeded the page limit", false, true, null);
     }
 
-    /** @param withHistory also the last rebalances and their causes */
+    /** @param withHistory whether to include recent rebalances and their causes */
     public GroupDescription describe(String group, boolean withHistory) {
-        return GroupAnswers.description(ask(
+        return GroupResponseMapper.description(call(
                 GroupServiceGrpc.getDescribeGroupMethod(),
                 DescribeGroupRequest.newBuilder()
                         .setGroup(group)
@@ -72,9 +71,9 @@ public final class GroupAdmin {
                         .build()));
     }
 
-    /** @param topics empty for everything the group has committed or is assigned */
+    /** @param topics empty for all partitions that are assigned or have a committed offset */
     public GroupLag lag(String group, Collection<String> topics) {
-        return GroupAnswers.lag(ask(
+        return GroupResponseMapper.lag(call(
                 GroupServiceGrpc.getGetGroupLagMethod(),
                 GetGroupLagRequest.newBuilder()
                         .setGroup(group)
@@ -82,25 +81,25 @@ public final class GroupAdmin {
                         .build()));
     }
 
-    /** What the group has committed; nothing for a group that does not exist. */
+    /** Returns the group's committed offsets; empty if the group does not exist. */
     public Map<TopicPartition, Long> committed(String group) {
         Map<TopicPartition, Long> committed = new LinkedHashMap<>();
-        for (FetchedOffset offset : ask(
+        for (FetchedOffset offset : call(
                         OffsetServiceGrpc.getFetchOffsetsMethod(),
                         FetchOffsetsRequest.newBuilder().setGroup(group).build())
                 .getOffsetsList()) {
             if (offset.hasOffset()) {
-                committed.put(GroupAnswers.partition(offset.getTarget()), offset.getOffset());
+                committed.put(GroupResponseMapper.partition(offset.getTarget()), offset.getOffset());
             }
         }
         return committed;
     }
 
     /**
-     * Sets committed offsets of a group without members, all partitions together. A group that does not exist begins with them.
+     * Atomically resets the committed offsets of an empty group, creating the group if necessary.
      *
-     * @param topics all partitions of these; empty together with {@code partitions}: everything the group has committed
-     * @param dryRun only tell what would be done; allowed while the group has members
+     * @param topics topics to reset entirely; if this and {@code partitions} are empty, all committed offsets are reset
+     * @param dryRun only compute the changes; allowed while the group has members
      * @throws BalsaException {@code GROUP_NOT_EMPTY}
      */
     public List<OffsetChange> resetOffsets(
@@ -113,7 +112,7 @@ public final class GroupAdmin {
                 .setGroup(group)
                 .addAllTopics(topics)
                 .setValidateOnly(dryRun);
-        partitions.forEach(partition -> request.addPartitions(wire(partition)));
+        partitions.forEach(partition -> request.addPartitions(toProto(partition)));
         if (target instanceof OffsetTarget.Earliest) {
             request.setEarliest(true);
         } else if (target instanceof OffsetTarget.Latest) {
@@ -129,29 +128,29 @@ public final class GroupAdmin {
         } else {
             request.setCurrent(true);
         }
-        return ask(OffsetServiceGrpc.getResetOffsetsMethod(), request.build()).getOffsetsList().stream()
-                .map(GroupAnswers::change)
+        return call(OffsetServiceGrpc.getResetOffsetsMethod(), request.build()).getOffsetsList().stream()
+                .map(GroupResponseMapper::change)
                 .toList();
     }
 
     /**
-     * Forgets committed offsets.
+     * Deletes committed offsets.
      *
-     * @return partitions that were left, with the reason
+     * @return an error message for each partition whose offset was not deleted
      */
     public Map<TopicPartition, String> deleteOffsets(String group, Collection<TopicPartition> partitions) {
         DeleteOffsetsRequest.Builder request = DeleteOffsetsRequest.newBuilder().setGroup(group);
-        partitions.forEach(partition -> request.addPartitions(wire(partition)));
-        Map<TopicPartition, String> left = new LinkedHashMap<>();
-        for (DeletedOffset offset :
-                ask(OffsetServiceGrpc.getDeleteOffsetsMethod(), request.build()).getOffsetsList()) {
+        partitions.forEach(partition -> request.addPartitions(toProto(partition)));
+        Map<TopicPartition, String> errors = new LinkedHashMap<>();
+        for (DeletedOffset offset : call(OffsetServiceGrpc.getDeleteOffsetsMethod(), request.build())
+                .getOffsetsList()) {
             if (offset.hasError()) {
-                left.put(
-                        GroupAnswers.partition(offset.getTarget()),
+                errors.put(
+                        GroupResponseMapper.partition(offset.getTarget()),
                         offset.getError().getMessage());
             }
         }
-        return left;
+        return errors;
     }
 
     /**
@@ -164,26 +163,27 @@ public final class GroupAdmin {
             calls.call(
                     GroupServiceGrpc.getDeleteGroupMethod(),
                     DeleteGroupRequest.newBuilder().setGroup(group).build());
-        } catch (BrokerCalls.Refused refused) {
-            boolean isGone = refused.isAmbiguous() && refused.failure().reason() == Reason.REASON_UNKNOWN_GROUP;
-            if (!isGone) {
-                throw refused.toException();
+        } catch (BrokerCalls.RejectedException rejected) {
+            boolean alreadyDeleted =
+                    rejected.isAmbiguous() && rejected.failure().reason() == Reason.REASON_UNKNOWN_GROUP;
+            if (!alreadyDeleted) {
+                throw rejected.toException();
             }
         }
     }
 
-    private static dev.balsa.proto.v1.TopicPartition wire(TopicPartition partition) {
+    private static dev.balsa.proto.v1.TopicPartition toProto(TopicPartition partition) {
         return dev.balsa.proto.v1.TopicPartition.newBuilder()
                 .setTopic(partition.topic())
                 .setPartition(partition.partition())
                 .build();
     }
 
-    private <Q, R> R ask(MethodDescriptor<Q, R> method, Q request) {
+    private <Q, R> R call(MethodDescriptor<Q, R> method, Q request) {
         try {
-            return calls.call(method, request).answer();
-        } catch (BrokerCalls.Refused refused) {
-            throw refused.toException();
+            return calls.call(method, request).response();
+        } catch (BrokerCalls.RejectedException rejected) {
+            throw rejected.toException();
         }
     }
 }

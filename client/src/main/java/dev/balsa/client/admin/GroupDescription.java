@@ -8,10 +8,10 @@ import java.util.OptionalLong;
  * A consumer group.
  *
  * @param state {@code EMPTY}, {@code RECONCILING} or {@code STABLE}
- * @param epoch grows with every change in the group
- * @param coordinator broker id, -1 if none is known
+ * @param epoch increases with every change to the group
+ * @param coordinator broker id, -1 if unknown
  * @param members ordered by member id
- * @param history the last rebalances, newest first; empty unless asked for
+ * @param history recent rebalances, newest first; empty unless requested
  */
 public record GroupDescription(
         String name,
@@ -27,15 +27,15 @@ public record GroupDescription(
     }
 
     /**
-     * One member.
+     * A group member.
      *
      * @param instanceId empty for dynamic members
-     * @param topics subscribed by name
-     * @param topicPattern empty for none
-     * @param revoking told to give up, not confirmed yet
-     * @param awaited to be given once others have given them up
-     * @param away a static member that left for a while
-     * @param lastHeartbeatMs milliseconds since the coordinator last heard of it
+     * @param topics topics subscribed to by name
+     * @param topicPattern empty if there is none
+     * @param revoking partitions whose revocation the member has not yet acknowledged
+     * @param awaited partitions it will receive once their owners release them
+     * @param away whether this static member has left temporarily
+     * @param lastHeartbeatMs milliseconds since its last heartbeat
      */
     public record Member(
             String memberId,
@@ -59,12 +59,12 @@ public record GroupDescription(
     }
 
     /**
-     * One rebalance.
+     * A rebalance.
      *
-     * @param startedAtMs milliseconds since 1970 by the coordinator's clock
-     * @param completedAtMs empty while it goes on, or if the next one came first
-     * @param moreEvents reasons beside those listed
-     * @param movedPartitions partitions that got another owner
+     * @param startedAtMs epoch milliseconds on the coordinator's clock
+     * @param completedAtMs empty if in progress or superseded
+     * @param moreEvents number of events omitted from {@code events}
+     * @param movedPartitions number of partitions that changed owner
      */
     public record Rebalance(
             long epoch,
@@ -81,11 +81,11 @@ public record GroupDescription(
     }
 
     /**
-     * One reason for a rebalance.
+     * An event that triggered a rebalance.
      *
      * @param cause for example {@code MEMBER_JOINED} or {@code SESSION_EXPIRED}
      * @param memberId empty if no member caused it
-     * @param detail one sentence, or nothing
+     * @param detail an explanation; may be empty
      */
     public record Event(
             String cause, String memberId, String instanceId, String clientId, String clientHost, String detail) {}

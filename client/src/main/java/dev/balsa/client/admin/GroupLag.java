@@ -5,13 +5,13 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * How far a group is behind, at one instant, as the servers see it.
+ * A snapshot of a group's lag, computed by the brokers.
  *
- * @param asOfMs when, milliseconds since 1970
+ * @param asOfMs snapshot time in epoch milliseconds
  * @param partitions ordered by topic and partition
- * @param lagRecords over the partitions that have a committed offset and no problem
- * @param lagMs the greatest over the same
- * @param uncounted partitions that are left out of both
+ * @param lagRecords sum over the partitions that have a committed offset and no error
+ * @param lagMs maximum over the same partitions
+ * @param uncounted number of partitions excluded from both
  */
 public record GroupLag(
         String group, long asOfMs, List<Partition> partitions, long lagRecords, long lagMs, int uncounted) {
@@ -20,12 +20,12 @@ public record GroupLag(
     }
 
     /**
-     * One partition.
+     * The lag of one partition.
      *
-     * @param memberId empty if nobody reads it now
-     * @param committedOffset empty if nothing is committed: lag then counts from the oldest record
+     * @param memberId empty if unassigned
+     * @param committedOffset if empty, lag is measured from the log start offset
      * @param lagMs age of the oldest unread record, 0 if there is none
-     * @param problem why ends and lag are unknown, empty if they are known
+     * @param problem the error that prevented the measurement, or empty
      */
     public record Partition(
             TopicPartition partition,

@@ -1,7 +1,7 @@
 package dev.balsa.client.admin;
 
 /**
- * One line of a list of consumer groups.
+ * A summary of a consumer group.
  *
  * @param state {@code EMPTY}, {@code RECONCILING} or {@code STABLE}
  * @param coordinator broker id

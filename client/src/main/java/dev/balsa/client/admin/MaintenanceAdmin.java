@@ -77,8 +77,8 @@ public final class MaintenanceAdmin {
 
     private <Q, R> R call(MethodDescriptor<Q, R> method, Q request) {
         try {
-            return calls.call(method, request).answer();
-        } catch (BrokerCalls.Refused rejected) {
+            return calls.call(method, request).response();
+        } catch (BrokerCalls.RejectedException rejected) {
             throw rejected.toException();
         }
     }

@@ -4,10 +4,10 @@ import dev.balsa.client.TopicPartition;
 import java.util.OptionalLong;
 
 /**
- * What a reset does, or would do, to one partition.
+ * The result of an offset reset or dry run for one partition.
  *
- * @param oldOffset empty if nothing was committed
- * @param problem why nothing is set, empty if it is
+ * @param oldOffset empty if no offset was committed
+ * @param problem the error message; empty on success
  */
 public record OffsetChange(
         TopicPartition partition,

@@ -1,17 +1,17 @@
 package dev.balsa.client.admin;
 
-/** Which offset of a partition is asked for. */
+/** Selects the offset to look up in a partition. */
 public sealed interface OffsetSpec {
-    /** The oldest record that is left; where the next record goes if there is none. */
+    /** The log start offset. */
     record Earliest() implements OffsetSpec {}
 
-    /** Where the next record goes; every record acknowledged before the question lies below it. */
+    /** The end offset, which exceeds that of every record acknowledged before the request. */
     record Latest() implements OffsetSpec {}
 
     /**
-     * The beginning of the batch that holds the first record of at least this time.
+     * The base offset of the batch with the first record at or after a timestamp.
      *
-     * @param timestampMs milliseconds since 1970
+     * @param timestampMs epoch milliseconds
      */
     record Timestamp(long timestampMs) implements OffsetSpec {}
 }

@@ -3,25 +3,25 @@ package dev.balsa.client.admin;
 import java.time.Duration;
 import java.time.Instant;
 
-/** Where committed offsets are to be set. */
+/** The target of an offset reset. */
 public sealed interface OffsetTarget {
-    /** The oldest record. */
+    /** The log start offset. */
     record Earliest() implements OffsetTarget {}
 
-    /** The end. */
+    /** The end offset. */
     record Latest() implements OffsetTarget {}
 
     record Offset(long offset) implements OffsetTarget {}
 
-    /** The first record that is not older. */
+    /** The first record at or after the given time. */
     record At(Instant time) implements OffsetTarget {}
 
-    /** The first record that is not older than this. */
+    /** The first record no older than the given age. */
     record Ago(Duration age) implements OffsetTarget {}
 
-    /** Forward, or back if negative, from what is committed. */
+    /** The committed offset plus a delta, which may be negative. */
     record ShiftBy(long records) implements OffsetTarget {}
 
-    /** What is committed, brought within what is there. */
+    /** The committed offset, clamped to the log's range. */
     record Current() implements OffsetTarget {}
 }

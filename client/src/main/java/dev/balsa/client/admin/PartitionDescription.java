@@ -3,12 +3,12 @@ package dev.balsa.client.admin;
 import java.util.List;
 
 /**
- * One partition, as the broker that answered knows it.
+ * Partition metadata as known to the responding broker.
  *
- * @param leader broker id, -1 if none is known
+ * @param leader broker id, -1 if unknown
  * @param leaderEpoch the leader's Raft term
- * @param replicas broker ids in the order of placement
- * @param targetReplicas broker ids the replicas are being moved to; empty if they are not
+ * @param replicas broker ids in placement order
+ * @param targetReplicas the target assignment; empty unless a reassignment is in progress
  */
 public record PartitionDescription(
         int partition, int leader, int leaderEpoch, List<Integer> replicas, List<Integer> targetReplicas) {

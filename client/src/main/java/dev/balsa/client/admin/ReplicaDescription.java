@@ -3,10 +3,10 @@ package dev.balsa.client.admin;
 import dev.balsa.client.TopicPartition;
 
 /**
- * One replica, as its own broker sees it.
+ * The status of a replica, reported by its broker.
  *
  * @param role LEADER, FOLLOWER, CANDIDATE, PRE_CANDIDATE or HALTED
- * @param storedIndex entries up to here stand in segments
+ * @param storedIndex the highest index written to segments
  */
 public record ReplicaDescription(
         TopicPartition partition,

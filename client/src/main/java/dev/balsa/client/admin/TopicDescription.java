@@ -8,10 +8,10 @@ import java.util.TreeMap;
 /**
  * A topic and its partitions.
  *
- * @param configs options that are set
- * @param defaultConfigs options that are not set, with the values in force instead
- * @param topicId tells it from an earlier topic of the same name
- * @param warnings what its creator should know, empty otherwise
+ * @param topicId distinguishes it from deleted topics of the same name
+ * @param configs explicitly set options
+ * @param defaultConfigs effective values of all other options
+ * @param warnings warnings from topic creation; empty for other calls
  */
 public record TopicDescription(
         String name,

@@ -1,4 +1,4 @@
 package dev.balsa.client.admin;
 
-/** One line of a list of topics. */
+/** A summary of a topic. */
 public record TopicListing(String name, String topicId, int partitions, int replicationFactor) {}

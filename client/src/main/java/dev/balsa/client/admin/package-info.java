@@ -1,7 +1,4 @@
-/**
- * Topics, brokers and replicas: {@link dev.balsa.client.admin.BalsaAdmin} and the values it answers with. Nothing here
- * reads or writes records.
- */
+/** The admin client, {@link dev.balsa.client.admin.BalsaAdmin}, and its result types. */
 @NullMarked
 package dev.balsa.client.admin;
 

@@ -1,10 +1,10 @@
 package dev.balsa.client.codec;
 
 /**
- * How hard to try; each codec has its own scale, and snappy none.
+ * Compression levels per codec. Snappy has none.
  *
- * @param gzip -1 (the library's default) to 9
- * @param lz4 1 to 17; 9 is the fast compressor, anything else the thorough one
+ * @param gzip -1 (the library default) to 9
+ * @param lz4 1 to 17; 9 selects the fast compressor, any other value LZ4 HC
  * @param zstd -131072 to 22
  */
 public record CompressionLevels(int gzip, int lz4, int zstd) {

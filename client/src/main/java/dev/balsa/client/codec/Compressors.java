@@ -17,23 +17,23 @@ import net.jpountz.lz4.LZ4FrameOutputStream.FLG;
 import net.jpountz.xxhash.XXHashFactory;
 import org.xerial.snappy.SnappyOutputStream;
 
-/** Makes the compressor for a codec. */
+/** Creates the compressor for a codec. */
 public final class Compressors {
-    /** The level at which Kafka's clients, and so ours, use the fast lz4 compressor. */
+    /** Selects the fast LZ4 compressor, as in Kafka. */
     private static final int LZ4_FAST_LEVEL = 9;
 
     private static final int LZ4_UNKNOWN_SIZE = -1;
 
     private Compressors() {}
 
-    /** Empty for {@link CompressionType#NONE}. The compressor keeps no state and may be shared by threads. */
+    /** Returns a stateless, thread-safe compressor; empty for {@link CompressionType#NONE}. */
     public static Optional<PayloadCompressor> of(CompressionType type, CompressionLevels levels) {
         return switch (type) {
             case NONE -> Optional.empty();
-            case GZIP -> Optional.of(new Streaming(type, out -> new LevelledGzip(out, levels.gzip())));
-            case SNAPPY -> Optional.of(new Streaming(type, SnappyOutputStream::new));
-            case LZ4 -> Optional.of(new Streaming(type, out -> lz4(out, levels.lz4())));
-            case ZSTD -> Optional.of(new ZstdFrames(levels.zstd()));
+            case GZIP -> Optional.of(new StreamCompressor(type, out -> new LevelledGzip(out, levels.gzip())));
+            case SNAPPY -> Optional.of(new StreamCompressor(type, SnappyOutputStream::new));
+            case LZ4 -> Optional.of(new StreamCompressor(type, out -> lz4(out, levels.lz4())));
+            case ZSTD -> Optional.of(new ZstdCompressor(levels.zstd()));
         };
     }
 
@@ -50,15 +50,15 @@ public final class Compressors {
     }
 
     @FunctionalInterface
-    private interface Wrapping {
+    private interface StreamWrapper {
         OutputStream wrap(OutputStream out) throws IOException;
     }
 
-    private record Streaming(CompressionType type, Wrapping wrapping) implements PayloadCompressor {
+    private record StreamCompressor(CompressionType type, StreamWrapper wrapper) implements PayloadCompressor {
         @Override
         public void compress(byte[] bytes, int start, int lengthBytes, OutputStream out) throws IOException {
-            try (OutputStream packing = wrapping.wrap(out)) {
-                packing.write(bytes, start, lengthBytes);
+            try (OutputStream compressing = wrapper.wrap(out)) {
+                compressing.write(bytes, start, lengthBytes);
             }
         }
     }
@@ -70,11 +70,11 @@ public final class Compressors {
         }
     }
 
-    /** One frame that names its size, so that readers need to guess nothing. */
-    private static final class ZstdFrames implements PayloadCompressor {
+    /** Writes a single frame that includes the content size, so that readers can size their buffer. */
+    private static final class ZstdCompressor implements PayloadCompressor {
         private final int level;
 
-        ZstdFrames(int level) {
+        ZstdCompressor(int level) {
             this.level = level;
         }
 
@@ -85,14 +85,15 @@ public final class Compressors {
 
         @Override
         public void compress(byte[] bytes, int start, int lengthBytes, OutputStream out) throws IOException {
-            byte[] packed = new byte[Math.toIntExact(Zstd.compressBound(lengthBytes))];
-            int packedBytes;
-            // A context costs some hundred KiB outside the heap: not kept, as nobody would close it in time.
+            byte[] compressed = new byte[Math.toIntExact(Zstd.compressBound(lengthBytes))];
+            int compressedBytes;
+            // Not cached: a context holds hundreds of KiB of native memory, and compressors are never closed.
             try (ZstdCompressCtx context = new ZstdCompressCtx()) {
                 context.setLevel(level);
-                packedBytes = context.compressByteArray(packed, 0, packed.length, bytes, start, lengthBytes);
+                compressedBytes =
+                        context.compressByteArray(compressed, 0, compressed.length, bytes, start, lengthBytes);
             }
-            out.write(packed, 0, packedBytes);
+            out.write(compressed, 0, compressedBytes);
         }
     }
 }

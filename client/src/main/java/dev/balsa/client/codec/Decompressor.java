@@ -16,87 +16,89 @@ import net.jpountz.lz4.LZ4Factory;
 import net.jpountz.lz4.LZ4FrameInputStream;
 import net.jpountz.xxhash.XXHashFactory;
 
-/** Unpacks payloads of every codec within bounds. Keeps no state; may be shared. */
+/** Decompresses payloads of any codec with bounded output. Stateless and thread-safe. */
 public final class Decompressor implements PayloadDecompressor {
-    /** Packed bytes may grow this much where the result is larger than {@link #FREE_BYTES}. */
+    /** Maximum expansion ratio for output larger than {@link #MIN_LIMIT_BYTES}. */
     private static final int MAX_RATIO = 1024;
 
-    /** Any payload may unpack to this much: more than that cannot be in a batch that was sent unpacked either. */
-    private static final int FREE_BYTES = 8 << 20;
+    /** Output of this size is always allowed, since an uncompressed batch may be as large. */
+    private static final int MIN_LIMIT_BYTES = 8 << 20;
 
-    private static final int FIRST_GUESS_BYTES = 64 << 10;
+    private static final int INITIAL_BUFFER_BYTES = 64 << 10;
 
-    /** Most bytes that {@code packedBytes} may unpack to: a bomb of a few bytes must not cost a reader 64 MiB. */
-    public static int maxPayloadBytes(int packedBytes) {
-        long proportional = Math.max(FREE_BYTES, (long) packedBytes * MAX_RATIO);
+    /** Returns the output limit for a payload, so that a tiny decompression bomb cannot allocate 64 MiB. */
+    public static int maxPayloadBytes(int compressedBytes) {
+        long proportional = Math.max(MIN_LIMIT_BYTES, (long) compressedBytes * MAX_RATIO);
         return (int) Math.min(RecordBatch.MAX_PAYLOAD_BYTES, proportional);
     }
 
     @Override
     public ByteBuffer decompress(CompressionType type, ByteBuffer payload, int maxPayloadBytes)
             throws InvalidBatchException {
-        byte[] packed = new byte[payload.remaining()];
-        payload.get(payload.position(), packed);
-        int limitBytes = Math.min(maxPayloadBytes, maxPayloadBytes(packed.length));
+        byte[] compressed = new byte[payload.remaining()];
+        payload.get(payload.position(), compressed);
+        int limitBytes = Math.min(maxPayloadBytes, maxPayloadBytes(compressed.length));
         try {
             return switch (type) {
-                case NONE -> ByteBuffer.wrap(packed);
-                case GZIP -> drain(type, new GZIPInputStream(new ByteArrayInputStream(packed)), limitBytes);
-                case SNAPPY -> SnappyStream.decompress(packed, limitBytes);
-                case LZ4 -> drain(type, lz4(packed), limitBytes);
-                case ZSTD -> zstd(packed, limitBytes);
+                case NONE -> ByteBuffer.wrap(compressed);
+                case GZIP -> drain(type, new GZIPInputStream(new ByteArrayInputStream(compressed)), limitBytes);
+                case SNAPPY -> SnappyStream.decompress(compressed, limitBytes);
+                case LZ4 -> drain(type, lz4(compressed), limitBytes);
+                case ZSTD -> zstd(compressed, limitBytes);
             };
         } catch (IOException | RuntimeException e) {
-            // Libraries throw unchecked exceptions on some damaged inputs; here all of them mean the same.
-            throw new InvalidBatchException(Problem.COMPRESSION, "cannot unpack " + type.optionName() + ": " + e, e);
+            // Codec libraries throw unchecked exceptions for some corrupt input.
+            throw new InvalidBatchException(
+                    Problem.COMPRESSION, "cannot decompress " + type.optionName() + ": " + e, e);
         }
     }
 
-    private static InputStream lz4(byte[] packed) throws IOException {
+    private static InputStream lz4(byte[] compressed) throws IOException {
         return new LZ4FrameInputStream(
-                new ByteArrayInputStream(packed),
+                new ByteArrayInputStream(compressed),
                 LZ4Factory.fastestInstance().safeDecompressor(),
                 XXHashFactory.fastestInstance().hash32());
     }
 
-    private static ByteBuffer drain(CompressionType type, InputStream unpacking, int limitBytes)
+    private static ByteBuffer drain(CompressionType type, InputStream in, int limitBytes)
             throws IOException, InvalidBatchException {
-        try (unpacking) {
-            byte[] unpacked = unpacking.readNBytes(limitBytes);
-            if (unpacked.length == limitBytes && unpacking.read() >= 0) {
+        try (in) {
+            byte[] uncompressed = in.readNBytes(limitBytes);
+            if (uncompressed.length == limitBytes && in.read() >= 0) {
                 throw tooLarge(type, limitBytes);
             }
-            return ByteBuffer.wrap(unpacked);
+            return ByteBuffer.wrap(uncompressed);
         }
     }
 
-    /** The frame's claimed size is used as a first guess only as far as its packed size makes it likely. */
-    private static ByteBuffer zstd(byte[] packed, int limitBytes) throws InvalidBatchException {
-        long likelyBytes = Math.max(FIRST_GUESS_BYTES, packed.length * 64L);
-        long claimedBytes = Zstd.getFrameContentSize(packed);
+    /** Sizes the first buffer from the frame's declared content size, capped at a plausible multiple of the input. */
+    private static ByteBuffer zstd(byte[] compressed, int limitBytes) throws InvalidBatchException {
+        long likelyBytes = Math.max(INITIAL_BUFFER_BYTES, compressed.length * 64L);
+        long claimedBytes = Zstd.getFrameContentSize(compressed);
         long guessBytes =
-                claimedBytes > 0 ? Math.min(claimedBytes, likelyBytes) : Math.min(likelyBytes, packed.length * 8L);
-        int roomBytes = (int) Math.max(1, Math.min(limitBytes, guessBytes));
+                claimedBytes > 0 ? Math.min(claimedBytes, likelyBytes) : Math.min(likelyBytes, compressed.length * 8L);
+        int capacity = (int) Math.max(1, Math.min(limitBytes, guessBytes));
         while (true) {
-            byte[] unpacked = new byte[roomBytes];
+            byte[] uncompressed = new byte[capacity];
             try {
-                long sizeBytes = Zstd.decompressByteArray(unpacked, 0, roomBytes, packed, 0, packed.length);
-                return ByteBuffer.wrap(unpacked, 0, Math.toIntExact(sizeBytes));
+                long sizeBytes = Zstd.decompressByteArray(uncompressed, 0, capacity, compressed, 0, compressed.length);
+                return ByteBuffer.wrap(uncompressed, 0, Math.toIntExact(sizeBytes));
             } catch (ZstdException e) {
                 if (e.getErrorCode() != Zstd.errDstSizeTooSmall()) {
-                    throw new InvalidBatchException(Problem.COMPRESSION, "cannot unpack zstd: " + e.getMessage(), e);
+                    throw new InvalidBatchException(
+                            Problem.COMPRESSION, "cannot decompress zstd: " + e.getMessage(), e);
                 }
             }
-            if (roomBytes == limitBytes) {
+            if (capacity == limitBytes) {
                 throw tooLarge(CompressionType.ZSTD, limitBytes);
             }
-            roomBytes = (int) Math.min(limitBytes, roomBytes * 4L);
+            capacity = (int) Math.min(limitBytes, capacity * 4L);
         }
     }
 
     static InvalidBatchException tooLarge(CompressionType type, int limitBytes) {
         return new InvalidBatchException(
                 Problem.PAYLOAD_TOO_LARGE,
-                "a " + type.optionName() + " payload unpacks to more than " + limitBytes + " bytes");
+                "a " + type.optionName() + " payload decompresses to more than " + limitBytes + " bytes");
     }
 }

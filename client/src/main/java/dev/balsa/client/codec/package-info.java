@@ -1,7 +1,6 @@
 /**
- * Packs and unpacks the records of a batch with gzip, snappy, lz4 and zstd, in the stream forms of {@code
- * docs/record-batch.md}. Unpacking is bounded: by an absolute cap, and by a cap in proportion to the packed bytes, whatever
- * these claim.
+ * Record batch compression with gzip, snappy, lz4 and zstd, in the formats of {@code docs/record-batch.md}.
+ * Decompressed size is limited both absolutely and relative to the input, regardless of the declared size.
  */
 @NullMarked
 package dev.balsa.client.codec;

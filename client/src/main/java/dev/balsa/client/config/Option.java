@@ -4,50 +4,50 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One option.
+ * The definition of a configuration option.
  *
- * @param defaultValue as a user would write it; null if there is none
- * @param doc what it means, with its unit
+ * @param defaultValue in text form; null if there is none
+ * @param doc the description, including the unit
  */
 public record Option(String name, Type type, @Nullable String defaultValue, boolean required, String doc) {
-    /** What values an option takes. */
+    /** The type and valid values of an option. */
     public sealed interface Type {
-        /** Any text; {@code nonEmpty} refuses the empty one. */
+        /** A string; {@code nonEmpty} rejects the empty string. */
         record Text(boolean nonEmpty) implements Type {}
 
-        /** A whole number from {@code min} to {@code max}, both allowed. */
-        record Whole(long min, long max) implements Type {}
+        /** An integer from {@code min} to {@code max}, inclusive. */
+        record Range(long min, long max) implements Type {}
 
         /** {@code true} or {@code false}. */
         record Flag() implements Type {}
 
-        /** One of a few words, in any case. */
+        /** One of a fixed set of values, case-insensitive. */
         record Choice(List<String> words) implements Type {}
 
-        /** Texts separated by commas; never empty. */
-        record Texts() implements Type {}
+        /** A non-empty, comma-separated list. */
+        record TextList() implements Type {}
 
-        /** A class by name, or an object that already is one. */
+        /** A class name or an instance. */
         record Instance(Class<?> of) implements Type {}
     }
 
-    /** Text that may be empty, and is by default. */
+    /** A string option that defaults to empty. */
     public static Option label(String name, String doc) {
         return new Option(name, new Type.Text(false), "", false, doc);
     }
 
-    /** Text without a default; not empty if given. */
+    /** A non-empty string option without a default. */
     public static Option text(String name, String doc) {
         return new Option(name, new Type.Text(true), null, false, doc);
     }
 
-    public static Option whole(String name, long defaultValue, long min, long max, String doc) {
-        return new Option(name, new Type.Whole(min, max), Long.toString(defaultValue), false, doc);
+    public static Option range(String name, long defaultValue, long min, long max, String doc) {
+        return new Option(name, new Type.Range(min, max), Long.toString(defaultValue), false, doc);
     }
 
-    /** A number that fits an {@code int}, from {@code min} upwards. */
+    /** An {@code int} option with a lower bound. */
     public static Option count(String name, int defaultValue, int min, String doc) {
-        return whole(name, defaultValue, min, Integer.MAX_VALUE, doc);
+        return range(name, defaultValue, min, Integer.MAX_VALUE, doc);
     }
 
     public static Option flag(String name, boolean defaultValue, String doc) {
@@ -58,8 +58,8 @@ public record Option(String name, Type type, @Nullable String defaultValue, bool
         return new Option(name, new Type.Choice(words), defaultValue, false, doc);
     }
 
-    public static Option requiredTexts(String name, String doc) {
-        return new Option(name, new Type.Texts(), null, true, doc);
+    public static Option requiredList(String name, String doc) {
+        return new Option(name, new Type.TextList(), null, true, doc);
     }
 
     public static Option instance(String name, Class<?> of, String doc) {

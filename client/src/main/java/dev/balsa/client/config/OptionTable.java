@@ -7,18 +7,18 @@ import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The options of one kind of client, in the order of its documentation. */
+/** The option definitions of one client type, in documentation order. */
 public final class OptionTable {
     private final Map<String, Option> options = new LinkedHashMap<>();
-    private final List<ForeignOption> foreign;
+    private final List<UnsupportedOption> unsupported;
 
     public OptionTable(List<Option> options) {
         this(options, List.of());
     }
 
-    /** @param foreign names that are known and have no meaning here */
-    public OptionTable(List<Option> options, List<ForeignOption> foreign) {
-        this.foreign = List.copyOf(foreign);
+    /** @param unsupported Kafka options that are recognized but not implemented */
+    public OptionTable(List<Option> options, List<UnsupportedOption> unsupported) {
+        this.unsupported = List.copyOf(unsupported);
         for (Option option : options) {
             if (this.options.put(option.name(), option) != null) {
                 throw new IllegalArgumentException("option " + option.name() + " is defined twice");
@@ -31,10 +31,10 @@ public final class OptionTable {
     }
 
     /**
-     * Reads what a user gave: checks every value and fills in defaults. Unknown keys are collected, not refused, so that a
-     * file written for another client keeps working; those of Kafka's that would change what is written are refused.
+     * Validates a configuration and applies defaults. Unknown keys only produce warnings, so that files written for
+     * other clients work; see {@link UnsupportedOption} for the exceptions.
      *
-     * @throws ConfigException naming the option, its value and what is allowed
+     * @throws ConfigException naming the option, its value and the valid values
      */
     public OptionValues read(Map<?, ?> given) {
         Map<String, Object> values = new LinkedHashMap<>();
@@ -43,7 +43,7 @@ public final class OptionTable {
             String name = String.valueOf(key);
             Option option = options.get(name);
             if (option == null) {
-                notOurs(name, value, warnings);
+                handleUnknown(name, value, warnings);
             } else if (value == null) {
                 throw new ConfigException("option " + name + " is null; leave it out to get its default");
             } else {
@@ -52,12 +52,12 @@ public final class OptionTable {
         });
         List<String> set = List.copyOf(values.keySet());
         for (Option option : options.values()) {
-            fillIn(option, values);
+            applyDefault(option, values);
         }
         return new OptionValues(values, set, warnings);
     }
 
-    private static void fillIn(Option option, Map<String, Object> values) {
+    private static void applyDefault(Option option, Map<String, Object> values) {
         if (values.containsKey(option.name())) {
             return;
         }
@@ -72,14 +72,14 @@ public final class OptionTable {
     private static Object parse(Option option, Object value, List<String> warnings) {
         if (option.type() instanceof Option.Type.Text text) {
             return text(option, value, text.nonEmpty());
-        } else if (option.type() instanceof Option.Type.Whole range) {
-            return whole(option, value, range);
+        } else if (option.type() instanceof Option.Type.Range range) {
+            return integer(option, value, range);
         } else if (option.type() instanceof Option.Type.Flag) {
             return flag(option, value);
         } else if (option.type() instanceof Option.Type.Choice choice) {
             return choice(option, value, choice.words());
-        } else if (option.type() instanceof Option.Type.Texts) {
-            return texts(option, value, warnings);
+        } else if (option.type() instanceof Option.Type.TextList) {
+            return list(option, value, warnings);
         } else if (option.type() instanceof Option.Type.Instance instance) {
             return ClassOption.instance(option.name(), value, instance.of());
         }
@@ -94,7 +94,7 @@ public final class OptionTable {
         return text;
     }
 
-    private static Long whole(Option option, Object value, Option.Type.Whole range) {
+    private static Long integer(Option option, Object value, Option.Type.Range range) {
         long number;
         try {
             number = Long.parseLong(String.valueOf(value).strip());
@@ -123,34 +123,34 @@ public final class OptionTable {
         return word;
     }
 
-    private static List<String> texts(Option option, Object value, List<String> warnings) {
-        List<String> texts = new ArrayList<>();
+    private static List<String> list(Option option, Object value, List<String> warnings) {
+        List<String> list = new ArrayList<>();
         Iterable<?> parts = value instanceof Iterable<?> many
                 ? many
                 : List.of(String.valueOf(value).split(",", -1));
         for (Object part : parts) {
             String text = String.valueOf(part).strip();
-            if (texts.contains(text)) {
+            if (list.contains(text)) {
                 warnings.add("option " + option.name() + " names " + text + " twice");
             } else if (!text.isEmpty()) {
-                texts.add(text);
+                list.add(text);
             }
         }
-        if (texts.isEmpty()) {
+        if (list.isEmpty()) {
             throw ConfigException.value(option.name(), value, "must not be empty");
         }
-        return List.copyOf(texts);
+        return List.copyOf(list);
     }
 
-    private void notOurs(String name, @Nullable Object value, List<String> warnings) {
-        for (ForeignOption option : foreign) {
-            if (option.stands(name)) {
+    private void handleUnknown(String name, @Nullable Object value, List<String> warnings) {
+        for (UnsupportedOption option : unsupported) {
+            if (option.matches(name)) {
                 if (value != null && option.isHarmless(value)) {
                     return;
-                } else if (option.refused()) {
-                    throw ConfigException.value(name, value, option.why());
+                } else if (option.rejected()) {
+                    throw ConfigException.value(name, value, option.explanation());
                 }
-                warnings.add("option " + name + " has no effect: " + option.why());
+                warnings.add("option " + name + " has no effect: " + option.explanation());
                 return;
             }
         }
@@ -163,12 +163,12 @@ public final class OptionTable {
                 + (nearest == null ? "" : "; did you mean " + nearest + "?");
     }
 
-    /** The known name that takes the fewest edits, if these are few enough to be a slip of the finger. */
+    /** Returns the closest known name by edit distance, or null if a typo is unlikely. */
     private @Nullable String nearest(String name) {
         String best = null;
         int fewest = Math.max(1, name.length() / 4) + 1;
         for (String candidate : options.keySet()) {
-            int edits = lacksLastWord(name, candidate) ? 1 : edits(name, candidate);
+            int edits = lacksLastWord(name, candidate) ? 1 : editDistance(name, candidate);
             if (edits < fewest) {
                 fewest = edits;
                 best = candidate;
@@ -177,12 +177,12 @@ public final class OptionTable {
         return best;
     }
 
-    /** As {@code linger} does of {@code linger.ms}. */
+    /** Matches, for example, {@code linger} against {@code linger.ms}. */
     private static boolean lacksLastWord(String name, String candidate) {
         return candidate.startsWith(name + ".") && candidate.lastIndexOf('.') == name.length();
     }
 
-    private static int edits(String one, String other) {
+    private static int editDistance(String one, String other) {
         int[] row = new int[other.length() + 1];
         for (int j = 0; j < row.length; j++) {
             row[j] = j;

@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.slf4j.Logger;
 
-/** Checked values of all options of a table. */
+/** A validated configuration with defaults applied. */
 public final class OptionValues {
     private final Map<String, Object> values;
     private final Set<String> set;
@@ -18,12 +18,12 @@ public final class OptionValues {
         this.warnings = List.copyOf(warnings);
     }
 
-    /** Whether the user gave the option, with whatever value. */
+    /** Returns whether the option was set explicitly. */
     public boolean isSet(String name) {
         return set.contains(name);
     }
 
-    /** One line for each key that is not in the table, with a suggestion where a known name is near. */
+    /** Returns warnings about ignored keys, with suggestions for likely typos. */
     public List<String> warnings() {
         return warnings;
     }
@@ -48,8 +48,8 @@ public final class OptionValues {
         return (String) value(name);
     }
 
-    @SuppressWarnings("unchecked") // Option.Type.Texts is always read into a list of strings.
-    public List<String> texts(String name) {
+    @SuppressWarnings("unchecked") // A TextList option is always parsed into a list of strings.
+    public List<String> list(String name) {
         return (List<String>) value(name);
     }
 

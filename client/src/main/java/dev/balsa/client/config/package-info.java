@@ -1,7 +1,4 @@
-/**
- * Options: their names, types, defaults and ranges as tables, and the reading of what users give. Knows no option itself: each
- * client holds its own table.
- */
+/** Definition, parsing and validation of client options. Each client declares its own option table. */
 @NullMarked
 package dev.balsa.client.config;
 

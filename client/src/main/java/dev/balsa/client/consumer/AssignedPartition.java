@@ -8,7 +8,7 @@ import java.nio.ByteBuffer;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
-/** A partition that the consumer reads: where it stands, and what was fetched ahead of that. */
+/** The consumer's state for one partition: its position, prefetched batches and fetch backoff. */
 final class AssignedPartition {
     static final long NO_POSITION = -1;
 
@@ -18,10 +18,10 @@ final class AssignedPartition {
     private long position = NO_POSITION;
     private long nextFetchOffset = NO_POSITION;
     private boolean paused;
-    private @Nullable OffsetQuery wantedOffset;
+    private @Nullable OffsetQuery pendingQuery;
     private OffsetLookups.@Nullable Receiver lookup;
     private long skipBeforeMs;
-    private @Nullable FetchCall call;
+    private @Nullable InFlightFetch call;
     private @Nullable BalsaException failure;
     private int failures;
     private long notBeforeMs;
@@ -32,7 +32,7 @@ final class AssignedPartition {
     private long autoCommitted = NO_POSITION;
     private long endOffset = NO_POSITION;
 
-    /** @param topicId empty if it is not known, because the caller chose the partition by the topic's name */
+    /** @param topicId empty if unknown, as with manual assignment */
     AssignedPartition(TopicPartition partition, String topicId, boolean checkCrcs) {
         this.partition = partition;
         this.topicId = topicId;
@@ -47,34 +47,33 @@ final class AssignedPartition {
         return topicId;
     }
 
-    /** Starts where the group has committed, once that is known. */
+    /** Clears the position until the committed offset has been fetched. */
     void awaitCommitted() {
-        forget();
+        resetFetchState();
         position = NO_POSITION;
         nextFetchOffset = NO_POSITION;
         awaitsCommitted = true;
     }
 
-    /** Whether nobody has said yet where to start. */
     boolean awaitsCommitted() {
         return awaitsCommitted;
     }
 
-    /** Records not returned yet as of the last answer; empty before the first one. */
+    /** Returns the lag in records as of the last fetch response; empty before the first. */
     OptionalLong lag() {
         return endOffset == NO_POSITION || position == NO_POSITION
                 ? OptionalLong.empty()
                 : OptionalLong.of(Math.max(0, endOffset - position));
     }
 
-    /** Throws what keeps the partition from being read on, if anything, unless nobody wants to read it now. */
+    /** Throws the pending error, if any, unless the partition is paused. */
     void throwFailure() {
         if (failure != null && !paused) {
             throw failure;
         }
     }
 
-    /** The position that was committed automatically last; {@link #NO_POSITION} if none was. */
+    /** Returns the last auto-committed offset, or {@link #NO_POSITION}. */
     long autoCommitted() {
         return autoCommitted;
     }
@@ -83,7 +82,7 @@ final class AssignedPartition {
         autoCommitted = offset;
     }
 
-    /** It is being given up: nothing more is fetched or returned. */
+    /** Stops fetching and returning records, pending revocation. */
     void revoke() {
         revoked = true;
     }
@@ -97,7 +96,7 @@ final class AssignedPartition {
         return readEpoch;
     }
 
-    /** The committed end as of the last answer; {@link #NO_POSITION} before the first one. */
+    /** Returns the high watermark from the last fetch response, or {@link #NO_POSITION}. */
     long endOffset() {
         return endOffset;
     }
@@ -106,29 +105,29 @@ final class AssignedPartition {
         endOffset = offset;
     }
 
-    /** Starts anew at an offset: what was fetched and what is under way means nothing any more. */
+    /** Sets the position, discarding buffered batches and in-flight requests. */
     void seek(long offset) {
-        forget();
+        resetFetchState();
         position = offset;
         nextFetchOffset = offset;
     }
 
-    /** Starts anew where this query says, once it is answered. */
+    /** Clears the position until the query is resolved. */
     void seek(OffsetQuery query) {
-        forget();
+        resetFetchState();
         position = NO_POSITION;
         nextFetchOffset = NO_POSITION;
-        wantedOffset = query;
-        skipBeforeMs = query instanceof OffsetQuery.At at ? at.timestampMs() : 0;
+        pendingQuery = query;
+        skipBeforeMs = query instanceof OffsetQuery.Timestamp at ? at.timestampMs() : 0;
     }
 
-    private void forget() {
+    private void resetFetchState() {
         cursor.clear();
         if (call != null) {
-            call.forget(this);
+            call.detach(this);
             call = null;
         }
-        wantedOffset = null;
+        pendingQuery = null;
         lookup = null;
         awaitsCommitted = false;
         readEpoch = -1;
@@ -139,16 +138,16 @@ final class AssignedPartition {
         failedEpoch = -1;
     }
 
-    /** What was asked for is known. */
-    void found(long offset) {
+    /** Sets the position from a completed offset lookup. */
+    void onOffsetResolved(long offset) {
         awaitsCommitted = false;
-        wantedOffset = null;
+        pendingQuery = null;
         lookup = null;
         position = offset;
         nextFetchOffset = offset;
     }
 
-    /** Takes an answer's batches in; those before what is wanted are dropped. */
+    /** Buffers fetched batches, skipping those before the fetch offset. */
     void add(ByteBuffer encoded) throws InvalidBatchException {
         while (encoded.hasRemaining()) {
             RecordBatch batch = RecordBatch.read(encoded);
@@ -161,19 +160,17 @@ final class AssignedPartition {
         failedEpoch = -1;
     }
 
-    /** The caller gets the record before this offset. */
-    void returned(long nextOffset, int leaderEpoch) {
+    /** Advances the position past a record returned to the application. */
+    void onRecordReturned(long nextOffset, int leaderEpoch) {
         advance(nextOffset);
         readEpoch = leaderEpoch;
     }
 
-    /** Nothing before this offset is for the caller. */
     void advance(long nextOffset) {
         position = nextOffset;
         nextFetchOffset = Math.max(nextFetchOffset, nextOffset);
     }
 
-    /** Whether the next bytes may be asked for now, as far as this partition goes. */
     boolean isFetchable(int maxBufferedBytes) {
         return position != NO_POSITION
                 && !paused
@@ -183,8 +180,8 @@ final class AssignedPartition {
                 && cursor.bufferedBytes() < maxBufferedBytes;
     }
 
-    /** No fetch before this time, unless a leader of a later term than {@code epoch} is heard of. */
-    void pauseFetching(long untilMs, int epoch) {
+    /** Delays fetching until {@code untilMs}, or until a leader with a higher epoch is discovered. */
+    void backOff(long untilMs, int epoch) {
         failures++;
         notBeforeMs = untilMs;
         failedEpoch = epoch;
@@ -210,13 +207,13 @@ final class AssignedPartition {
         return paused;
     }
 
-    void paused(boolean now) {
-        paused = now;
+    void paused(boolean value) {
+        paused = value;
     }
 
     @Nullable
-    OffsetQuery wantedOffset() {
-        return wantedOffset;
+    OffsetQuery pendingQuery() {
+        return pendingQuery;
     }
 
     OffsetLookups.@Nullable Receiver lookup() {
@@ -227,32 +224,32 @@ final class AssignedPartition {
         lookup = receiver;
     }
 
-    /** Records before this time are passed over, until the first one that is not. */
+    /** After a seek by timestamp, leading records older than this are skipped. */
     long skipBeforeMs() {
         return skipBeforeMs;
     }
 
-    void skippedEnough() {
+    void stopSkipping() {
         skipBeforeMs = 0;
     }
 
     @Nullable
-    FetchCall call() {
+    InFlightFetch call() {
         return call;
     }
 
-    void call(@Nullable FetchCall now) {
-        call = now;
+    void call(@Nullable InFlightFetch value) {
+        call = value;
     }
 
-    /** What {@code poll} has to throw until the caller seeks; null if nothing. */
+    /** Returns the error that {@code poll} throws until the next seek, or null. */
     @Nullable
     BalsaException failure() {
         return failure;
     }
 
-    void fail(BalsaException why) {
-        failure = why;
+    void fail(BalsaException cause) {
+        failure = cause;
     }
 
     int failures() {

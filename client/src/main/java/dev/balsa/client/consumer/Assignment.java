@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The partitions that are read now, in the row in which they are asked for. */
+/** The assigned partitions, in fetch order. */
 final class Assignment {
     private final Map<TopicPartition, AssignedPartition> partitions = new LinkedHashMap<>();
     private final Set<String> topics = new LinkedHashSet<>();
@@ -19,7 +19,7 @@ final class Assignment {
         topics.add(partition.partition().topic());
     }
 
-    /** Takes a partition out; what is under way for it means nothing any more. */
+    /** Removes a partition; responses to its in-flight requests are ignored. */
     @Nullable
     AssignedPartition remove(TopicPartition partition) {
         AssignedPartition removed = partitions.remove(partition);
@@ -31,8 +31,7 @@ final class Assignment {
         return removed;
     }
 
-    /** Puts a partition at the end of the row. */
-    void moveBack(AssignedPartition partition) {
+    void moveToEnd(AssignedPartition partition) {
         if (partitions.remove(partition.partition(), partition)) {
             partitions.put(partition.partition(), partition);
         }
@@ -46,7 +45,6 @@ final class Assignment {
         return partitions.keySet();
     }
 
-    /** Topics whose leaders have to be known. */
     Set<String> topics() {
         return topics;
     }
@@ -69,7 +67,7 @@ final class Assignment {
         return partitions.isEmpty();
     }
 
-    /** What may be committed: everything before these offsets has been returned by poll. */
+    /** Returns the offsets to commit: poll has returned all records before them. */
     static Map<TopicPartition, OffsetAndMetadata> consumed(Collection<AssignedPartition> of) {
         Map<TopicPartition, OffsetAndMetadata> consumed = new LinkedHashMap<>();
         for (AssignedPartition partition : of) {

@@ -5,12 +5,12 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** Names of {@code partition.assignment.strategy}: each chooses an assignor of the coordinator. */
+/** Maps {@code partition.assignment.strategy} values to server-side assignors. */
 final class AssignorNames {
     private static final String KAFKA_PACKAGE = "org.apache.kafka.clients.consumer.";
     private static final String CLASS_PREFIX = "class ";
 
-    /** All move as little as they can and stop nobody, so that the sticky ones of Kafka are one here. */
+    /** All assignors are incremental and minimize movement, so both of Kafka's sticky variants map to one. */
     private static final Map<String, String> KNOWN = Map.of(
             "range", "range",
             "roundrobin", "roundrobin",
@@ -25,9 +25,9 @@ final class AssignorNames {
     private AssignorNames() {}
 
     /**
-     * The coordinator's name of the strategy liked best.
+     * Returns the server-side name of the first strategy.
      *
-     * @throws ConfigException if any of them is unknown
+     * @throws ConfigException if any strategy is unknown
      */
     static String first(String option, List<String> names) {
         List<String> assignors =

@@ -10,18 +10,18 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Commits what earlier polls have returned, from time to time and before partitions are given up. */
+/** Commits the offsets consumed by earlier polls, periodically and before revocation. */
 final class AutoCommit {
     private static final Logger LOG = LoggerFactory.getLogger(AutoCommit.class);
 
-    /** What has not moved is committed again so often, lest it expire as if nobody needed it. */
-    private static final long UNCHANGED_MS = 3_600_000;
+    /** Unchanged offsets are recommitted at this interval so that they do not expire. */
+    private static final long RECOMMIT_INTERVAL_MS = 3_600_000;
 
     private final ConsumerContext context;
     private final Committer committer;
     private final Assignment assignment;
     private long dueMs;
-    private long unchangedDueMs;
+    private long recommitDueMs;
     private @Nullable PendingCommit last;
 
     AutoCommit(ConsumerContext context, Committer committer, Assignment assignment) {
@@ -29,64 +29,66 @@ final class AutoCommit {
         this.committer = committer;
         this.assignment = assignment;
         this.dueMs = context.clock().nowMs() + context.settings().autoCommitIntervalMs();
-        this.unchangedDueMs = context.clock().nowMs() + UNCHANGED_MS;
+        this.recommitDueMs = context.clock().nowMs() + RECOMMIT_INTERVAL_MS;
     }
 
     boolean isEnabled() {
         return context.settings().autoCommit();
     }
 
-    /** To be called within poll before records are taken: then all positions stand behind what the application has had. */
+    /**
+     * Must run in poll before records are collected, so that positions cover only records the application has received.
+     */
     void step(long nowMs) {
-        if (!isEnabled() || nowMs < dueMs || (last != null && !last.isEnded())) {
+        if (!isEnabled() || nowMs < dueMs || (last != null && !last.isComplete())) {
             return;
         }
         dueMs = nowMs + context.settings().autoCommitIntervalMs();
-        boolean all = nowMs >= unchangedDueMs;
+        boolean all = nowMs >= recommitDueMs;
         List<AssignedPartition> moved = new ArrayList<>();
         for (AssignedPartition partition : assignment.all()) {
             if (!partition.isRevoked() && (all || partition.position() != partition.autoCommitted())) {
                 moved.add(partition);
             }
         }
-        unchangedDueMs = all ? nowMs + UNCHANGED_MS : unchangedDueMs;
+        recommitDueMs = all ? nowMs + RECOMMIT_INTERVAL_MS : recommitDueMs;
         Map<TopicPartition, OffsetAndMetadata> offsets = Assignment.consumed(moved);
         if (!offsets.isEmpty()) {
             moved.forEach(partition -> partition.autoCommitted(partition.position()));
-            last = committer.begin(
+            last = committer.submit(
                     offsets,
-                    (committed, failure) -> ended(moved, failure),
+                    (committed, failure) -> onCommitComplete(moved, failure),
                     false,
                     context.settings().requestTimeoutMs());
         }
     }
 
-    private void ended(List<AssignedPartition> partitions, @Nullable BalsaException failure) {
+    private void onCommitComplete(List<AssignedPartition> partitions, @Nullable BalsaException failure) {
         if (failure == null) {
             return;
         }
-        LOG.warn("an automatic commit failed: {}", failure.getMessage());
+        LOG.warn("Automatic offset commit failed: {}", failure.getMessage());
         partitions.forEach(partition -> partition.autoCommitted(AssignedPartition.NO_POSITION));
         if (failure.isRetriable()) {
             dueMs = Math.min(dueMs, context.clock().nowMs() + context.backoff().delayMs(1));
         }
     }
 
-    /** Begins a commit of partitions that are to be given up; null if there is nothing to commit. */
+    /** Starts a commit for partitions about to be revoked. Returns null if there is nothing to commit. */
     @Nullable
-    PendingCommit beforeGivingUp(Collection<AssignedPartition> partitions, long timeoutMs) {
+    PendingCommit commitBeforeRevoke(Collection<AssignedPartition> partitions, long timeoutMs) {
         if (!isEnabled()) {
             return null;
         }
         Map<TopicPartition, OffsetAndMetadata> offsets = Assignment.consumed(partitions);
         return offsets.isEmpty()
                 ? null
-                : committer.begin(
+                : committer.submit(
                         offsets,
                         (committed, failure) -> {
                             if (failure != null) {
                                 LOG.warn(
-                                        "what was read of {} is not committed: {}",
+                                        "Failed to commit offsets of {} before revocation: {}",
                                         committed.keySet(),
                                         failure.getMessage());
                             }

@@ -32,54 +32,54 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads records: of topics it subscribes to, shared with the other members of its group, or of partitions it is told. Only
- * committed records are returned, in order within a partition. See {@link ConsumerOptions}.
+ * Consumes records, either as a member of a consumer group or from manually assigned partitions. Returns only committed
+ * records, in order within each partition. See {@link ConsumerOptions}.
  *
- * <p>For one thread at a time, others get {@link ConcurrentModificationException}; {@link #wakeup} and {@link #metrics} may be
- * called by any. Calls without a timeout take {@code default.api.timeout.ms}.
+ * <p>Not thread-safe: concurrent calls throw {@link ConcurrentModificationException}, except for {@link #wakeup} and
+ * {@link #metrics}. Calls without a timeout use {@code default.api.timeout.ms}.
  *
- * @param <K> keys
- * @param <V> values
+ * @param <K> the key type
+ * @param <V> the value type
  */
 public final class BalsaConsumer<K, V> implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BalsaConsumer.class);
 
-    /** An answer as large as is asked for, and one largest batch beyond it. */
-    private static final int MAX_INBOUND_BYTES = Fetcher.MAX_ANSWER_BYTES + (9 << 20);
+    /** A response may exceed the requested size by one maximum-size batch. */
+    private static final int MAX_INBOUND_BYTES = Fetcher.MAX_RESPONSE_BYTES + (9 << 20);
 
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);
 
-    private final SingleUser user = new SingleUser();
-    private final ConsumerParts parts;
+    private final ThreadGuard guard = new ThreadGuard();
+    private final ConsumerRuntime runtime;
     private final ConsumerSettings settings;
     private final ClientClock clock;
     private final Assignment assignment;
-    private final WorkLoop loop;
+    private final ConsumerEventLoop loop;
     private final SubscriptionMode mode = new SubscriptionMode();
     private final RecordCollector<K, V> collector;
 
     /**
-     * Makes a consumer whose deserializers are named by the options {@code key.deserializer} and {@code value.deserializer}.
+     * Creates a consumer that uses the configured {@code key.deserializer} and {@code value.deserializer}.
      *
-     * @throws ConfigException if an option is missing, of the wrong type, out of range, or contradicts another one
+     * @throws ConfigException if the configuration is invalid
      */
     public BalsaConsumer(Map<?, ?> options) {
         this(options, null, null);
     }
 
     /**
-     * Makes a consumer.
+     * Creates a consumer.
      *
-     * @param keyDeserializer null to take the one the options name
-     * @param valueDeserializer null to take the one the options name
-     * @throws ConfigException see {@link #BalsaConsumer(Map)}
+     * @param keyDeserializer null to use {@code key.deserializer}
+     * @param valueDeserializer null to use {@code value.deserializer}
+     * @throws ConfigException if the configuration is invalid
      */
     public BalsaConsumer(
             Map<?, ?> options,
             @Nullable Deserializer<? extends K> keyDeserializer,
             @Nullable Deserializer<? extends V> valueDeserializer) {
         this(
-                known(ConsumerOptions.TABLE.read(options)),
+                validateBootstrap(ConsumerOptions.TABLE.read(options)),
                 keyDeserializer,
                 valueDeserializer,
                 new NettyChannelFactory(MAX_INBOUND_BYTES),
@@ -87,10 +87,10 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
                 new Random());
     }
 
-    private static OptionValues known(OptionValues values) {
-        List<String> bootstrap = values.texts(ConsumerOptions.BOOTSTRAP_SERVERS);
+    private static OptionValues validateBootstrap(OptionValues values) {
+        List<String> bootstrap = values.list(ConsumerOptions.BOOTSTRAP_SERVERS);
         Endpoint.checkAll(ConsumerOptions.BOOTSTRAP_SERVERS, bootstrap);
-        Endpoint.requireAnyKnown(ConsumerOptions.BOOTSTRAP_SERVERS, bootstrap, Endpoint::isKnown, LOG);
+        Endpoint.requireAnyResolvable(ConsumerOptions.BOOTSTRAP_SERVERS, bootstrap, Endpoint::isResolvable, LOG);
         return values;
     }
 
@@ -103,12 +103,12 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
             RandomGenerator random) {
         values.logWarnings(LOG);
         this.clock = clock;
-        this.settings = ConsumerSettings.of(values, ConsumerParts.nextName(), LOG);
+        this.settings = ConsumerSettings.of(values, ConsumerRuntime.nextName(), LOG);
         this.collector = RecordCollector.of(values, keyDeserializer, valueDeserializer);
-        this.parts = ConsumerParts.of(
+        this.runtime = ConsumerRuntime.of(
                 settings, channelFactory, clock, random, () -> UUID.randomUUID().toString());
-        this.assignment = parts.assignment();
-        this.loop = parts.loop();
+        this.assignment = runtime.assignment();
+        this.loop = runtime.loop();
     }
 
     /** Subscribes without a listener; see {@link #subscribe(Collection, ConsumerRebalanceListener)}. */
@@ -117,11 +117,11 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
     }
 
     /**
-     * Shares these topics, and no others, with the other members of the group. Joins with the next poll; nobody else stops
-     * for that. Topics that do not exist yet are read once they do. No topics: {@link #unsubscribe}.
+     * Replaces the subscription. The consumer joins its group on the next poll, without stopping other members. Topics
+     * need not exist yet. An empty collection is equivalent to {@link #unsubscribe}.
      *
-     * @throws IllegalStateException if partitions were assigned or a pattern was subscribed to; {@link #unsubscribe} first
-     * @throws InvalidGroupIdException without {@code group.id}
+     * @throws IllegalStateException if a manual assignment or pattern subscription is active
+     * @throws InvalidGroupIdException if {@code group.id} is not set
      */
     public void subscribe(Collection<String> topics, @Nullable ConsumerRebalanceListener listener) {
         run(() -> {
@@ -130,7 +130,7 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
             }
             GroupSession group = group("subscribe");
             if (topics.isEmpty()) {
-                giveUp(CLOSE_TIMEOUT);
+                releaseAll(CLOSE_TIMEOUT);
                 return;
             }
             mode.enter(SubscriptionMode.Mode.TOPICS);
@@ -144,12 +144,12 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
     }
 
     /**
-     * Subscribes to all topics whose whole names match, also those made later; internal ones never match. The coordinator
-     * matches, so that the pattern has to be RE2 syntax: no back references, no look-around. Of its flags only
-     * {@link Pattern#CASE_INSENSITIVE} counts.
+     * Subscribes to all current and future non-internal topics whose full name matches. The coordinator evaluates the
+     * pattern with RE2, so backreferences and lookaround are unsupported. Only the {@link Pattern#CASE_INSENSITIVE}
+     * flag is honored.
      *
-     * @throws IllegalStateException if partitions were assigned or topics were subscribed to; {@link #unsubscribe} first
-     * @throws InvalidGroupIdException without {@code group.id}
+     * @throws IllegalStateException if a manual assignment or topic subscription is active
+     * @throws InvalidGroupIdException if {@code group.id} is not set
      */
     public void subscribe(Pattern pattern, @Nullable ConsumerRebalanceListener listener) {
         run(() -> {
@@ -158,33 +158,33 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
             }
             GroupSession group = group("subscribe");
             mode.enter(SubscriptionMode.Mode.PATTERN);
-            boolean anyCase = (pattern.flags() & Pattern.CASE_INSENSITIVE) != 0;
+            boolean ignoreCase = (pattern.flags() & Pattern.CASE_INSENSITIVE) != 0;
             group.rebalancer()
-                    .subscribe(new Subscription(Set.of(), (anyCase ? "(?i)" : "") + pattern.pattern()), listener);
+                    .subscribe(new Subscription(Set.of(), (ignoreCase ? "(?i)" : "") + pattern.pattern()), listener);
         });
     }
 
-    /** What was subscribed to by name. */
+    /** Returns the topics subscribed to by name. */
     public Set<String> subscription() {
-        return get(() ->
-                parts.group() == null ? Set.of() : parts.group().rebalancer().topics());
+        return get(() -> runtime.group() == null
+                ? Set.of()
+                : runtime.group().rebalancer().topics());
     }
 
     /**
-     * Reads these partitions from now on, and no others, without sharing them with anybody. Those that were read before keep
-     * their positions; others begin where the group has committed, if there is a {@code group.id}, or else where
-     * {@code auto.offset.reset} says.
+     * Replaces the manual assignment, without joining a group. Retained partitions keep their positions. New ones start
+     * at the offset committed for {@code group.id}, if any, and otherwise follow {@code auto.offset.reset}.
      *
-     * @throws IllegalStateException if topics were subscribed to; {@link #unsubscribe} first
+     * @throws IllegalStateException if a subscription is active; call {@link #unsubscribe} first
      */
     public void assign(Collection<TopicPartition> partitions) {
         run(() -> {
             if (partitions.isEmpty()) {
-                giveUp(CLOSE_TIMEOUT);
+                releaseAll(CLOSE_TIMEOUT);
                 return;
             }
             mode.enter(SubscriptionMode.Mode.PARTITIONS);
-            parts.assign(partitions);
+            runtime.assign(partitions);
         });
     }
 
@@ -193,44 +193,45 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
     }
 
     /**
-     * Reads nothing any more. A member leaves its group, a static one too; with {@code enable.auto.commit} what was read is
-     * committed before.
+     * Clears the subscription or assignment and leaves the group, even as a static member. Commits first if {@code
+     * enable.auto.commit} is set.
      */
     public void unsubscribe() {
-        run(() -> giveUp(Duration.ofMillis(settings.apiTimeoutMs())));
+        run(() -> releaseAll(Duration.ofMillis(settings.apiTimeoutMs())));
     }
 
-    private void giveUp(Duration timeout) {
+    private void releaseAll(Duration timeout) {
         try {
-            parts.giveUp(timeout);
+            runtime.releaseAll(timeout);
         } finally {
             mode.leave();
         }
     }
 
     /**
-     * Returns what has been fetched, at most {@code max.poll.records}, or waits for it this long. Listeners and callbacks of
-     * commits are called before.
+     * Returns up to {@code max.poll.records} records, waiting up to the timeout if none are buffered. Rebalance
+     * listeners and commit callbacks run first.
      *
      * @throws WakeupException if {@link #wakeup} was called
-     * @throws NoOffsetForPartitionException if there is no committed offset and {@code auto.offset.reset} is {@code none}
+     * @throws NoOffsetForPartitionException if there is no committed offset and {@code auto.offset.reset} is {@code
+     *     none}
      * @throws OffsetOutOfRangeException if the position is not in the log and {@code auto.offset.reset} is {@code none}
      * @throws FencedInstanceIdException if another process has joined with this {@code group.instance.id}
-     * @throws BalsaException if a partition cannot be read on, or this consumer cannot be a member of its group; what was read
-     *     before has been returned by earlier polls
-     * @throws IllegalStateException if nothing was subscribed to or assigned, or inside a listener
+     * @throws BalsaException on a non-retriable fetch or membership error; earlier polls have returned the preceding
+     *     records
+     * @throws IllegalStateException if there is no subscription or assignment, or if called from a listener
      */
     public ConsumerRecords<K, V> poll(Duration timeout) {
         return get(() -> {
             mode.requireAny();
-            return new ConsumerRecords<>(parts.polling(() -> collect(timeout)));
+            return new ConsumerRecords<>(runtime.runPoll(() -> collect(timeout)));
         });
     }
 
     private Map<TopicPartition, List<ConsumerRecord<K, V>>> collect(Duration timeout) {
         Map<TopicPartition, List<ConsumerRecord<K, V>>> records = new LinkedHashMap<>();
         loop.await(timeout, () -> {
-            if (!parts.prepareToRead()) {
+            if (!runtime.prepareToRead()) {
                 return false;
             }
             records.putAll(collector.collect(assignment.all()));
@@ -258,35 +259,34 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
     }
 
     /**
-     * Commits these offsets and waits until a majority of the coordinator's replicas has them on disk; tries again within the
-     * time. Callbacks of all commits begun before have been called when it returns.
+     * Commits offsets and blocks until they are durable on a majority of the coordinator's replicas, retrying until the
+     * timeout. Callbacks of earlier commits run before it returns.
      *
-     * @param offsets of the next record to read in each partition
-     * @throws CommitFailedException if this consumer is no member any more or has lost a partition; nothing is gained by
-     *     trying again
+     * @param offsets the offset of the next record to read, per partition
+     * @throws CommitFailedException if this consumer has lost its membership or a partition; not retriable
      * @throws FencedInstanceIdException if another process has joined with this {@code group.instance.id}
-     * @throws ClientTimeoutException if it was not answered in time: it is unknown whether the offsets are committed
-     * @throws InvalidGroupIdException without {@code group.id}
-     * @throws WakeupException if {@link #wakeup} was called; the commit goes on in the background
+     * @throws ClientTimeoutException on timeout; the commit may still have succeeded
+     * @throws InvalidGroupIdException if {@code group.id} is not set
+     * @throws WakeupException if {@link #wakeup} was called; the commit is not cancelled
      */
     public void commitSync(Map<TopicPartition, OffsetAndMetadata> offsets, Duration timeout) {
         run(() -> group("commit").committer().commit(offsets, timeout));
     }
 
-    /** Commits all positions in the background, without telling how that went. */
+    /** Commits all positions asynchronously, ignoring the result. */
     public void commitAsync() {
         commitAsync(null);
     }
 
-    /** Commits all positions in the background; see {@link #commitAsync(Map, OffsetCommitCallback)}. */
+    /** Commits all positions asynchronously; see {@link #commitAsync(Map, OffsetCommitCallback)}. */
     public void commitAsync(@Nullable OffsetCommitCallback callback) {
         run(() -> commitInBackground(Assignment.consumed(assignment.all()), callback));
     }
 
     /**
-     * Commits these offsets in the background. It is not tried again if it fails, since a later commit may have succeeded.
+     * Commits offsets asynchronously. Failures are not retried, since a later commit may have succeeded.
      *
-     * @throws InvalidGroupIdException without {@code group.id}
+     * @throws InvalidGroupIdException if {@code group.id} is not set
      */
     public void commitAsync(Map<TopicPartition, OffsetAndMetadata> offsets, @Nullable OffsetCommitCallback callback) {
         run(() -> commitInBackground(offsets, callback));
@@ -294,20 +294,20 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
 
     private void commitInBackground(
             Map<TopicPartition, OffsetAndMetadata> offsets, @Nullable OffsetCommitCallback callback) {
-        group("commit").committer().begin(offsets, callback, false, settings.requestTimeoutMs());
-        parts.startWork();
+        group("commit").committer().submit(offsets, callback, false, settings.requestTimeoutMs());
+        runtime.sendPending();
     }
 
-    /** What the group has committed; null where it has not. */
+    /** Returns the committed offsets; see {@link #committed(Set, Duration)}. */
     public Map<TopicPartition, @Nullable OffsetAndMetadata> committed(Set<TopicPartition> partitions) {
         return committed(partitions, Duration.ofMillis(settings.apiTimeoutMs()));
     }
 
     /**
-     * What the group has committed; null where it has not. Sees every commit that was answered before.
+     * Returns the committed offsets, with null for partitions that have none. Reflects all acknowledged commits.
      *
-     * @throws InvalidGroupIdException without {@code group.id}
-     * @throws ClientTimeoutException if it is not known in time
+     * @throws InvalidGroupIdException if {@code group.id} is not set
+     * @throws ClientTimeoutException on timeout
      */
     public Map<TopicPartition, @Nullable OffsetAndMetadata> committed(
             Set<TopicPartition> partitions, Duration timeout) {
@@ -315,94 +315,97 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
     }
 
     /**
-     * Reads from this offset next.
+     * Sets the offset of the next record to return.
      *
-     * @throws IllegalArgumentException if it is negative
+     * @throws IllegalArgumentException if the offset is negative
      * @throws IllegalStateException if the partition is not assigned
      */
     public void seek(TopicPartition partition, long offset) {
-        run(() -> parts.positions().seek(assignment.get(partition), offset));
+        run(() -> runtime.positions().seek(assignment.get(partition), offset));
     }
 
-    /** Reads from this offset next; the metadata does not matter. */
+    /** Sets the offset of the next record to return, ignoring the metadata. */
     public void seek(TopicPartition partition, OffsetAndMetadata offset) {
         seek(partition, offset.offset());
     }
 
-    /** Reads from the oldest record next; empty: of all assigned partitions. Takes effect with the next poll. */
+    /**
+     * Seeks to the log start offset, resolved lazily by the next poll. An empty collection means all assigned
+     * partitions.
+     */
     public void seekToBeginning(Collection<TopicPartition> partitions) {
-        run(() -> parts.positions().seek(partitions, new OffsetQuery.First()));
+        run(() -> runtime.positions().seek(partitions, new OffsetQuery.Earliest()));
     }
 
-    /** Reads what is committed after the next poll began; empty: of all assigned partitions. */
+    /** Seeks to the end offset, resolved lazily by the next poll. An empty collection means all assigned partitions. */
     public void seekToEnd(Collection<TopicPartition> partitions) {
-        run(() -> parts.positions().seek(partitions, new OffsetQuery.End()));
+        run(() -> runtime.positions().seek(partitions, new OffsetQuery.Latest()));
     }
 
-    /** Offset of the next record that poll will return; waits for it if it is not known yet. */
+    /** Returns the offset of the next record to be polled, blocking until it is known. */
     public long position(TopicPartition partition) {
         return position(partition, Duration.ofMillis(settings.apiTimeoutMs()));
     }
 
     /**
-     * Offset of the next record that poll will return.
+     * Returns the offset of the next record to be polled.
      *
      * @throws IllegalStateException if the partition is not assigned
-     * @throws ClientTimeoutException if it is not known in time
+     * @throws ClientTimeoutException on timeout
      */
     public long position(TopicPartition partition, Duration timeout) {
-        return get(() -> parts.positions().await(assignment.get(partition), timeout));
+        return get(() -> runtime.positions().await(assignment.get(partition), timeout));
     }
 
     /**
-     * How many records of an assigned partition poll has not returned, as of the last answer of its leader; empty before the
-     * first one. Brokers tell the lag of whole groups, see {@code balsa group lag}.
+     * Returns an assigned partition's lag in records as of the last fetch response; empty before the first. For a whole
+     * group, see {@code balsa group lag}.
      */
     public OptionalLong currentLag(TopicPartition partition) {
         return get(() -> assignment.get(partition).lag());
     }
 
-    /** Offsets of the oldest records. */
+    /** Returns the log start offset of each partition. */
     public Map<TopicPartition, Long> beginningOffsets(Collection<TopicPartition> partitions) {
         return beginningOffsets(partitions, Duration.ofMillis(settings.apiTimeoutMs()));
     }
 
-    /** Offsets of the oldest records. */
+    /** Returns the log start offset of each partition. */
     public Map<TopicPartition, Long> beginningOffsets(Collection<TopicPartition> partitions, Duration timeout) {
-        return get(() -> parts.search().find(all(partitions, new OffsetQuery.First()), timeout));
+        return get(() -> runtime.search().find(all(partitions, new OffsetQuery.Earliest()), timeout));
     }
 
-    /** Committed ends: for each partition the offset of the next record to be committed. */
+    /** Returns the high watermark of each partition: the offset after its last committed record. */
     public Map<TopicPartition, Long> endOffsets(Collection<TopicPartition> partitions) {
         return endOffsets(partitions, Duration.ofMillis(settings.apiTimeoutMs()));
     }
 
-    /** Committed ends: for each partition the offset of the next record to be committed. */
+    /** Returns the high watermark of each partition: the offset after its last committed record. */
     public Map<TopicPartition, Long> endOffsets(Collection<TopicPartition> partitions, Duration timeout) {
-        return get(() -> parts.search().find(all(partitions, new OffsetQuery.End()), timeout));
+        return get(() -> runtime.search().find(all(partitions, new OffsetQuery.Latest()), timeout));
     }
 
     private static Map<TopicPartition, OffsetQuery> all(Collection<TopicPartition> partitions, OffsetQuery query) {
         return Set.copyOf(partitions).stream().collect(Collectors.toMap(Function.identity(), partition -> query));
     }
 
-    /** For each partition the first record that is at least as young as this time; see the other one. */
+    /** Looks up offsets by timestamp; see {@link #offsetsForTimes(Map, Duration)}. */
     public Map<TopicPartition, @Nullable OffsetAndTimestamp> offsetsForTimes(Map<TopicPartition, Long> timestampsMs) {
         return offsetsForTimes(timestampsMs, Duration.ofMillis(settings.apiTimeoutMs()));
     }
 
     /**
-     * For each partition the first record that is at least as young as this time.
+     * Finds the first record at or after the given timestamp in each partition.
      *
-     * @param timestampsMs milliseconds since 1970, not negative
-     * @return null for partitions without such a record
+     * @param timestampsMs non-negative epoch milliseconds
+     * @return a map with null for partitions without such a record
      */
     public Map<TopicPartition, @Nullable OffsetAndTimestamp> offsetsForTimes(
             Map<TopicPartition, Long> timestampsMs, Duration timeout) {
-        return get(() -> parts.search().findTimes(timestampsMs, timeout));
+        return get(() -> runtime.search().findTimes(timestampsMs, timeout));
     }
 
-    /** Returns no records of these partitions until {@link #resume}; what was fetched is kept. */
+    /** Suspends consumption of these partitions until {@link #resume}. Buffered records are kept. */
     public void pause(Collection<TopicPartition> partitions) {
         run(() -> partitions.forEach(partition -> assignment.get(partition).paused(true)));
     }
@@ -419,27 +422,26 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
     }
 
     /**
-     * Who this consumer is in its group.
+     * Returns this consumer's identity in its group.
      *
-     * @throws InvalidGroupIdException without {@code group.id}
+     * @throws InvalidGroupIdException if {@code group.id} is not set
      */
     public ConsumerGroupMetadata groupMetadata() {
         return get(() -> group("group metadata").metadata());
     }
 
     /**
-     * What this consumer did since it was made, by name; names are those of Kafka's consumer where it has the same metric.
-     * Those that end in {@code -total} count, {@code -avg} and {@code -max} are over the consumer's whole life, except
-     * {@code records-lag-max}, which is the lag now of the partition that is furthest behind; times are milliseconds, sizes
-     * bytes.
+     * Returns a snapshot of the metrics, named as in Kafka where an equivalent exists. Totals, averages and maxima
+     * cover the consumer's lifetime, except {@code records-lag-max}, the largest current partition lag. Times are in
+     * milliseconds, sizes in bytes.
      *
-     * <p>A snapshot; cheap, and safe for any thread, also after {@link #close}.
+     * <p>Cheap, thread-safe and usable after {@link #close}.
      */
     public Map<String, Double> metrics() {
-        return parts.meter().read(clock.nowMs());
+        return runtime.metrics().snapshot(clock.nowMs());
     }
 
-    /** Ends the wait of the call in progress, or of the next one that would wait, with {@link WakeupException}. Any thread. */
+    /** Aborts the current or next blocking call with {@link WakeupException}. Thread-safe. */
     public void wakeup() {
         loop.wakeup();
     }
@@ -451,47 +453,47 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
     }
 
     /**
-     * Commits what poll has returned, if {@code enable.auto.commit} is set, waits for commits under way and calls their
-     * callbacks, gives the partitions up, leaves the group and ends all calls. A static member keeps its partitions for its
-     * session timeout. What is not done in time is left undone. A second call does nothing.
+     * Closes the consumer: auto-commits if enabled, completes in-flight commits and their callbacks, revokes the
+     * partitions and leaves the group. A static member keeps its partitions for the session timeout. Work unfinished at
+     * the timeout is abandoned. Idempotent.
      *
-     * @throws InterruptedClientException if the thread is interrupted; the consumer is closed all the same
+     * @throws InterruptedClientException if the thread is interrupted; the consumer is still closed
      */
     public void close(Duration timeout) {
-        user.enterEvenClosed();
+        guard.acquireEvenIfClosed();
         try {
-            if (!user.close()) {
-                parts.close(WorkLoop.millis(timeout));
+            if (!guard.close()) {
+                runtime.close(ConsumerEventLoop.millis(timeout));
             }
         } finally {
-            user.leave();
+            guard.release();
         }
     }
 
-    private GroupSession group(String what) {
-        GroupSession group = parts.group();
+    private GroupSession group(String operation) {
+        GroupSession group = runtime.group();
         if (group == null) {
-            throw new InvalidGroupIdException(
-                    what + " needs a group: set option " + ConsumerOptions.GROUP_ID + " when making the consumer");
+            throw new InvalidGroupIdException(operation + " needs a group: set option " + ConsumerOptions.GROUP_ID
+                    + " when creating the consumer");
         }
         return group;
     }
 
     private void run(Runnable call) {
-        user.enter();
+        guard.acquire();
         try {
             call.run();
         } finally {
-            user.leave();
+            guard.release();
         }
     }
 
     private <T> T get(Supplier<T> call) {
-        user.enter();
+        guard.acquire();
         try {
             return call.get();
         } finally {
-            user.leave();
+            guard.release();
         }
     }
 }

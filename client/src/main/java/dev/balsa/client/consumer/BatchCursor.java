@@ -9,7 +9,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
-/** Fetched batches of one partition, and the place in the first of them up to which records were handed out. */
+/** Iterates over the records in one partition's fetched batches. */
 final class BatchCursor {
     private final boolean checkCrcs;
     private final Decompressor decompressor = new Decompressor();
@@ -30,7 +30,7 @@ final class BatchCursor {
         bufferedBytes += batch.sizeBytes();
     }
 
-    /** Runs a task as soon as nothing that was added before is looked at any more; never if that is cleared. */
+    /** Runs a task once all batches added so far are consumed. {@link #clear} discards the task. */
     void whenRead(Runnable task) {
         RecordBatch last = batches.peekLast();
         if (last == null) {
@@ -40,7 +40,7 @@ final class BatchCursor {
         }
     }
 
-    /** Bytes of batches not yet handed out completely. */
+    /** Returns the size of the batches that are not fully consumed. */
     long bufferedBytes() {
         return bufferedBytes;
     }
@@ -60,9 +60,9 @@ final class BatchCursor {
     }
 
     /**
-     * The first record at {@code position} or behind it; null if there is none. Stays until {@link #consume}.
+     * Returns the first record at or after {@code position} without consuming it, or null.
      *
-     * @throws InvalidBatchException if the batch at the position is damaged; it stays, so that every call says so again
+     * @throws InvalidBatchException if the batch is corrupt; it is not skipped, so later calls throw again
      */
     @Nullable
     BatchRecord peek(long position) throws InvalidBatchException {
@@ -104,7 +104,7 @@ final class BatchCursor {
         return batch.records(decompressor, Decompressor.maxPayloadBytes(batch.sizeBytes()));
     }
 
-    /** The record last seen was handed out. */
+    /** Advances past the peeked record. */
     void consume() {
         peeked = null;
     }

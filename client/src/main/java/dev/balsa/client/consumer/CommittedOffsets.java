@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Asks for what the group has committed: for callers, and for partitions that begin where the group stopped. */
-final class CommittedOffsets implements WorkLoop.Part {
+/** Fetches committed offsets, for the application and to initialize positions. */
+final class CommittedOffsets implements ConsumerEventLoop.Task {
     private static final Logger LOG = LoggerFactory.getLogger(CommittedOffsets.class);
 
     private final ConsumerContext context;
@@ -34,8 +34,8 @@ final class CommittedOffsets implements WorkLoop.Part {
     private final String group;
     private final Assignment assignment;
     private final Fetcher fetcher;
-    private final WorkLoop loop;
-    private boolean asked;
+    private final ConsumerEventLoop loop;
+    private boolean inFlight;
 
     CommittedOffsets(
             ConsumerContext context,
@@ -43,7 +43,7 @@ final class CommittedOffsets implements WorkLoop.Part {
             String group,
             Assignment assignment,
             Fetcher fetcher,
-            WorkLoop loop) {
+            ConsumerEventLoop loop) {
         this.context = context;
         this.calls = calls;
         this.group = group;
@@ -52,10 +52,10 @@ final class CommittedOffsets implements WorkLoop.Part {
         this.loop = loop;
     }
 
-    /** Asks where to begin for the partitions that wait for it. */
+    /** Requests the committed offsets of partitions that have no position yet. */
     @Override
     public long step(long nowMs) {
-        if (asked) {
+        if (inFlight) {
             return Long.MAX_VALUE;
         }
         List<AssignedPartition> waiting = new ArrayList<>();
@@ -67,19 +67,19 @@ final class CommittedOffsets implements WorkLoop.Part {
         if (waiting.isEmpty()) {
             return Long.MAX_VALUE;
         }
-        asked = true;
-        ask(
+        inFlight = true;
+        send(
                 waiting.stream().map(AssignedPartition::partition).toList(),
                 nowMs + context.settings().apiTimeoutMs(),
                 outcome -> {
-                    asked = false;
-                    began(waiting, outcome);
+                    inFlight = false;
+                    onOffsetsFetched(waiting, outcome);
                 });
-        // The call goes out with the next step of the calls.
+        // Run again immediately so that CoordinatorCalls sends the request.
         return nowMs;
     }
 
-    private void ask(
+    private void send(
             Collection<TopicPartition> partitions,
             long deadlineMs,
             UnaryCalls.Receiver<FetchOffsetsResponse> receiver) {
@@ -99,52 +99,52 @@ final class CommittedOffsets implements WorkLoop.Part {
                 receiver);
     }
 
-    private void began(List<AssignedPartition> waiting, Outcome<FetchOffsetsResponse> outcome) {
+    private void onOffsetsFetched(List<AssignedPartition> waiting, Outcome<FetchOffsetsResponse> outcome) {
         if (outcome instanceof Outcome.Failed<FetchOffsetsResponse> failed) {
-            LOG.warn("where to begin is not known: {}", failed.failure().message());
+            LOG.warn("Failed to fetch committed offsets: {}", failed.failure().message());
             if (!failed.failure().isRetriable()) {
                 waiting.stream()
                         .filter(AssignedPartition::awaitsCommitted)
                         .forEach(partition -> partition.fail(exception(failed.failure())));
             }
-        } else if (outcome instanceof Outcome.Answer<FetchOffsetsResponse> answer) {
+        } else if (outcome instanceof Outcome.Success<FetchOffsetsResponse> response) {
             for (int i = 0; i < waiting.size(); i++) {
                 AssignedPartition partition = waiting.get(i);
-                // The caller may have sought elsewhere in between.
-                if (partition.awaitsCommitted() && i < answer.value().getOffsetsCount()) {
-                    begin(partition, answer.value().getOffsets(i));
+                // The application may have called seek in the meantime.
+                if (partition.awaitsCommitted() && i < response.value().getOffsetsCount()) {
+                    initPosition(partition, response.value().getOffsets(i));
                 }
             }
         }
     }
 
-    private void begin(AssignedPartition partition, FetchedOffset committed) {
+    private void initPosition(AssignedPartition partition, FetchedOffset committed) {
         boolean sameTopic = partition.topicId().isEmpty()
                 || committed.getTopicId().isEmpty()
                 || partition.topicId().equals(committed.getTopicId());
         if (committed.hasOffset() && committed.getOffset() >= 0 && sameTopic) {
-            partition.found(committed.getOffset());
+            partition.onOffsetResolved(committed.getOffset());
         } else {
             fetcher.reset(partition, new NoOffsetForPartitionException(partition.partition()));
         }
     }
 
     /**
-     * What the group has committed; null where it has not.
+     * Returns the committed offsets, with null for partitions that have none.
      *
-     * @throws ClientTimeoutException if it is not known in time
+     * @throws ClientTimeoutException on timeout
      */
     Map<TopicPartition, @Nullable OffsetAndMetadata> find(Set<TopicPartition> partitions, Duration timeout) {
         if (partitions.isEmpty()) {
             return Map.of();
         }
-        List<TopicPartition> row = List.copyOf(partitions);
-        AtomicReference<@Nullable Outcome<FetchOffsetsResponse>> ended = new AtomicReference<>();
-        ask(row, context.clock().nowMs() + WorkLoop.millis(timeout), ended::set);
-        loop.await(WorkLoop.slightlyLonger(timeout), () -> ended.get() != null);
-        Outcome<FetchOffsetsResponse> outcome = ended.get();
-        if (outcome instanceof Outcome.Answer<FetchOffsetsResponse> answer) {
-            return read(row, answer.value());
+        List<TopicPartition> ordered = List.copyOf(partitions);
+        AtomicReference<@Nullable Outcome<FetchOffsetsResponse>> result = new AtomicReference<>();
+        send(ordered, context.clock().nowMs() + ConsumerEventLoop.millis(timeout), result::set);
+        loop.await(ConsumerEventLoop.withGracePeriod(timeout), () -> result.get() != null);
+        Outcome<FetchOffsetsResponse> outcome = result.get();
+        if (outcome instanceof Outcome.Success<FetchOffsetsResponse> response) {
+            return read(ordered, response.value());
         } else if (outcome instanceof Outcome.Failed<FetchOffsetsResponse> failed
                 && !failed.failure().isRetriable()) {
             throw exception(failed.failure());
@@ -152,19 +152,19 @@ final class CommittedOffsets implements WorkLoop.Part {
         BrokerFailure last =
                 outcome instanceof Outcome.Failed<FetchOffsetsResponse> failed ? failed.failure() : calls.lastFailure();
         throw new ClientTimeoutException(
-                "committed offsets of group " + group + " could not be found within " + WorkLoop.millis(timeout) + " ms"
-                        + (last == null ? "" : ": " + last.message()),
+                "committed offsets of group " + group + " could not be found within "
+                        + ConsumerEventLoop.millis(timeout) + " ms" + (last == null ? "" : ": " + last.message()),
                 true);
     }
 
     private static Map<TopicPartition, @Nullable OffsetAndMetadata> read(
-            List<TopicPartition> row, FetchOffsetsResponse answer) {
+            List<TopicPartition> ordered, FetchOffsetsResponse response) {
         Map<TopicPartition, @Nullable OffsetAndMetadata> found = new HashMap<>();
-        for (int i = 0; i < row.size(); i++) {
+        for (int i = 0; i < ordered.size(); i++) {
             FetchedOffset fetched =
-                    i < answer.getOffsetsCount() ? answer.getOffsets(i) : FetchedOffset.getDefaultInstance();
+                    i < response.getOffsetsCount() ? response.getOffsets(i) : FetchedOffset.getDefaultInstance();
             found.put(
-                    row.get(i),
+                    ordered.get(i),
                     !fetched.hasOffset() || fetched.getOffset() < 0
                             ? null
                             : new OffsetAndMetadata(

@@ -19,20 +19,20 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commits offsets and calls back in the order in which commits were begun. Commits of members carry rising numbers, so that
- * many may be under way: none can overtake a later one. Those of consumers without membership go one after the other.
+ * Commits offsets and runs callbacks in submission order. Group members pipeline their commits, with sequence numbers
+ * that keep an older commit from overwriting a newer one. Other consumers send one at a time.
  */
-final class Committer implements WorkLoop.Part {
+final class Committer implements ConsumerEventLoop.Task {
     private static final int MAX_MEMBER_CALLS = 100;
 
-    /** More at a time are refused. */
+    /** Commits beyond this limit are rejected. */
     private static final int MAX_PENDING = 10_000;
 
-    /** As whom this consumer commits. */
+    /** The member identity sent with commits. */
     interface Identity {
-        /** Why it may not commit; null if it may. */
+        /** Returns the error that prevents committing, or null. */
         @Nullable
-        BalsaException refusal();
+        BalsaException rejection();
 
         /** Empty without membership. */
         String memberId();
@@ -47,10 +47,10 @@ final class Committer implements WorkLoop.Part {
     private final CoordinatorCalls calls;
     private final String group;
     private final Assignment assignment;
-    private final WorkLoop loop;
+    private final ConsumerEventLoop loop;
     private final Identity identity;
     private final Deque<PendingCommit> pending = new ArrayDeque<>();
-    private final Deque<PendingCommit> toCallBack = new ArrayDeque<>();
+    private final Deque<PendingCommit> completed = new ArrayDeque<>();
     private long lastSequence;
 
     Committer(
@@ -58,7 +58,7 @@ final class Committer implements WorkLoop.Part {
             CoordinatorCalls calls,
             String group,
             Assignment assignment,
-            WorkLoop loop,
+            ConsumerEventLoop loop,
             Identity identity) {
         this.context = context;
         this.calls = calls;
@@ -69,11 +69,11 @@ final class Committer implements WorkLoop.Part {
     }
 
     /**
-     * Begins a commit.
+     * Queues a commit.
      *
-     * @param retried whether it is tried again within the timeout
+     * @param retried whether to retry until the timeout
      */
-    PendingCommit begin(
+    PendingCommit submit(
             Map<TopicPartition, OffsetAndMetadata> offsets,
             @Nullable OffsetCommitCallback callback,
             boolean retried,
@@ -81,61 +81,62 @@ final class Committer implements WorkLoop.Part {
         long nowMs = context.clock().nowMs();
         PendingCommit commit = new PendingCommit(offsets, callback, retried, ++lastSequence, nowMs, nowMs + timeoutMs);
         if (offsets.isEmpty()) {
-            commit.answered(null);
+            commit.setResult(null);
         } else {
-            BalsaException refusal = identity.refusal();
-            if (refusal != null) {
-                answered(commit, refusal);
+            BalsaException rejection = identity.rejection();
+            if (rejection != null) {
+                recordResult(commit, rejection);
             } else if (pending.size() >= MAX_PENDING) {
-                answered(
+                recordResult(
                         commit,
                         new RetriableCommitFailedException(
-                                "THROTTLED", MAX_PENDING + " commits are under way; commit less often", true));
+                                "THROTTLED", MAX_PENDING + " commits are pending; commit less often", true));
             }
         }
         pending.addLast(commit);
-        endInOrder();
+        completeInOrder();
         return commit;
     }
 
     /**
-     * Commits and waits until it is done, and all commits before it are.
+     * Commits and blocks until this and all earlier commits are complete.
      *
-     * @throws BalsaException if it is not
+     * @throws BalsaException on failure or timeout
      */
     void commit(Map<TopicPartition, OffsetAndMetadata> offsets, Duration timeout) {
-        PendingCommit commit = begin(offsets, null, true, WorkLoop.millis(timeout));
-        loop.await(WorkLoop.slightlyLonger(timeout), () -> {
-            callBack();
-            return commit.isEnded();
+        PendingCommit commit = submit(offsets, null, true, ConsumerEventLoop.millis(timeout));
+        loop.await(ConsumerEventLoop.withGracePeriod(timeout), () -> {
+            invokeCallbacks();
+            return commit.isComplete();
         });
-        callBack();
+        invokeCallbacks();
         BalsaException failure = commit.failure();
         if (failure != null) {
             throw failure;
-        } else if (!commit.isEnded()) {
+        } else if (!commit.isComplete()) {
             throw new ClientTimeoutException(
-                    "offsets were not committed within " + WorkLoop.millis(timeout) + " ms, or that is not known",
+                    "the offset commit timed out after " + ConsumerEventLoop.millis(timeout)
+                            + " ms; it may still have succeeded",
                     false);
         }
     }
 
-    /** Whether anything is still under way. */
+    /** Returns whether no commit is pending. */
     boolean isIdle() {
         return pending.isEmpty();
     }
 
-    /** Sends what may be sent. */
+    /** Sends queued commits up to the in-flight limit. */
     @Override
     public long step(long nowMs) {
-        int underWay = 0;
+        int inFlight = 0;
         boolean any = false;
-        // A copy: what cannot be sent ends at once.
+        // Iterate over a copy: a commit that cannot be sent is removed immediately.
         for (PendingCommit commit : pending.isEmpty() ? pending : new ArrayDeque<>(pending)) {
-            if (commit.isAnswered()) {
+            if (commit.hasResult()) {
                 continue;
             }
-            if (++underWay > (identity.memberId().isEmpty() ? 1 : MAX_MEMBER_CALLS)) {
+            if (++inFlight > (identity.memberId().isEmpty() ? 1 : MAX_MEMBER_CALLS)) {
                 break;
             }
             if (!commit.isSent()) {
@@ -147,12 +148,12 @@ final class Committer implements WorkLoop.Part {
     }
 
     private void send(PendingCommit commit) {
-        commit.sent();
-        BalsaException refusal = identity.refusal();
-        if (refusal != null) {
+        commit.markSent();
+        BalsaException rejection = identity.rejection();
+        if (rejection != null) {
             // Membership was lost while the commit waited.
-            answered(commit, refusal);
-            endInOrder();
+            recordResult(commit, rejection);
+            completeInOrder();
             return;
         }
         String memberId = identity.memberId();
@@ -164,17 +165,17 @@ final class Committer implements WorkLoop.Part {
                 .setCommitSequence(memberId.isEmpty() ? 0 : commit.sequence())
                 .setNoForward(true)
                 .setClusterId(context.metadata().clusterId());
-        commit.offsets().forEach((partition, offset) -> request.addOffsets(wire(partition, offset)));
+        commit.offsets().forEach((partition, offset) -> request.addOffsets(toProto(partition, offset)));
         calls.start(
                 OffsetServiceGrpc.getCommitOffsetsMethod(),
                 request.build(),
                 commit.deadlineMs(),
                 0,
                 commit.isRetried() ? Retry.UNTIL_DEADLINE : Retry.NEVER,
-                outcome -> ended(commit, outcome));
+                outcome -> onResponse(commit, outcome));
     }
 
-    private OffsetCommit wire(TopicPartition partition, OffsetAndMetadata offset) {
+    private OffsetCommit toProto(TopicPartition partition, OffsetAndMetadata offset) {
         AssignedPartition assigned = assignment.find(partition);
         OffsetCommit.Builder commit = OffsetCommit.newBuilder()
                 .setTarget(dev.balsa.proto.v1.TopicPartition.newBuilder()
@@ -187,41 +188,41 @@ final class Committer implements WorkLoop.Part {
         return commit.build();
     }
 
-    private void ended(PendingCommit commit, Outcome<CommitOffsetsResponse> outcome) {
+    private void onResponse(PendingCommit commit, Outcome<CommitOffsetsResponse> outcome) {
         BalsaException failure = null;
         if (outcome instanceof Outcome.Failed<CommitOffsetsResponse> failed) {
             failure = GroupFailures.ofCommit(failed.failure(), commit.isRetried());
-        } else if (outcome instanceof Outcome.Answer<CommitOffsetsResponse> answer) {
-            for (CommittedOffset committed : answer.value().getOffsetsList()) {
+        } else if (outcome instanceof Outcome.Success<CommitOffsetsResponse> response) {
+            for (CommittedOffset committed : response.value().getOffsetsList()) {
                 if (committed.hasError() && failure == null) {
-                    BrokerFailure refused = BrokerFailure.of(committed.getError());
-                    failure = GroupFailures.ofPartition(refused);
+                    BrokerFailure rejected = BrokerFailure.of(committed.getError());
+                    failure = GroupFailures.ofPartition(rejected);
                 }
             }
         }
-        answered(commit, failure);
-        endInOrder();
+        recordResult(commit, failure);
+        completeInOrder();
     }
 
-    private void answered(PendingCommit commit, @Nullable BalsaException failure) {
-        commit.answered(failure);
-        context.meter().committed(failure == null, context.clock().nowMs() - commit.begunAtMs());
+    private void recordResult(PendingCommit commit, @Nullable BalsaException failure) {
+        commit.setResult(failure);
+        context.metrics().recordCommit(failure == null, context.clock().nowMs() - commit.startedAtMs());
     }
 
-    private void endInOrder() {
+    private void completeInOrder() {
         for (PendingCommit first = pending.peekFirst();
-                first != null && first.isAnswered();
+                first != null && first.hasResult();
                 first = pending.peekFirst()) {
             pending.removeFirst();
-            first.ended();
-            toCallBack.addLast(first);
+            first.markComplete();
+            completed.addLast(first);
         }
     }
 
-    /** Calls back for all commits that have ended. */
-    void callBack() {
-        for (PendingCommit ended = toCallBack.pollFirst(); ended != null; ended = toCallBack.pollFirst()) {
-            ended.callBack();
+    /** Runs the callbacks of completed commits. */
+    void invokeCallbacks() {
+        for (PendingCommit commit = completed.pollFirst(); commit != null; commit = completed.pollFirst()) {
+            commit.invokeCallback();
         }
     }
 }

@@ -6,7 +6,7 @@ import dev.balsa.client.net.MetadataCache;
 import dev.balsa.client.net.MetadataRefresher;
 import dev.balsa.client.net.UnaryCalls;
 
-/** What the consumer's parts need of each other. */
+/** Dependencies shared by the consumer's components. */
 record ConsumerContext(
         ConsumerSettings settings,
         ClientClock clock,
@@ -14,4 +14,4 @@ record ConsumerContext(
         MetadataRefresher refresher,
         UnaryCalls calls,
         Backoff backoff,
-        ConsumerMeter meter) {}
+        ConsumerMetrics metrics) {}

@@ -3,11 +3,11 @@ package dev.balsa.client.consumer;
 import java.util.Optional;
 
 /**
- * Who this consumer is in its group.
+ * A consumer's identity in its group.
  *
- * @param memberId empty until it has joined
- * @param memberEpoch 0 until it has joined; grows whenever its assignment changes
- * @param groupInstanceId of a static member
+ * @param memberId empty before joining
+ * @param memberEpoch 0 before joining; increases with every assignment change
+ * @param groupInstanceId present for static members
  */
 public record ConsumerGroupMetadata(
         String groupId, String memberId, long memberEpoch, Optional<String> groupInstanceId) {}

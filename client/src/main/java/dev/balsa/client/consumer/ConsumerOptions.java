@@ -5,9 +5,9 @@ import static dev.balsa.client.config.Option.count;
 import static dev.balsa.client.config.Option.flag;
 import static dev.balsa.client.config.Option.instance;
 import static dev.balsa.client.config.Option.label;
-import static dev.balsa.client.config.Option.requiredTexts;
+import static dev.balsa.client.config.Option.range;
+import static dev.balsa.client.config.Option.requiredList;
 import static dev.balsa.client.config.Option.text;
-import static dev.balsa.client.config.Option.whole;
 
 import dev.balsa.client.config.Option;
 import dev.balsa.client.config.OptionTable;
@@ -15,7 +15,7 @@ import dev.balsa.client.serialization.Deserializer;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The options of {@link BalsaConsumer}: names and meaning are Kafka's, so that its configuration files can be used. */
+/** Configuration of {@link BalsaConsumer}. Names and semantics follow Kafka, so existing files can be reused. */
 public final class ConsumerOptions {
     public static final String BOOTSTRAP_SERVERS = "bootstrap.servers";
     public static final String CLIENT_ID = "client.id";
@@ -52,30 +52,35 @@ public final class ConsumerOptions {
     private static final String USE_ALL_DNS_IPS = "use_all_dns_ips";
 
     public static final OptionTable TABLE = new OptionTable(
-            Stream.of(whereTo(), groups(), positions(), fetching(), failures())
+            Stream.of(connection(), groups(), positions(), fetching(), failures())
                     .flatMap(List::stream)
                     .toList(),
             KafkaOnlyOptions.LIST);
 
     private ConsumerOptions() {}
 
-    private static List<Option> whereTo() {
+    private static List<Option> connection() {
         return List.of(
-                requiredTexts(BOOTSTRAP_SERVERS, "host:port of brokers to ask first, separated by commas"),
+                requiredList(BOOTSTRAP_SERVERS, "comma-separated host:port list of brokers for the initial connection"),
                 choice(
                         CLIENT_DNS_LOOKUP,
                         USE_ALL_DNS_IPS,
                         List.of(USE_ALL_DNS_IPS, CANONICAL_BOOTSTRAP),
-                        "all addresses of a name are tried in turn; canonical names are for Kerberos, which is not spoken"),
+                        "all addresses of a host are tried in turn; canonical names (for Kerberos) are not supported"),
                 label(CLIENT_ID, "name of this client in logs, metrics and descriptions of groups; empty: consumer-N"),
-                whole(METADATA_MAX_AGE_MS, 300_000, 0, Long.MAX_VALUE, "metadata older than this is asked for anew"),
+                range(
+                        METADATA_MAX_AGE_MS,
+                        300_000,
+                        0,
+                        Long.MAX_VALUE,
+                        "maximum age of cached metadata before it is refreshed"),
                 choice(
                         METADATA_RECOVERY_STRATEGY,
                         REBOOTSTRAP,
                         List.of(REBOOTSTRAP, "none"),
-                        "whether bootstrap.servers are asked again when the brokers they named do not answer"),
-                instance(KEY_DESERIALIZER, Deserializer.class, "turns bytes into keys"),
-                instance(VALUE_DESERIALIZER, Deserializer.class, "turns bytes into values"));
+                        "whether to fall back to bootstrap.servers when no known broker responds"),
+                instance(KEY_DESERIALIZER, Deserializer.class, "deserializer for keys"),
+                instance(VALUE_DESERIALIZER, Deserializer.class, "deserializer for values"));
     }
 
     private static List<Option> groups() {
@@ -83,26 +88,29 @@ public final class ConsumerOptions {
                 text(GROUP_ID, "name of the group that shares partitions and keeps committed offsets"),
                 text(
                         GROUP_INSTANCE_ID,
-                        "makes a static member: it keeps its partitions while it is away, up to session.timeout.ms"),
+                        "enables static membership: the member keeps its partitions for up to session.timeout.ms "
+                                + "while offline"),
                 choice(
                         GROUP_PROTOCOL,
                         "consumer",
                         List.of("classic", "consumer"),
-                        "the coordinator assigns partitions, whichever is named"),
-                text(GROUP_REMOTE_ASSIGNOR, "the coordinator's assignor by its name; without it see below"),
+                        "both values behave the same: the coordinator assigns partitions"),
+                text(
+                        GROUP_REMOTE_ASSIGNOR,
+                        "name of the server-side assignor; if unset, partition.assignment.strategy applies"),
                 new Option(
                         PARTITION_ASSIGNMENT_STRATEGY,
-                        new Option.Type.Texts(),
+                        new Option.Type.TextList(),
                         "range",
                         false,
-                        "the coordinator's assignor: range, roundrobin, sticky or uniform; the first one counts"),
-                count(SESSION_TIMEOUT_MS, 45_000, 1, "without a heartbeat for this long a member is removed"),
+                        "server-side assignor: range, roundrobin, sticky or uniform; only the first entry is used"),
+                count(SESSION_TIMEOUT_MS, 45_000, 1, "time without a heartbeat after which a member is removed"),
                 count(HEARTBEAT_INTERVAL_MS, 3_000, 1, "time between heartbeats; less than session.timeout.ms"),
                 count(
                         MAX_POLL_INTERVAL_MS,
                         300_000,
                         1,
-                        "longest time between two polls; after it the member leaves its group"));
+                        "maximum time between polls before the member leaves its group"));
     }
 
     private static List<Option> positions() {
@@ -110,44 +118,54 @@ public final class ConsumerOptions {
                 flag(
                         ENABLE_AUTO_COMMIT,
                         true,
-                        "commit what poll() has returned by itself; needs group.id, without which the default is false"),
+                        "periodically commit the offsets returned by poll(); requires group.id and defaults to "
+                                + "false without it"),
                 count(AUTO_COMMIT_INTERVAL_MS, 5_000, 0, "time between automatic commits, as long as poll() is called"),
                 new Option(
                         AUTO_OFFSET_RESET,
                         new Option.Type.Text(true),
                         "latest",
                         false,
-                        "where to read without a valid position: earliest, latest, none, or by_duration:<ISO-8601> back"),
+                        "start position if there is no valid offset: earliest, latest, none or by_duration:<ISO-8601>"),
                 choice(
                         ISOLATION_LEVEL,
                         "read_uncommitted",
                         List.of("read_committed", "read_uncommitted"),
-                        "concerns records of open transactions, of which there are none"));
+                        "has no effect, since transactions are not supported"));
     }
 
     private static List<Option> fetching() {
         return List.of(
-                count(MAX_POLL_RECORDS, 500, 1, "records one poll() returns at most"),
-                count(FETCH_MIN_BYTES, 1, 0, "a broker answers when it has this much, or after fetch.max.wait.ms"),
-                count(FETCH_MAX_WAIT_MS, 500, 0, "longest wait of a broker for fetch.min.bytes"),
+                count(MAX_POLL_RECORDS, 500, 1, "maximum number of records returned by one poll()"),
+                count(
+                        FETCH_MIN_BYTES,
+                        1,
+                        0,
+                        "minimum size of a fetch response, unless fetch.max.wait.ms expires first"),
+                count(FETCH_MAX_WAIT_MS, 500, 0, "maximum time a broker waits for fetch.min.bytes"),
                 count(
                         FETCH_MAX_BYTES,
                         50 << 20,
                         0,
-                        "bytes fetched ahead of poll(), over all brokers; a single batch may be larger"),
+                        "maximum bytes prefetched across all brokers; a single batch may be larger"),
                 count(
                         MAX_PARTITION_FETCH_BYTES,
                         1 << 20,
                         0,
-                        "bytes of one partition in one answer; a single batch may be larger"),
+                        "maximum bytes per partition in a fetch response; a single batch may be larger"),
                 flag(CHECK_CRCS, true, "verify the checksum of every batch"));
     }
 
     private static List<Option> failures() {
         return List.of(
-                count(REQUEST_TIMEOUT_MS, 30_000, 0, "wait for a broker's answer before the request counts as failed"),
-                count(DEFAULT_API_TIMEOUT_MS, 60_000, 0, "longest wait of calls that have no timeout of their own"),
-                whole(RETRY_BACKOFF_MS, 100, 0, Long.MAX_VALUE, "first pause before a retry; doubles, 20 % by chance"),
-                whole(RETRY_BACKOFF_MAX_MS, 1_000, 0, Long.MAX_VALUE, "longest pause before a retry"));
+                count(REQUEST_TIMEOUT_MS, 30_000, 0, "maximum time to wait for a response"),
+                count(DEFAULT_API_TIMEOUT_MS, 60_000, 0, "timeout of calls that take no timeout argument"),
+                range(
+                        RETRY_BACKOFF_MS,
+                        100,
+                        0,
+                        Long.MAX_VALUE,
+                        "initial retry backoff; doubles per failure, with 20 % jitter"),
+                range(RETRY_BACKOFF_MAX_MS, 1_000, 0, Long.MAX_VALUE, "maximum retry backoff"));
     }
 }

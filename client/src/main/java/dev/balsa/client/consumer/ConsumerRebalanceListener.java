@@ -4,20 +4,23 @@ import dev.balsa.client.TopicPartition;
 import java.util.Collection;
 
 /**
- * Told when partitions come and go. Called by the consumer's thread in {@code poll}, {@code unsubscribe} and {@code close};
- * may commit and seek, but not poll. What it throws comes out of that call. Only partitions that move are named: the others
- * are read on all the time.
+ * Receives assignment changes. Callbacks run on the application thread inside {@code poll}, {@code unsubscribe} and
+ * {@code close}, which propagate their exceptions. They may commit and seek, but not poll. Rebalancing is incremental:
+ * only partitions that change owner are passed.
  */
 public interface ConsumerRebalanceListener {
-    /** These are to be given up: they return no more records, and nobody else reads them before this call has returned. */
+    /**
+     * Called before partitions are released. They return no more records, and no other member receives them until this
+     * returns.
+     */
     void onPartitionsRevoked(Collection<TopicPartition> partitions);
 
-    /** These are new. Where reading begins may still be changed with {@code seek}. */
+    /** Called with newly assigned partitions. Use {@code seek} to override the start position. */
     void onPartitionsAssigned(Collection<TopicPartition> partitions);
 
     /**
-     * These are lost: another member may read them already, and nothing can be committed for them. As if they were revoked,
-     * unless implemented.
+     * Called for partitions that another member may already own, so their offsets cannot be committed. Defaults to
+     * {@link #onPartitionsRevoked}.
      */
     default void onPartitionsLost(Collection<TopicPartition> partitions) {
         onPartitionsRevoked(partitions);

@@ -5,11 +5,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record that was read.
+ * A consumed record.
  *
- * @param <K> key
- * @param <V> value
- * @param timestampMs the producer's time, milliseconds since 1970
+ * @param <K> the key type
+ * @param <V> the value type
+ * @param timestampMs the producer's timestamp in epoch milliseconds
  * @param key null if there is none
  * @param value null for a tombstone
  * @param leaderEpoch term of the leader that wrote it

@@ -9,10 +9,10 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What one {@code poll} returned: records of some partitions, in order within each.
+ * The records returned by one {@code poll}, in order within each partition.
  *
- * @param <K> keys
- * @param <V> values
+ * @param <K> the key type
+ * @param <V> the value type
  */
 public final class ConsumerRecords<K, V> implements Iterable<ConsumerRecord<K, V>> {
     private final Map<TopicPartition, List<ConsumerRecord<K, V>>> records;

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Checked options of a consumer, with the rules that tie them together applied. Times in milliseconds, sizes in bytes.
+ * The validated consumer configuration. Times are in milliseconds, sizes in bytes.
  *
  * @param member null without a group
  */
@@ -33,35 +33,35 @@ record ConsumerSettings(
         long retryBackoffMs,
         long retryBackoffMaxMs,
         long metadataMaxAgeMs) {
-    /** Longest wait that brokers accept. */
+    /** The maximum fetch wait that brokers accept. */
     private static final int MAX_WAIT_MS = 30_000;
 
-    /** Longer times, 24 days and more, mean the same: so no sum of times overflows. */
+    /** Durations are capped at about 24 days so that deadline arithmetic cannot overflow. */
     private static final long FOREVER_MS = Integer.MAX_VALUE;
 
     private static final Pattern INSTANCE_ID = Pattern.compile("[a-zA-Z0-9._-]{1,249}");
 
-    /** @param generatedClientId takes the place of an empty {@code client.id} */
+    /** @param generatedClientId used if {@code client.id} is empty */
     static ConsumerSettings of(OptionValues values, String generatedClientId, Logger log) {
         int waitMs = values.intValue(ConsumerOptions.FETCH_MAX_WAIT_MS);
         long requestTimeoutMs = values.longValue(ConsumerOptions.REQUEST_TIMEOUT_MS);
         if (waitMs >= requestTimeoutMs) {
-            throw wrong(
+            throw invalid(
                     ConsumerOptions.FETCH_MAX_WAIT_MS,
                     waitMs,
                     "must be less than " + ConsumerOptions.REQUEST_TIMEOUT_MS + " = " + requestTimeoutMs);
         }
         String lookup = values.text(ConsumerOptions.CLIENT_DNS_LOOKUP);
         if (lookup.equals(ConsumerOptions.CANONICAL_BOOTSTRAP)) {
-            throw wrong(
+            throw invalid(
                     ConsumerOptions.CLIENT_DNS_LOOKUP,
                     lookup,
-                    "canonical names are needed for Kerberos only, which is not spoken here; leave it out");
+                    "canonical names are only needed for Kerberos, which is not supported; remove the option");
         }
         String clientId = values.text(ConsumerOptions.CLIENT_ID);
         String name = clientId.isEmpty() ? generatedClientId : clientId;
         return new ConsumerSettings(
-                Endpoint.checkAll(ConsumerOptions.BOOTSTRAP_SERVERS, values.texts(ConsumerOptions.BOOTSTRAP_SERVERS)),
+                Endpoint.checkAll(ConsumerOptions.BOOTSTRAP_SERVERS, values.list(ConsumerOptions.BOOTSTRAP_SERVERS)),
                 values.text(ConsumerOptions.METADATA_RECOVERY_STRATEGY).equals(ConsumerOptions.REBOOTSTRAP),
                 name,
                 member(values, name, log),
@@ -85,7 +85,7 @@ record ConsumerSettings(
         int sessionMs = values.intValue(ConsumerOptions.SESSION_TIMEOUT_MS);
         int heartbeatMs = values.intValue(ConsumerOptions.HEARTBEAT_INTERVAL_MS);
         if (heartbeatMs >= sessionMs) {
-            throw wrong(
+            throw invalid(
                     ConsumerOptions.HEARTBEAT_INTERVAL_MS,
                     heartbeatMs,
                     "must be less than " + ConsumerOptions.SESSION_TIMEOUT_MS + " = " + sessionMs);
@@ -119,7 +119,7 @@ record ConsumerSettings(
         }
         String id = values.text(ConsumerOptions.GROUP_INSTANCE_ID);
         if (!INSTANCE_ID.matcher(id).matches() || id.equals(".") || id.equals("..")) {
-            throw wrong(
+            throw invalid(
                     ConsumerOptions.GROUP_INSTANCE_ID,
                     id,
                     "must be 1 to 249 letters, digits, '.', '_' or '-', and not '.' or '..'");
@@ -127,9 +127,9 @@ record ConsumerSettings(
         return id;
     }
 
-    /** Empty without an opinion: the group then follows those that have one. */
+    /** Returns empty if no assignor is configured, leaving the choice to the other members. */
     private static String assignor(OptionValues values) {
-        List<String> strategies = values.texts(ConsumerOptions.PARTITION_ASSIGNMENT_STRATEGY);
+        List<String> strategies = values.list(ConsumerOptions.PARTITION_ASSIGNMENT_STRATEGY);
         String first = AssignorNames.first(ConsumerOptions.PARTITION_ASSIGNMENT_STRATEGY, strategies);
         boolean strategy = values.isSet(ConsumerOptions.PARTITION_ASSIGNMENT_STRATEGY);
         if (!values.isSet(ConsumerOptions.GROUP_REMOTE_ASSIGNOR)) {
@@ -137,7 +137,7 @@ record ConsumerSettings(
         }
         String remote = values.text(ConsumerOptions.GROUP_REMOTE_ASSIGNOR);
         if (strategy && !remote.equals(first)) {
-            throw wrong(
+            throw invalid(
                     ConsumerOptions.GROUP_REMOTE_ASSIGNOR,
                     remote,
                     "contradicts " + ConsumerOptions.PARTITION_ASSIGNMENT_STRATEGY + " = " + first
@@ -147,11 +147,11 @@ record ConsumerSettings(
     }
 
     private static boolean autoCommit(OptionValues values) {
-        boolean wanted = values.flag(ConsumerOptions.ENABLE_AUTO_COMMIT);
+        boolean enabled = values.flag(ConsumerOptions.ENABLE_AUTO_COMMIT);
         if (values.isSet(ConsumerOptions.GROUP_ID)) {
-            return wanted;
-        } else if (wanted && values.isSet(ConsumerOptions.ENABLE_AUTO_COMMIT)) {
-            throw wrong(
+            return enabled;
+        } else if (enabled && values.isSet(ConsumerOptions.ENABLE_AUTO_COMMIT)) {
+            throw invalid(
                     ConsumerOptions.ENABLE_AUTO_COMMIT,
                     true,
                     "needs " + ConsumerOptions.GROUP_ID + ", under which offsets are committed");
@@ -163,7 +163,7 @@ record ConsumerSettings(
         return Math.min(FOREVER_MS, values.longValue(name));
     }
 
-    private static ConfigException wrong(String option, Object value, String rule) {
+    private static ConfigException invalid(String option, Object value, String rule) {
         return new ConfigException("option " + option + " = " + value + ": " + rule);
     }
 }

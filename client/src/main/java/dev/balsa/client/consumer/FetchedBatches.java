@@ -3,12 +3,13 @@ package dev.balsa.client.consumer;
 import dev.balsa.proto.v1.FetchedPartition;
 
 /**
- * What a fetch brought of one partition.
+ * One partition's part of a fetch response.
  *
- * @param partition its batches may lie in memory that is used again
- * @param giveBack to be run when nobody looks at the batches any more. It need not be: the memory goes to the collector then
+ * @param partition its batches may reference a pooled array
+ * @param release returns the array to the pool once the batches are consumed; optional, as it is otherwise garbage
+ *     collected
  */
-record FetchedBatches(FetchedPartition partition, Runnable giveBack) {
-    /** Of a partition that the answer left out. */
+record FetchedBatches(FetchedPartition partition, Runnable release) {
+    /** Placeholder for a partition missing from the response. */
     static final FetchedBatches NONE = new FetchedBatches(FetchedPartition.getDefaultInstance(), () -> {});
 }

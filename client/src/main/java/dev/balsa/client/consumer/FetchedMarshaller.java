@@ -20,8 +20,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Reads answers to fetches by hand, for the sake of their batches: those of one partition are copied once, from the network's buffers into an array
- * that was used before. The generated parser has the whole message copied together first, and each batch into a new array.
+ * Parses fetch responses so that batches are copied only once, from network buffers into a pooled array. The generated
+ * parser would copy the whole message and then each batch again.
  */
 final class FetchedMarshaller implements MethodDescriptor.Marshaller<List<FetchedBatches>> {
     private static final int PARTITION = field(FetchResponse.PARTITIONS_FIELD_NUMBER);
@@ -29,14 +29,14 @@ final class FetchedMarshaller implements MethodDescriptor.Marshaller<List<Fetche
     private static final int DATA = field(FetchedPartition.DATA_FIELD_NUMBER);
     private static final int ERROR = field(FetchedPartition.ERROR_FIELD_NUMBER);
 
-    private final MethodDescriptor.Marshaller<FetchResponse> usual;
-    private final BatchMemory memory = new BatchMemory();
+    private final MethodDescriptor.Marshaller<FetchResponse> delegate;
+    private final FetchBufferPool pool = new FetchBufferPool();
 
-    private FetchedMarshaller(MethodDescriptor.Marshaller<FetchResponse> usual) {
-        this.usual = usual;
+    private FetchedMarshaller(MethodDescriptor.Marshaller<FetchResponse> delegate) {
+        this.delegate = delegate;
     }
 
-    /** The method to call, with memory of its own. Answers have one element for each partition asked for. */
+    /** Returns a Fetch descriptor with its own buffer pool. Responses have one element per requested partition. */
     static MethodDescriptor<FetchRequest, List<FetchedBatches>> fetch() {
         MethodDescriptor<FetchRequest, FetchResponse> method = FetchServiceGrpc.getFetchMethod();
         return method.toBuilder(method.getRequestMarshaller(), new FetchedMarshaller(method.getResponseMarshaller()))
@@ -47,30 +47,30 @@ final class FetchedMarshaller implements MethodDescriptor.Marshaller<List<Fetche
     public InputStream stream(List<FetchedBatches> value) {
         FetchResponse.Builder response = FetchResponse.newBuilder();
         value.forEach(each -> response.addPartitions(each.partition()));
-        return usual.stream(response.build());
+        return delegate.stream(response.build());
     }
 
     @Override
     public List<FetchedBatches> parse(InputStream stream) {
         try {
-            // One that unpacks does not know what it holds.
+            // A decompressing stream does not know its length.
             InputStream known =
                     stream instanceof KnownLength ? stream : new ByteArrayInputStream(stream.readAllBytes());
             FieldReader fields = new FieldReader(known, known.available());
-            List<FetchedBatches> answer = new ArrayList<>();
+            List<FetchedBatches> partitions = new ArrayList<>();
             for (int tag = fields.tag(); tag != 0; tag = fields.tag()) {
                 if (tag == PARTITION) {
-                    int behind = fields.enter();
-                    answer.add(partition(fields));
-                    fields.leave(behind);
+                    int outerRemaining = fields.enter();
+                    partitions.add(partition(fields));
+                    fields.leave(outerRemaining);
                 } else {
                     fields.skip(tag);
                 }
             }
-            return answer;
+            return partitions;
         } catch (IOException e) {
             throw Status.INTERNAL
-                    .withDescription("the answer cannot be parsed")
+                    .withDescription("malformed fetch response")
                     .withCause(e)
                     .asRuntimeException();
         }
@@ -78,26 +78,26 @@ final class FetchedMarshaller implements MethodDescriptor.Marshaller<List<Fetche
 
     private FetchedBatches partition(FieldReader fields) throws IOException {
         FetchedPartition.Builder partition = FetchedPartition.newBuilder();
-        Runnable giveBack = () -> {};
+        Runnable release = () -> {};
         for (int tag = fields.tag(); tag != 0; tag = fields.tag()) {
             if (tag == TARGET) {
                 partition.setTarget(TopicPartition.parseFrom(fields.bytes()));
             } else if (tag == DATA) {
                 int bytes = fields.length();
-                byte[] array = memory.take(bytes);
+                byte[] array = pool.acquire(bytes);
                 fields.read(array, bytes);
                 partition.setData(data(array, bytes));
-                giveBack = () -> memory.giveBack(array);
+                release = () -> pool.release(array);
             } else if (tag == ERROR) {
                 partition.setError(PartitionError.parseFrom(fields.bytes()));
             } else {
                 fields.skip(tag);
             }
         }
-        return new FetchedBatches(partition.build(), giveBack);
+        return new FetchedBatches(partition.build(), release);
     }
 
-    /** Its batches stay in the array. */
+    /** Parses with aliasing, so the batches reference the array. */
     private static FetchedData data(byte[] array, int bytes) throws IOException {
         CodedInputStream input =
                 UnsafeByteOperations.unsafeWrap(array, 0, bytes).newCodedInput();

@@ -12,7 +12,7 @@ import dev.balsa.proto.v1.FetchedData;
 import dev.balsa.proto.v1.Reason;
 import dev.balsa.proto.v1.RecordFormat;
 import dev.balsa.wire.record.InvalidBatchException;
-import dev.balsa.wire.transport.OwnBytes;
+import dev.balsa.wire.transport.ByteStrings;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.util.ArrayList;
@@ -28,36 +28,36 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps fetches under way: to each leader, for every partition whose next bytes are wanted and not asked for yet. A broker may
- * have several calls at a time, each partition is in at most one. Owned by the consumer's thread.
+ * Prefetches records from partition leaders. A broker may have several fetches in flight, but each partition is in at
+ * most one. Confined to the application thread.
  */
 final class Fetcher {
     private static final Logger LOG = LoggerFactory.getLogger(Fetcher.class);
 
     /**
-     * Largest answer asked for; more calls in a row carry more than larger answers do. With what stands around the batches a
-     * message stays below 4 MiB, up to which gRPC reads it in one go.
+     * Keeps a response, including overhead, under 4 MiB, which gRPC reads in a single pass. More requests give better
+     * throughput than larger responses.
      */
-    static final int MAX_ANSWER_BYTES = (4 << 20) - (64 << 10);
+    static final int MAX_RESPONSE_BYTES = (4 << 20) - (64 << 10);
 
     private static final int MAX_CALLS_PER_BROKER = 5;
 
-    /** A broker so late has perhaps stopped; others are asked whether it still leads. */
-    private static final long SUSPICION_MS = 500;
+    /** A response this overdue triggers a metadata refresh, since the leader may have stalled. */
+    private static final long SLOW_RESPONSE_MS = 500;
 
     private final MethodDescriptor<FetchRequest, List<FetchedBatches>> method = FetchedMarshaller.fetch();
     private final ConsumerContext context;
     private final OffsetLookups lookups;
     private final Assignment assigned;
     private final OffsetReset reset;
-    private final Set<FetchCall> calls = new LinkedHashSet<>();
+    private final Set<InFlightFetch> calls = new LinkedHashSet<>();
 
-    /** Which fetch was the last one to each broker, by number. */
+    /** Sequence number of the latest fetch to each broker. */
     private final Map<String, Long> lastFetches = new HashMap<>();
 
     private long fetches;
 
-    /** @param reset where to go when a position is not in the log */
+    /** @param reset the policy for out-of-range positions */
     Fetcher(ConsumerContext context, OffsetLookups lookups, Assignment assigned, OffsetReset reset) {
         this.context = context;
         this.lookups = lookups;
@@ -65,14 +65,14 @@ final class Fetcher {
         this.reset = reset;
     }
 
-    /** Starts everything that is due and returns when to call again at the latest. */
+    /** Sends due lookups and fetches. Returns the next wakeup time. */
     long step(long nowMs) {
         long nextMs = Long.MAX_VALUE;
         for (AssignedPartition partition : assigned.all()) {
             startLookup(partition);
         }
-        for (FetchCall call : List.copyOf(calls)) {
-            nextMs = Math.min(nextMs, watch(call, nowMs));
+        for (InFlightFetch call : List.copyOf(calls)) {
+            nextMs = Math.min(nextMs, checkOverdue(call, nowMs));
         }
         Map<String, List<AssignedPartition>> byLeader = new LinkedHashMap<>();
         for (AssignedPartition partition : assigned.all()) {
@@ -81,7 +81,7 @@ final class Fetcher {
             }
             Leader leader = context.metadata().leader(partition.partition());
             if (leader == null) {
-                context.refresher().want(nowMs);
+                context.refresher().requestUpdate(nowMs);
             } else if (partition.mayFetchFrom(leader.epoch(), nowMs)) {
                 byLeader.computeIfAbsent(leader.endpoint(), key -> new ArrayList<>())
                         .add(partition);
@@ -89,8 +89,8 @@ final class Fetcher {
                 nextMs = Math.min(nextMs, partition.notBeforeMs());
             }
         }
-        // A full budget allows one call at a time. The broker left alone longest has it, or one at its end would starve
-        // the others.
+        // A tight budget allows only one fetch. Serve the least recently used broker first, so that an idle one cannot
+        // starve the rest.
         byLeader.keySet().stream()
                 .sorted(Comparator.comparingLong(endpoint -> lastFetches.getOrDefault(endpoint, 0L)))
                 .forEach(endpoint -> fetch(endpoint, byLeader.getOrDefault(endpoint, List.of()), nowMs));
@@ -98,26 +98,26 @@ final class Fetcher {
     }
 
     private void startLookup(AssignedPartition partition) {
-        OffsetQuery query = partition.wantedOffset();
+        OffsetQuery query = partition.pendingQuery();
         if (query == null || partition.lookup() != null) {
             return;
         }
         OffsetLookups.Receiver receiver = new OffsetLookups.Receiver() {
             @Override
-            public void found(long offset) {
+            public void onOffset(long offset) {
                 if (!equals(partition.lookup())) {
                     return;
                 }
                 if (offset < 0) {
-                    // No record is that young: what comes next is.
-                    partition.seek(new OffsetQuery.End());
+                    // No record is at or after the timestamp, so start at the end.
+                    partition.seek(new OffsetQuery.Latest());
                 } else {
-                    partition.found(offset);
+                    partition.onOffsetResolved(offset);
                 }
             }
 
             @Override
-            public void failed(BalsaException failure) {
+            public void onFailure(BalsaException failure) {
                 if (equals(partition.lookup())) {
                     partition.fail(failure);
                 }
@@ -127,36 +127,36 @@ final class Fetcher {
         lookups.start(partition.partition(), query, receiver);
     }
 
-    /** A late broker is suspected, and left as soon as another one is known to lead. */
-    private long watch(FetchCall call, long nowMs) {
-        if (call.overdueMs(nowMs) < SUSPICION_MS) {
-            return nowMs + SUSPICION_MS - call.overdueMs(nowMs);
+    /** Refreshes metadata for an overdue fetch and detaches partitions that have a newer leader. */
+    private long checkOverdue(InFlightFetch call, long nowMs) {
+        if (call.overdueMs(nowMs) < SLOW_RESPONSE_MS) {
+            return nowMs + SLOW_RESPONSE_MS - call.overdueMs(nowMs);
         }
-        context.refresher().avoid(call.endpoint(), nowMs);
-        context.refresher().want(nowMs);
+        context.refresher().deprioritize(call.endpoint(), nowMs);
+        context.refresher().requestUpdate(nowMs);
         for (int i = 0; i < call.size(); i++) {
             AssignedPartition partition = call.partition(i);
             Leader leader = partition == null ? null : context.metadata().leader(partition.partition());
             if (partition != null && leader != null && leader.epoch() > call.epoch(i)) {
-                call.forget(partition);
+                call.detach(partition);
                 partition.call(null);
             }
         }
-        if (call.isForgotten()) {
+        if (call.isAbandoned()) {
             calls.remove(call);
         }
-        return nowMs + SUSPICION_MS;
+        return nowMs + SLOW_RESPONSE_MS;
     }
 
     private void fetch(String endpoint, List<AssignedPartition> partitions, long nowMs) {
-        int underWay = (int)
+        int inFlight = (int)
                 calls.stream().filter(call -> call.endpoint().equals(endpoint)).count();
-        int maxBytes = maxAnswerBytes();
-        if (underWay >= MAX_CALLS_PER_BROKER || !fitsBudget(maxBytes)) {
+        int maxBytes = maxResponseBytes();
+        if (inFlight >= MAX_CALLS_PER_BROKER || !fitsBudget(maxBytes)) {
             return;
         }
-        // Only the first call waits long: otherwise idle partitions could hold all calls while busy ones want one.
-        int maxWaitMs = context.settings().fetchMaxWaitMs() >> underWay;
+        // Shorten each additional long poll, so that idle partitions cannot occupy every request slot.
+        int maxWaitMs = context.settings().fetchMaxWaitMs() >> inFlight;
         FetchRequest.Builder request = FetchRequest.newBuilder()
                 .setMaxWaitMs(maxWaitMs)
                 .setMinBytes(context.settings().fetchMinBytes())
@@ -175,7 +175,7 @@ final class Fetcher {
                     .setOffset(partition.nextFetchOffset())
                     .setMaxBytes(Math.min(maxBytes, context.settings().partitionMaxBytes())));
         }
-        FetchCall call = new FetchCall(endpoint, nowMs, maxWaitMs, maxBytes, partitions, epochs);
+        InFlightFetch call = new InFlightFetch(endpoint, nowMs, maxWaitMs, maxBytes, partitions, epochs);
         calls.add(call);
         lastFetches.put(endpoint, ++fetches);
         context.calls()
@@ -184,11 +184,11 @@ final class Fetcher {
                         method,
                         request.build(),
                         maxWaitMs + context.settings().requestTimeoutMs(),
-                        outcome -> ended(call, outcome));
+                        outcome -> onResponse(call, outcome));
     }
 
-    /** Each leader has its share of the budget, or the long wait of one that has nothing would hold up the others. */
-    private int maxAnswerBytes() {
+    /** Splits the budget among leaders, so that a long poll to an idle one does not block the others. */
+    private int maxResponseBytes() {
         long leaders = assigned.all().stream()
                 .map(partition -> context.metadata().leader(partition.partition()))
                 .filter(Objects::nonNull)
@@ -196,31 +196,31 @@ final class Fetcher {
                 .distinct()
                 .count();
         long shareBytes = context.settings().fetchMaxBytes() / Math.max(1, leaders);
-        return (int) Math.max(1, Math.min(MAX_ANSWER_BYTES, shareBytes));
+        return (int) Math.max(1, Math.min(MAX_RESPONSE_BYTES, shareBytes));
     }
 
-    /** With nothing fetched ahead one call is always allowed, so that small budgets make reading slow but never stop it. */
+    /** Always allows one fetch if nothing is buffered or in flight, so that a small budget still makes progress. */
     private boolean fitsBudget(int maxBytes) {
-        long usedBytes = calls.stream().mapToLong(FetchCall::maxBytes).sum();
+        long usedBytes = calls.stream().mapToLong(InFlightFetch::maxBytes).sum();
         for (AssignedPartition partition : assigned.all()) {
-            // What a paused one holds stays for as long as the caller likes, and others cannot wait for that.
+            // Paused partitions may hold their buffers indefinitely, so they do not count.
             usedBytes += partition.isPaused() ? 0 : partition.cursor().bufferedBytes();
         }
         return usedBytes == 0 || usedBytes + maxBytes <= context.settings().fetchMaxBytes();
     }
 
-    private void ended(FetchCall call, Outcome<List<FetchedBatches>> outcome) {
+    private void onResponse(InFlightFetch call, Outcome<List<FetchedBatches>> outcome) {
         calls.remove(call);
         long nowMs = context.clock().nowMs();
-        if (outcome instanceof Outcome.Answer<List<FetchedBatches>> answer) {
-            long sizeBytes = answer.value().stream()
+        if (outcome instanceof Outcome.Success<List<FetchedBatches>> response) {
+            long sizeBytes = response.value().stream()
                     .mapToLong(fetched -> fetched.partition().getSerializedSize())
                     .sum();
-            context.meter().fetched(sizeBytes, call.tookMs(nowMs));
+            context.metrics().recordFetch(sizeBytes, call.elapsedMs(nowMs));
         }
         if (outcome instanceof Outcome.Failed<List<FetchedBatches>> failed
                 && failed.failure().isTransport()) {
-            context.refresher().avoid(call.endpoint(), nowMs);
+            context.refresher().deprioritize(call.endpoint(), nowMs);
         }
         for (int i = 0; i < call.size(); i++) {
             AssignedPartition partition = call.partition(i);
@@ -228,47 +228,48 @@ final class Fetcher {
                 continue;
             }
             partition.call(null);
-            if (outcome instanceof Outcome.Answer<List<FetchedBatches>> answer) {
-                List<FetchedBatches> fetched = answer.value();
-                took(partition, i < fetched.size() ? fetched.get(i) : FetchedBatches.NONE, call.epoch(i), nowMs);
+            if (outcome instanceof Outcome.Success<List<FetchedBatches>> response) {
+                List<FetchedBatches> fetched = response.value();
+                onFetched(partition, i < fetched.size() ? fetched.get(i) : FetchedBatches.NONE, call.epoch(i), nowMs);
             } else if (outcome instanceof Outcome.Failed<List<FetchedBatches>> failed) {
-                failed(partition, failed.failure(), call.epoch(i), nowMs);
+                onFailure(partition, failed.failure(), call.epoch(i), nowMs);
             }
         }
     }
 
-    private void took(AssignedPartition partition, FetchedBatches fetched, int epoch, long nowMs) {
+    private void onFetched(AssignedPartition partition, FetchedBatches fetched, int epoch, long nowMs) {
         switch (fetched.partition().getOutcomeCase()) {
-            case DATA -> took(partition, fetched.partition().getData(), fetched.giveBack());
-            case ERROR -> failed(partition, BrokerFailure.of(fetched.partition().getError()), epoch, nowMs);
+            case DATA -> onFetched(partition, fetched.partition().getData(), fetched.release());
+            case ERROR ->
+                onFailure(partition, BrokerFailure.of(fetched.partition().getError()), epoch, nowMs);
             case OUTCOME_NOT_SET ->
-                failed(
+                onFailure(
                         partition,
-                        BrokerFailure.ofClient(Status.Code.INTERNAL, "the broker's answer has no outcome"),
+                        BrokerFailure.ofClient(Status.Code.INTERNAL, "the broker's response contains no result"),
                         epoch,
                         nowMs);
         }
     }
 
-    private void took(AssignedPartition partition, FetchedData data, Runnable giveBack) {
+    private void onFetched(AssignedPartition partition, FetchedData data, Runnable release) {
         try {
             for (ByteString encoded : data.getEncodedBatchesList()) {
-                partition.add(OwnBytes.inPlace(encoded));
+                partition.add(ByteStrings.view(encoded));
             }
-            partition.cursor().whenRead(giveBack);
+            partition.cursor().whenRead(release);
         } catch (InvalidBatchException e) {
             partition.fail(new CorruptRecordException(partition.partition(), partition.nextFetchOffset(), e));
         }
         partition.endOffset(data.getHighWatermark());
         if (data.getEncodedBatchesCount() > 0) {
-            // To the end of the row: brokers fill answers in the order of the request.
-            assigned.moveBack(partition);
+            // Rotate for fairness: brokers fill responses in request order.
+            assigned.moveToEnd(partition);
         }
     }
 
-    private void failed(AssignedPartition partition, BrokerFailure failure, int epoch, long nowMs) {
+    private void onFailure(AssignedPartition partition, BrokerFailure failure, int epoch, long nowMs) {
         if (failure.reason() == Reason.REASON_OFFSET_OUT_OF_RANGE) {
-            outOfRange(partition, epoch, nowMs);
+            onOutOfRange(partition, epoch, nowMs);
             return;
         }
         if (!failure.isRetriable()) {
@@ -277,35 +278,35 @@ final class Fetcher {
         }
         Leader hint = failure.hint();
         if (hint != null) {
-            context.metadata().hear(partition.partition(), hint);
+            context.metadata().updateLeader(partition.partition(), hint);
         }
         Leader leader = context.metadata().leader(partition.partition());
         if (leader == null || leader.epoch() <= epoch) {
-            context.refresher().want(nowMs);
+            context.refresher().requestUpdate(nowMs);
         }
-        // Another leader, if one is known already, is asked at once.
-        partition.pauseFetching(
+        // The backoff does not apply to a newer leader.
+        partition.backOff(
                 nowMs + Math.max(failure.retryAfterMs(), context.backoff().delayMs(partition.failures() + 1)), epoch);
     }
 
-    private void outOfRange(AssignedPartition partition, int epoch, long nowMs) {
+    private void onOutOfRange(AssignedPartition partition, int epoch, long nowMs) {
         if (partition.nextFetchOffset() != partition.position()) {
-            // What was fetched before is handed out first.
-            partition.pauseFetching(nowMs + context.backoff().delayMs(partition.failures() + 1), epoch);
+            // Return the buffered records before resetting.
+            partition.backOff(nowMs + context.backoff().delayMs(partition.failures() + 1), epoch);
             return;
         }
-        LOG.info("offset {} of {} is not in the log", partition.position(), partition.partition());
+        LOG.info("Fetch offset {} is out of range for {}", partition.position(), partition.partition());
         reset(partition, new OffsetOutOfRangeException(partition.partition(), partition.position()));
     }
 
-    /** Seeks where {@code auto.offset.reset} says; with {@code none} the partition fails. */
+    /** Applies {@code auto.offset.reset}; {@code none} fails the partition. */
     void reset(AssignedPartition partition, BalsaException otherwise) {
         if (reset instanceof OffsetReset.Earliest) {
-            partition.seek(new OffsetQuery.First());
+            partition.seek(new OffsetQuery.Earliest());
         } else if (reset instanceof OffsetReset.Latest) {
-            partition.seek(new OffsetQuery.End());
-        } else if (reset instanceof OffsetReset.Back back) {
-            partition.seek(new OffsetQuery.At(
+            partition.seek(new OffsetQuery.Latest());
+        } else if (reset instanceof OffsetReset.ByDuration back) {
+            partition.seek(new OffsetQuery.Timestamp(
                     Math.max(0, context.clock().wallMs() - back.duration().toMillis())));
         } else {
             partition.fail(otherwise);

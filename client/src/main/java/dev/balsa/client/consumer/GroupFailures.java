@@ -4,11 +4,11 @@ import dev.balsa.client.BalsaException;
 import dev.balsa.client.ClientTimeoutException;
 import dev.balsa.client.net.BrokerFailure;
 
-/** The named exceptions for what coordinators refuse. */
+/** Maps coordinator errors to exceptions. */
 final class GroupFailures {
     private GroupFailures() {}
 
-    /** For everything but commits. */
+    /** Maps the error of any request other than a commit. */
     static BalsaException exception(BrokerFailure failure) {
         return switch (failure.reason()) {
             case REASON_FENCED_INSTANCE_ID ->
@@ -19,7 +19,7 @@ final class GroupFailures {
         };
     }
 
-    /** @param retried whether it was tried again until the time was over */
+    /** @param retried whether the commit was retried until its deadline */
     static BalsaException ofCommit(BrokerFailure failure, boolean retried) {
         return switch (failure.reason()) {
             case REASON_UNKNOWN_MEMBER,
@@ -32,7 +32,7 @@ final class GroupFailures {
                         ? failure.toException(true)
                         : retried
                                 ? new ClientTimeoutException(
-                                        "offsets were not committed in time, or that is not known; last failure: "
+                                        "the offset commit timed out and may still have succeeded; last failure: "
                                                 + failure.reasonName() + ", " + failure.message(),
                                         false)
                                 : new RetriableCommitFailedException(
@@ -40,7 +40,7 @@ final class GroupFailures {
         };
     }
 
-    /** One partition of a commit was refused, the coordinator's last word. */
+    /** Maps a per-partition commit error, which is never retried. */
     static BalsaException ofPartition(BrokerFailure failure) {
         return switch (failure.reason()) {
             case REASON_STALE_MEMBER_EPOCH, REASON_PARTITION_NOT_OWNED -> lostOwnership(failure);
@@ -51,7 +51,7 @@ final class GroupFailures {
     private static CommitFailedException lostOwnership(BrokerFailure failure) {
         return new CommitFailedException(
                 failure.reasonName(),
-                "the commit is refused, since this consumer does not own the partitions any more: " + failure.message()
+                "the commit was rejected because this consumer no longer owns the partitions: " + failure.message()
                         + "; if it was too slow, raise max.poll.interval.ms or lower max.poll.records");
     }
 }

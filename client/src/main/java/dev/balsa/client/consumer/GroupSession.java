@@ -1,6 +1,6 @@
 package dev.balsa.client.consumer;
 
-import dev.balsa.client.group.Coordinator;
+import dev.balsa.client.group.CoordinatorCache;
 import dev.balsa.client.group.CoordinatorCalls;
 import dev.balsa.client.group.GroupMember;
 import dev.balsa.client.group.MemberOptions;
@@ -14,7 +14,7 @@ import java.util.Random;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
-/** What a consumer with a {@code group.id} has in addition. */
+/** The components that exist only if {@code group.id} is set. */
 record GroupSession(
         MemberOptions options,
         MemberIdentity identity,
@@ -22,19 +22,19 @@ record GroupSession(
         CommittedOffsets committed,
         AutoCommit autoCommit,
         Rebalancer rebalancer) {
-    /** How the consumer reaches brokers. */
+    /** Transport dependencies of the session. */
     record Network(BrokerChannels channels, Inbox inbox, RandomGenerator random, Supplier<String> memberIds) {}
 
-    /** Joins nothing yet; its calls are made by the loop. */
+    /** Creates the session and registers it with the loop, without joining the group. */
     static GroupSession of(
             MemberOptions options,
             ConsumerContext context,
             Network network,
             Assignment assignment,
             Fetcher fetcher,
-            WorkLoop loop) {
+            ConsumerEventLoop loop) {
         ConsumerSettings settings = context.settings();
-        Coordinator coordinator = new Coordinator();
+        CoordinatorCache coordinator = new CoordinatorCache();
         CoordinatorCalls calls = new CoordinatorCalls(
                 new UnaryCalls(network.channels(), network.inbox()),
                 coordinator,
@@ -46,8 +46,8 @@ record GroupSession(
         Committer committer = new Committer(context, calls, options.group(), assignment, loop, identity);
         CommittedOffsets committed = new CommittedOffsets(context, calls, options.group(), assignment, fetcher, loop);
         AutoCommit autoCommit = new AutoCommit(context, committer, assignment);
-        // A generator of its own for every member's thread: those of the consumer are not safe for several.
-        Supplier<GroupMember.Surroundings> surroundings = () -> new GroupMember.Surroundings(
+        // Each heartbeat thread gets its own random generator, since the consumer's is not thread-safe.
+        Supplier<GroupMember.Dependencies> dependencies = () -> new GroupMember.Dependencies(
                 network.channels(),
                 coordinator,
                 context.refresher()::brokers,
@@ -64,7 +64,7 @@ record GroupSession(
                 assignment,
                 autoCommit,
                 identity,
-                subscription -> new GroupMember(options, subscription, surroundings.get()),
+                subscription -> new GroupMember(options, subscription, dependencies.get()),
                 Math.min(
                         settings.apiTimeoutMs(),
                         Math.min(options.sessionTimeoutMs(), options.maxPollIntervalMs() / 2)));
@@ -82,16 +82,16 @@ record GroupSession(
                 options.isStatic() ? Optional.of(options.instanceId()) : Optional.empty());
     }
 
-    /** With automatic commits everything that was returned; then waits for all commits, and calls back. */
-    void commitBeforeLeaving(WorkLoop loop, Assignment assignment, Duration timeout) {
-        long timeoutMs = WorkLoop.millis(timeout);
-        autoCommit.beforeGivingUp(
+    /** Auto-commits if enabled, then waits for all pending commits and runs their callbacks. */
+    void commitBeforeLeaving(ConsumerEventLoop loop, Assignment assignment, Duration timeout) {
+        long timeoutMs = ConsumerEventLoop.millis(timeout);
+        autoCommit.commitBeforeRevoke(
                 assignment.all().stream()
                         .filter(partition -> !partition.isRevoked())
                         .toList(),
                 timeoutMs);
-        loop.awaitUndisturbed(Duration.ofMillis(timeoutMs), () -> {
-            committer.callBack();
+        loop.awaitIgnoringWakeup(Duration.ofMillis(timeoutMs), () -> {
+            committer.invokeCallbacks();
             return committer.isIdle();
         });
     }

@@ -2,7 +2,7 @@ package dev.balsa.client.consumer;
 
 import dev.balsa.client.BalsaException;
 
-/** The call needs a {@code group.id}, and there is none or one that the cluster refuses. */
+/** The call requires a {@code group.id}, which is missing or invalid. */
 public final class InvalidGroupIdException extends BalsaException {
     private static final long serialVersionUID = 1L;
 

@@ -7,8 +7,8 @@ import dev.balsa.client.net.BrokerFailure;
 import org.jspecify.annotations.Nullable;
 
 /**
- * As whom the consumer speaks: the member it is, and the epoch of the last assignment it has taken up. That one, and not the
- * newest heard of, stands in its commits, or a commit for a partition lost and got again would pass for one of the new owner.
+ * The member id and the epoch of the last applied assignment. Commits carry this epoch rather than the latest received
+ * one; otherwise a stale commit for a partition that was lost and regained would be accepted.
  */
 final class MemberIdentity implements Committer.Identity {
     private final String instanceId;
@@ -26,49 +26,50 @@ final class MemberIdentity implements Committer.Identity {
         return member;
     }
 
-    void begin(GroupMember joining) {
+    void attach(GroupMember joining) {
         member = joining;
-        lose();
+        clear();
     }
 
-    void take(MembershipView view) {
+    void update(MembershipView view) {
         memberId = view.memberId();
         epoch = view.epoch();
     }
 
-    void lose() {
+    void clear() {
         memberId = "";
         epoch = 0;
     }
 
-    void end() {
+    void detach() {
         member = null;
-        lose();
+        clear();
     }
 
-    /** Whether it may have been removed, as far as it can tell. */
-    boolean isSilent(long nowMs) {
-        return member != null && member.isSilent(nowMs);
+    /** Returns whether the session may have expired. */
+    boolean isSessionStale(long nowMs) {
+        return member != null && member.isSessionStale(nowMs);
     }
 
     @Override
-    public @Nullable BalsaException refusal() {
+    public @Nullable BalsaException rejection() {
         if (member == null) {
             return null;
         }
         MembershipView view = member.view();
         BrokerFailure detail = view.detail();
         return switch (view.state()) {
-            case FAILED -> detail == null ? noMember("it failed") : GroupFailures.ofCommit(detail, false);
-            case LOST -> noMember(detail == null ? "it was removed" : detail.message());
-            case JOINING, LEFT -> noMember("it has not joined yet");
-            case MEMBER -> epoch > 0 ? null : noMember("it has no assignment yet");
+            case FAILED -> detail == null ? notAMember("it failed") : GroupFailures.ofCommit(detail, false);
+            case LOST -> notAMember(detail == null ? "it was removed" : detail.message());
+            case JOINING, LEFT -> notAMember("it has not joined yet");
+            case MEMBER -> epoch > 0 ? null : notAMember("it has no assignment yet");
         };
     }
 
-    private static CommitFailedException noMember(String why) {
+    private static CommitFailedException notAMember(String cause) {
         return new CommitFailedException(
-                "UNKNOWN_MEMBER", "the commit is refused, since this consumer is no member of its group: " + why);
+                "UNKNOWN_MEMBER",
+                "the commit was rejected because this consumer is not a member of its group: " + cause);
     }
 
     @Override

@@ -3,7 +3,7 @@ package dev.balsa.client.consumer;
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.TopicPartition;
 
-/** The partition has no position, and {@code auto.offset.reset} is {@code none}. Seek to go on. */
+/** The partition has no position and {@code auto.offset.reset} is {@code none}. Seek to continue. */
 public final class NoOffsetForPartitionException extends BalsaException {
     private static final long serialVersionUID = 1L;
 

@@ -3,11 +3,11 @@ package dev.balsa.client.consumer;
 import java.util.Optional;
 
 /**
- * What is committed for a partition.
+ * An offset to commit, with optional metadata.
  *
- * @param offset of the next record to read: one more than that of the last one processed
- * @param leaderEpoch term of the leader that wrote the last record read, if known
- * @param metadata anything; comes back with the offset. At most 4,096 bytes of UTF-8
+ * @param offset the next offset to read: the last processed offset plus one
+ * @param leaderEpoch leader epoch of the last consumed record, if known
+ * @param metadata application data stored with the offset; at most 4,096 bytes of UTF-8
  */
 public record OffsetAndMetadata(long offset, Optional<Integer> leaderEpoch, String metadata) {
     /** @throws IllegalArgumentException if the offset is negative */

@@ -1,9 +1,9 @@
 package dev.balsa.client.consumer;
 
 /**
- * A record found by its time.
+ * The result of a lookup by timestamp.
  *
- * @param timestampMs its producer's time, milliseconds since 1970
- * @param leaderEpoch term of the leader that wrote it
+ * @param timestampMs the record's timestamp in epoch milliseconds
+ * @param leaderEpoch term of the leader that wrote the record
  */
 public record OffsetAndTimestamp(long offset, long timestampMs, int leaderEpoch) {}

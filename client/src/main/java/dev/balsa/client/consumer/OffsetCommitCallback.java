@@ -5,13 +5,15 @@ import dev.balsa.client.TopicPartition;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Told how an asynchronous commit ended: in a later call of {@code poll}, {@code commitSync} or {@code close}, in order. */
+/**
+ * Receives results of asynchronous commits, in order, during a later {@code poll}, {@code commitSync} or {@code close}.
+ */
 @FunctionalInterface
 public interface OffsetCommitCallback {
     /**
-     * Called by the consumer's thread; what it throws comes out of that call.
+     * Runs on the application thread; exceptions propagate to the enclosing consumer call.
      *
-     * @param failure null if it was committed; {@link RetriableCommitFailedException} if a later commit may succeed
+     * @param failure null on success; {@link RetriableCommitFailedException} if a later commit may succeed
      */
     void onComplete(Map<TopicPartition, OffsetAndMetadata> offsets, @Nullable BalsaException failure);
 }

@@ -16,21 +16,21 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Asks leaders for offsets, again and again until they are known or withdrawn. Owned by the consumer's thread. */
+/** Sends ListOffsets requests, retrying until they are resolved or cancelled. Confined to the application thread. */
 final class OffsetLookups {
-    /** Told when an offset is known, or never will be. */
+    /** Receives the offset or a non-retriable error. */
     interface Receiver {
-        /** @param offset -1 if no record is as young as was asked for */
-        void found(long offset);
+        /** @param offset -1 if no record is at or after the requested timestamp */
+        void onOffset(long offset);
 
-        void failed(BalsaException failure);
+        void onFailure(BalsaException failure);
     }
 
     private static final class Lookup {
         private final TopicPartition partition;
         private final OffsetQuery query;
         private final Receiver receiver;
-        private boolean asked;
+        private boolean inFlight;
         private int failures;
         private long notBeforeMs;
 
@@ -42,7 +42,7 @@ final class OffsetLookups {
     }
 
     private final ConsumerContext context;
-    private final List<Lookup> open = new ArrayList<>();
+    private final List<Lookup> pending = new ArrayList<>();
     private @Nullable BrokerFailure lastFailure;
 
     OffsetLookups(ConsumerContext context) {
@@ -53,53 +53,53 @@ final class OffsetLookups {
         start(partition, query, receiver, 0);
     }
 
-    /** @param notBeforeMs on the context's clock; for a question that is asked again */
+    /** @param notBeforeMs earliest send time on the monotonic clock, for retry backoff */
     void start(TopicPartition partition, OffsetQuery query, Receiver receiver, long notBeforeMs) {
         Lookup lookup = new Lookup(partition, query, receiver);
         lookup.notBeforeMs = notBeforeMs;
-        open.add(lookup);
+        pending.add(lookup);
     }
 
-    /** Forgets what this receiver asked for; it hears nothing any more. */
-    void withdraw(Receiver receiver) {
-        open.removeIf(lookup -> lookup.receiver.equals(receiver));
+    /** Cancels this receiver's lookups without notifying it. */
+    void cancel(Receiver receiver) {
+        pending.removeIf(lookup -> lookup.receiver.equals(receiver));
     }
 
-    /** Why the last question failed; null if none did. */
+    /** Returns the most recent lookup failure, or null. */
     @Nullable
     BrokerFailure lastFailure() {
         return lastFailure;
     }
 
-    /** Asks what is due and returns when to call again at the latest. */
+    /** Sends due lookups. Returns the next wakeup time. */
     long step(long nowMs) {
         long nextMs = Long.MAX_VALUE;
         Map<String, List<Lookup>> byLeader = new LinkedHashMap<>();
-        for (Lookup lookup : open) {
+        for (Lookup lookup : pending) {
             Leader leader = context.metadata().leader(lookup.partition);
-            if (lookup.asked) {
+            if (lookup.inFlight) {
                 continue;
             }
             if (lookup.notBeforeMs > nowMs) {
                 nextMs = Math.min(nextMs, lookup.notBeforeMs);
             } else if (leader == null) {
-                context.refresher().want(nowMs);
+                context.refresher().requestUpdate(nowMs);
             } else {
                 byLeader.computeIfAbsent(leader.endpoint(), key -> new ArrayList<>())
                         .add(lookup);
             }
         }
-        byLeader.forEach((endpoint, lookups) -> ask(endpoint, lookups, nowMs));
+        byLeader.forEach((endpoint, lookups) -> send(endpoint, lookups, nowMs));
         return nextMs;
     }
 
-    private void ask(String endpoint, List<Lookup> lookups, long nowMs) {
+    private void send(String endpoint, List<Lookup> lookups, long nowMs) {
         ListOffsetsRequest.Builder request = ListOffsetsRequest.newBuilder()
                 .setNoForward(true)
                 .setClusterId(context.metadata().clusterId());
         for (Lookup lookup : lookups) {
-            lookup.asked = true;
-            request.addPartitions(lookup.query.wire(lookup.partition));
+            lookup.inFlight = true;
+            request.addPartitions(lookup.query.toProto(lookup.partition));
         }
         context.calls()
                 .start(
@@ -107,53 +107,56 @@ final class OffsetLookups {
                         FetchServiceGrpc.getListOffsetsMethod(),
                         request.build(),
                         context.settings().requestTimeoutMs(),
-                        outcome -> ended(endpoint, lookups, outcome, nowMs));
+                        outcome -> onResponse(endpoint, lookups, outcome, nowMs));
     }
 
-    private void ended(String endpoint, List<Lookup> lookups, Outcome<ListOffsetsResponse> outcome, long askedAtMs) {
-        lookups.forEach(lookup -> lookup.asked = false);
+    private void onResponse(
+            String endpoint, List<Lookup> lookups, Outcome<ListOffsetsResponse> outcome, long sentAtMs) {
+        lookups.forEach(lookup -> lookup.inFlight = false);
         if (outcome instanceof Outcome.Failed<ListOffsetsResponse> failed) {
-            context.refresher().avoid(endpoint, askedAtMs);
-            lookups.forEach(lookup -> failed(lookup, failed.failure()));
-        } else if (outcome instanceof Outcome.Answer<ListOffsetsResponse> answer) {
-            List<ListedOffset> offsets = answer.value().getOffsetsList();
+            context.refresher().deprioritize(endpoint, sentAtMs);
+            lookups.forEach(lookup -> onFailure(lookup, failed.failure()));
+        } else if (outcome instanceof Outcome.Success<ListOffsetsResponse> response) {
+            List<ListedOffset> offsets = response.value().getOffsetsList();
             for (int i = 0; i < lookups.size(); i++) {
-                ended(lookups.get(i), i < offsets.size() ? offsets.get(i) : ListedOffset.getDefaultInstance());
+                onResponse(lookups.get(i), i < offsets.size() ? offsets.get(i) : ListedOffset.getDefaultInstance());
             }
         }
     }
 
-    private void ended(Lookup lookup, ListedOffset listed) {
+    private void onResponse(Lookup lookup, ListedOffset listed) {
         switch (listed.getOutcomeCase()) {
             case OFFSET -> {
-                if (open.remove(lookup)) {
-                    lookup.receiver.found(listed.getOffset());
+                if (pending.remove(lookup)) {
+                    lookup.receiver.onOffset(listed.getOffset());
                 }
             }
-            case ERROR -> failed(lookup, BrokerFailure.of(listed.getError()));
+            case ERROR -> onFailure(lookup, BrokerFailure.of(listed.getError()));
             case OUTCOME_NOT_SET ->
-                failed(lookup, BrokerFailure.ofClient(Status.Code.INTERNAL, "the broker's answer has no outcome"));
+                onFailure(
+                        lookup,
+                        BrokerFailure.ofClient(Status.Code.INTERNAL, "the broker's response contains no result"));
         }
     }
 
-    private void failed(Lookup lookup, BrokerFailure failure) {
+    private void onFailure(Lookup lookup, BrokerFailure failure) {
         lastFailure = failure;
-        if (!open.contains(lookup)) {
+        if (!pending.contains(lookup)) {
             return;
         }
         if (!failure.isRetriable()) {
-            open.remove(lookup);
-            lookup.receiver.failed(failure.toException(true));
+            pending.remove(lookup);
+            lookup.receiver.onFailure(failure.toException(true));
             return;
         }
         long nowMs = context.clock().nowMs();
         Leader hint = failure.hint();
-        boolean elsewhere = hint != null && context.metadata().hear(lookup.partition, hint);
+        boolean leaderChanged = hint != null && context.metadata().updateLeader(lookup.partition, hint);
         lookup.failures++;
-        if (!elsewhere) {
-            context.refresher().want(nowMs);
+        if (!leaderChanged) {
+            context.refresher().requestUpdate(nowMs);
         }
-        lookup.notBeforeMs = elsewhere && lookup.failures == 1
+        lookup.notBeforeMs = leaderChanged && lookup.failures == 1
                 ? nowMs
                 : nowMs + Math.max(failure.retryAfterMs(), context.backoff().delayMs(lookup.failures));
     }

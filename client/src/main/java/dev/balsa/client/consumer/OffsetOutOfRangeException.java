@@ -3,7 +3,7 @@ package dev.balsa.client.consumer;
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.TopicPartition;
 
-/** The position is not in the log any more, or not yet, and {@code auto.offset.reset} is {@code none}. Seek to go on. */
+/** The position is outside the log's range and {@code auto.offset.reset} is {@code none}. Seek to continue. */
 public final class OffsetOutOfRangeException extends BalsaException {
     private static final long serialVersionUID = 1L;
 

@@ -3,25 +3,25 @@ package dev.balsa.client.consumer;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.proto.v1.ListOffsetsPartition;
 
-/** A question for an offset. */
+/** The offset that a ListOffsets request looks up. */
 sealed interface OffsetQuery {
-    /** The first offset that is still there. */
-    record First() implements OffsetQuery {}
+    /** The log start offset. */
+    record Earliest() implements OffsetQuery {}
 
-    /** The committed end. */
-    record End() implements OffsetQuery {}
+    /** The high watermark. */
+    record Latest() implements OffsetQuery {}
 
-    /** The batch that holds the first record with at least this time, milliseconds since 1970. */
-    record At(long timestampMs) implements OffsetQuery {}
+    /** The batch with the first record at or after this timestamp, in epoch milliseconds. */
+    record Timestamp(long timestampMs) implements OffsetQuery {}
 
-    default ListOffsetsPartition wire(TopicPartition partition) {
+    default ListOffsetsPartition toProto(TopicPartition partition) {
         ListOffsetsPartition.Builder builder = ListOffsetsPartition.newBuilder()
                 .setTarget(dev.balsa.proto.v1.TopicPartition.newBuilder()
                         .setTopic(partition.topic())
                         .setPartition(partition.partition()));
-        if (this instanceof At at) {
+        if (this instanceof Timestamp at) {
             builder.setTimestampMs(at.timestampMs());
-        } else if (this instanceof First) {
+        } else if (this instanceof Earliest) {
             builder.setEarliest(true);
         } else {
             builder.setLatest(true);

@@ -5,27 +5,27 @@ import java.time.Duration;
 import java.time.format.DateTimeParseException;
 import java.util.Locale;
 
-/** Where to read when there is no valid position. */
+/** The {@code auto.offset.reset} policy. */
 sealed interface OffsetReset {
-    /** The oldest record that is still there. */
+    /** Reset to the log start offset. */
     record Earliest() implements OffsetReset {}
 
-    /** The end. */
+    /** Reset to the end offset. */
     record Latest() implements OffsetReset {}
 
-    /** Nowhere: that is an error. */
+    /** Throw an exception. */
     record None() implements OffsetReset {}
 
-    /** The first record not older than this. */
-    record Back(Duration duration) implements OffsetReset {}
+    /** Reset to the first record no older than the duration. */
+    record ByDuration(Duration duration) implements OffsetReset {}
 
     String BY_DURATION = "by_duration:";
 
-    /** @throws ConfigException if the text is none of the forms */
+    /** @throws ConfigException if the value is invalid */
     static OffsetReset parse(String option, String text) {
         String word = text.toLowerCase(Locale.ROOT);
         if (word.startsWith(BY_DURATION)) {
-            return new Back(duration(option, text));
+            return new ByDuration(duration(option, text));
         }
         return switch (word) {
             case "earliest" -> new Earliest();

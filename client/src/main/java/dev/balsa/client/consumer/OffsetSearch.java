@@ -13,25 +13,25 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Finds first and last offsets and those of times, of partitions that need not be assigned. */
+/** Blocking lookups of start, end and timestamp offsets. The partitions need not be assigned. */
 final class OffsetSearch {
     private final ConsumerContext context;
     private final OffsetLookups lookups;
-    private final WorkLoop loop;
+    private final ConsumerEventLoop loop;
 
-    OffsetSearch(ConsumerContext context, OffsetLookups lookups, WorkLoop loop) {
+    OffsetSearch(ConsumerContext context, OffsetLookups lookups, ConsumerEventLoop loop) {
         this.context = context;
         this.lookups = lookups;
         this.loop = loop;
     }
 
-    /** @throws ClientTimeoutException if not all are known in time */
+    /** @throws ClientTimeoutException if any lookup times out */
     Map<TopicPartition, Long> find(Map<TopicPartition, OffsetQuery> queries, Duration timeout) {
         Map<TopicPartition, Long> found = new HashMap<>();
         AtomicReference<@Nullable BalsaException> failure = new AtomicReference<>();
         Map<TopicPartition, OffsetLookups.Receiver> receivers = new LinkedHashMap<>();
         Set<String> topics = topics(queries.keySet());
-        loop.need(topics);
+        loop.trackTopics(topics);
         try {
             queries.forEach((partition, query) -> {
                 OffsetLookups.Receiver receiver = collecting(partition, found, failure);
@@ -50,8 +50,8 @@ final class OffsetSearch {
             }
             return found;
         } finally {
-            receivers.values().forEach(lookups::withdraw);
-            loop.forget(topics);
+            receivers.values().forEach(lookups::cancel);
+            loop.untrackTopics(topics);
         }
     }
 
@@ -65,27 +65,27 @@ final class OffsetSearch {
             AtomicReference<@Nullable BalsaException> failure) {
         return new OffsetLookups.Receiver() {
             @Override
-            public void found(long offset) {
+            public void onOffset(long offset) {
                 found.put(partition, offset);
             }
 
             @Override
-            public void failed(BalsaException why) {
-                failure.set(why);
+            public void onFailure(BalsaException cause) {
+                failure.set(cause);
             }
         };
     }
 
-    /** For each partition the first record that is not older; null if there is none. */
+    /** Returns each partition's first record at or after the timestamp, or null. */
     Map<TopicPartition, @Nullable OffsetAndTimestamp> findTimes(Map<TopicPartition, Long> timesMs, Duration timeout) {
         timesMs.forEach((partition, timeMs) -> {
             if (timeMs < 0) {
                 throw new IllegalArgumentException("the time " + timeMs + " for " + partition + " is negative");
             }
         });
-        RecordSearches searches = new RecordSearches(context, lookups, timesMs);
+        TimestampSearch searches = new TimestampSearch(context, lookups, timesMs);
         Set<String> topics = topics(timesMs.keySet());
-        loop.need(topics);
+        loop.trackTopics(topics);
         try {
             searches.start();
             if (!loop.await(timeout, searches::isDone)) {
@@ -93,16 +93,16 @@ final class OffsetSearch {
             }
             return searches.found();
         } finally {
-            searches.end();
-            loop.forget(topics);
+            searches.cancel();
+            loop.untrackTopics(topics);
         }
     }
 
-    ClientTimeoutException timedOut(String what, Duration timeout) {
+    ClientTimeoutException timedOut(String description, Duration timeout) {
         BrokerFailure failure =
                 context.refresher().lastFailure() != null ? context.refresher().lastFailure() : lookups.lastFailure();
         return new ClientTimeoutException(
-                what + " could not be found within " + timeout.toMillis() + " ms"
+                description + " could not be found within " + timeout.toMillis() + " ms"
                         + (failure == null
                                 ? "; is there such a topic?"
                                 : "; last failure: " + failure.reasonName() + ", " + failure.message()),

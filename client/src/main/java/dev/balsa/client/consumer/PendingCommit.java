@@ -5,32 +5,32 @@ import dev.balsa.client.TopicPartition;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** A commit on its way. It ends when it was answered and all before it have ended. */
+/** A queued or in-flight commit. It completes once it has a result and all earlier commits are complete. */
 final class PendingCommit {
     private final Map<TopicPartition, OffsetAndMetadata> offsets;
     private final @Nullable OffsetCommitCallback callback;
     private final boolean retried;
     private final long sequence;
-    private final long begunAtMs;
+    private final long startedAtMs;
     private final long deadlineMs;
     private boolean sent;
-    private boolean answered;
-    private boolean ended;
+    private boolean hasResult;
+    private boolean complete;
     private @Nullable BalsaException failure;
 
-    /** @param retried whether it is tried again until the deadline */
+    /** @param retried whether to retry until the deadline */
     PendingCommit(
             Map<TopicPartition, OffsetAndMetadata> offsets,
             @Nullable OffsetCommitCallback callback,
             boolean retried,
             long sequence,
-            long begunAtMs,
+            long startedAtMs,
             long deadlineMs) {
         this.offsets = Map.copyOf(offsets);
         this.callback = callback;
         this.retried = retried;
         this.sequence = sequence;
-        this.begunAtMs = begunAtMs;
+        this.startedAtMs = startedAtMs;
         this.deadlineMs = deadlineMs;
     }
 
@@ -46,8 +46,8 @@ final class PendingCommit {
         return sequence;
     }
 
-    long begunAtMs() {
-        return begunAtMs;
+    long startedAtMs() {
+        return startedAtMs;
     }
 
     long deadlineMs() {
@@ -58,26 +58,26 @@ final class PendingCommit {
         return sent;
     }
 
-    void sent() {
+    void markSent() {
         sent = true;
     }
 
-    boolean isAnswered() {
-        return answered;
+    boolean hasResult() {
+        return hasResult;
     }
 
-    /** @param why null if it was committed */
-    void answered(@Nullable BalsaException why) {
-        answered = true;
-        failure = why;
+    /** @param cause null on success */
+    void setResult(@Nullable BalsaException cause) {
+        hasResult = true;
+        failure = cause;
     }
 
-    boolean isEnded() {
-        return ended;
+    boolean isComplete() {
+        return complete;
     }
 
-    void ended() {
-        ended = true;
+    void markComplete() {
+        complete = true;
     }
 
     @Nullable
@@ -85,7 +85,7 @@ final class PendingCommit {
         return failure;
     }
 
-    void callBack() {
+    void invokeCallback() {
         if (callback != null) {
             callback.onComplete(offsets, failure);
         }

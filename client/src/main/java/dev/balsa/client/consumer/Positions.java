@@ -6,14 +6,14 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.Set;
 
-/** Where partitions are read next: beginning, seeking, asking. */
+/** Initializes, changes and queries the positions of assigned partitions. */
 final class Positions {
     private final ConsumerContext context;
     private final Assignment assignment;
     private final OffsetLookups lookups;
     private final Fetcher fetcher;
     private final OffsetSearch search;
-    private final WorkLoop loop;
+    private final ConsumerEventLoop loop;
 
     Positions(
             ConsumerContext context,
@@ -21,7 +21,7 @@ final class Positions {
             OffsetLookups lookups,
             Fetcher fetcher,
             OffsetSearch search,
-            WorkLoop loop) {
+            ConsumerEventLoop loop) {
         this.context = context;
         this.assignment = assignment;
         this.lookups = lookups;
@@ -30,27 +30,27 @@ final class Positions {
         this.loop = loop;
     }
 
-    /** A partition the caller has chosen. */
-    AssignedPartition begin(TopicPartition partition, boolean whereCommitted) {
-        AssignedPartition begun =
+    /** Creates the state of a manually assigned partition. */
+    AssignedPartition initialize(TopicPartition partition, boolean fromCommitted) {
+        AssignedPartition assigned =
                 new AssignedPartition(partition, "", context.settings().checkCrcs());
-        if (whereCommitted) {
-            begun.awaitCommitted();
+        if (fromCommitted) {
+            assigned.awaitCommitted();
         } else {
-            fetcher.reset(begun, new NoOffsetForPartitionException(partition));
+            fetcher.reset(assigned, new NoOffsetForPartitionException(partition));
         }
-        return begun;
+        return assigned;
     }
 
     void drop(AssignedPartition partition) {
-        withdraw(partition);
+        cancelLookup(partition);
         assignment.remove(partition.partition());
     }
 
-    private void withdraw(AssignedPartition partition) {
+    private void cancelLookup(AssignedPartition partition) {
         OffsetLookups.Receiver receiver = partition.lookup();
         if (receiver != null) {
-            lookups.withdraw(receiver);
+            lookups.cancel(receiver);
         }
     }
 
@@ -58,7 +58,7 @@ final class Positions {
         if (offset < 0) {
             throw new IllegalArgumentException("offset " + offset + " is negative");
         }
-        withdraw(partition);
+        cancelLookup(partition);
         partition.seek(offset);
     }
 
@@ -67,12 +67,12 @@ final class Positions {
         Collection<TopicPartition> all = partitions.isEmpty() ? Set.copyOf(assignment.keys()) : partitions;
         for (TopicPartition partition : all) {
             AssignedPartition assigned = assignment.get(partition);
-            withdraw(assigned);
+            cancelLookup(assigned);
             assigned.seek(query);
         }
     }
 
-    /** @throws ClientTimeoutException if it is not known in time */
+    /** @throws ClientTimeoutException on timeout */
     long await(AssignedPartition partition, Duration timeout) {
         boolean known = loop.await(timeout, () -> {
             partition.throwFailure();

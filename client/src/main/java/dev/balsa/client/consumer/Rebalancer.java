@@ -18,13 +18,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes up what the coordinator assigns. Only partitions that move are touched: those to be given up stop at once, are
- * committed while the others are read on, and are confirmed when the application has been told.
+ * Applies assignments incrementally. Revoked partitions stop immediately and are committed while the rest keep being
+ * consumed. The revocation is acknowledged after the listener has run.
  */
 final class Rebalancer {
     private static final Logger LOG = LoggerFactory.getLogger(Rebalancer.class);
 
-    private static final ConsumerRebalanceListener NOBODY = new ConsumerRebalanceListener() {
+    private static final ConsumerRebalanceListener NO_OP_LISTENER = new ConsumerRebalanceListener() {
         @Override
         public void onPartitionsRevoked(Collection<TopicPartition> partitions) {}
 
@@ -38,26 +38,24 @@ final class Rebalancer {
     private final MemberIdentity identity;
     private final Function<Subscription, GroupMember> members;
     private final long revocationCommitMs;
-    private ConsumerRebalanceListener listener = NOBODY;
-    private @Nullable Subscription wanted;
+    private ConsumerRebalanceListener listener = NO_OP_LISTENER;
+    private @Nullable Subscription subscribed;
     private @Nullable Revocation revocation;
     private @Nullable GroupMember leaving;
     private long handledVersion = -1;
-    private boolean gaveUp;
-    private boolean calling;
+    private boolean revokedAny;
+    private boolean inListener;
 
     private record Revocation(
             List<AssignedPartition> partitions, @Nullable PendingCommit commit) {
         boolean isCommitted() {
-            return commit == null || commit.isEnded();
+            return commit == null || commit.isComplete();
         }
     }
 
     /**
-     * A rebalancer without a member.
-     *
-     * @param members makes a member, which joins at once
-     * @param revocationCommitMs longest time to commit what is given up
+     * @param members creates a member, which starts joining immediately
+     * @param revocationCommitMs timeout for committing revoked partitions
      */
     Rebalancer(
             ConsumerContext context,
@@ -74,56 +72,56 @@ final class Rebalancer {
         this.revocationCommitMs = revocationCommitMs;
     }
 
-    /** Wants these topics from now on; joins with the next poll. */
-    void subscribe(Subscription subscription, @Nullable ConsumerRebalanceListener told) {
-        wanted = subscription;
-        listener = told == null ? NOBODY : told;
+    /** Replaces the subscription. Joining is deferred to the next poll. */
+    void subscribe(Subscription subscription, @Nullable ConsumerRebalanceListener newListener) {
+        subscribed = subscription;
+        listener = newListener == null ? NO_OP_LISTENER : newListener;
         GroupMember member = identity.member();
         if (member != null && member.view().state() == State.FAILED) {
             member.abandon();
-            identity.end();
+            identity.detach();
         } else if (member != null) {
             member.subscribe(subscription);
         }
     }
 
-    /** Topics wanted by name. */
+    /** Returns the topics subscribed to by name. */
     Set<String> topics() {
-        return wanted == null ? Set.of() : wanted.topics();
+        return subscribed == null ? Set.of() : subscribed.topics();
     }
 
     /** @throws IllegalStateException inside a listener */
-    void pollBegan() {
-        if (calling) {
+    void onPollStart() {
+        if (inListener) {
             throw new IllegalStateException("a rebalance listener may not poll");
         }
         GroupMember member = identity.member();
-        if (member == null && wanted != null) {
-            member = members.apply(wanted);
-            identity.begin(member);
+        if (member == null && subscribed != null) {
+            member = members.apply(subscribed);
+            identity.attach(member);
             handledVersion = -1;
         }
         if (member != null) {
-            member.pollBegan();
+            member.onPollStart();
         }
     }
 
-    void pollEnded() {
+    void onPollEnd() {
         GroupMember member = identity.member();
         if (member != null) {
-            member.pollEnded();
+            member.onPollEnd();
         }
     }
 
-    /** Whether records may be returned: not if the membership may have ended unheard. */
+    /** Returns false while the session may have expired, since other members may own the partitions. */
     boolean mayRead() {
-        return !identity.isSilent(context.clock().nowMs());
+        return !identity.isSessionStale(context.clock().nowMs());
     }
 
     /**
-     * To be called within poll before records are taken.
+     * Must run in poll before records are collected.
      *
-     * @throws dev.balsa.client.BalsaException if this consumer cannot be a member
+     * @throws dev.balsa.client.BalsaException on a fatal membership error
      */
     void step() {
         GroupMember member = identity.member();
@@ -131,12 +129,12 @@ final class Rebalancer {
             return;
         }
         MembershipView view = member.view();
-        Revocation open = revocation;
-        if (open != null && view.state() == State.MEMBER) {
-            if (!open.isCommitted()) {
+        Revocation pending = revocation;
+        if (pending != null && view.state() == State.MEMBER) {
+            if (!pending.isCommitted()) {
                 return;
             }
-            finish(open);
+            completeRevocation(pending);
         }
         switch (view.state()) {
             case JOINING, LEFT -> {}
@@ -149,11 +147,11 @@ final class Rebalancer {
                 if (view.version() != handledVersion) {
                     handledVersion = view.version();
                     member.rejoin();
-                    lose();
+                    onMembershipLost();
                 }
             }
             case FAILED -> {
-                lose();
+                onMembershipLost();
                 BrokerFailure detail = view.detail();
                 if (detail != null) {
                     throw GroupFailures.exception(detail);
@@ -163,73 +161,73 @@ final class Rebalancer {
     }
 
     private void reconcile(GroupMember member, MembershipView view) {
-        List<AssignedPartition> gone = new ArrayList<>();
+        List<AssignedPartition> revoked = new ArrayList<>();
         for (AssignedPartition partition : assignment.all()) {
             if (!partition.topicId().equals(view.assignment().get(partition.partition()))) {
-                gone.add(partition);
+                revoked.add(partition);
             }
         }
-        if (!gone.isEmpty()) {
-            gone.forEach(AssignedPartition::revoke);
-            Revocation begun = new Revocation(gone, autoCommit.beforeGivingUp(gone, revocationCommitMs));
-            revocation = begun;
-            if (!begun.isCommitted()) {
+        if (!revoked.isEmpty()) {
+            revoked.forEach(AssignedPartition::revoke);
+            Revocation created = new Revocation(revoked, autoCommit.commitBeforeRevoke(revoked, revocationCommitMs));
+            revocation = created;
+            if (!created.isCommitted()) {
                 return;
             }
-            finish(begun);
+            completeRevocation(created);
         }
-        take(member, view);
+        applyAssignment(member, view);
     }
 
-    /** Nothing has to be given up any more: the rest is news. */
-    private void take(GroupMember member, MembershipView view) {
+    /** Adds the new partitions and acknowledges the assignment. Revocation must be complete. */
+    private void applyAssignment(GroupMember member, MembershipView view) {
         boolean first = identity.memberEpoch() == 0;
         Set<TopicPartition> added = new TreeSet<>();
         view.assignment().forEach((partition, topicId) -> {
             if (assignment.find(partition) == null) {
-                AssignedPartition begun = new AssignedPartition(
+                AssignedPartition created = new AssignedPartition(
                         partition, topicId, context.settings().checkCrcs());
-                begun.awaitCommitted();
-                assignment.add(begun);
+                created.awaitCommitted();
+                assignment.add(created);
                 added.add(partition);
             }
         });
-        identity.take(view);
+        identity.update(view);
         handledVersion = view.version();
-        member.confirm(view.epoch(), view.assignment(), gaveUp);
-        gaveUp = false;
-        context.meter().rebalanced(added.size());
+        member.confirm(view.epoch(), view.assignment(), revokedAny);
+        revokedAny = false;
+        context.metrics().recordRebalance(added.size());
         if (first || !added.isEmpty()) {
-            LOG.info("assigned {} in epoch {}", added, view.epoch());
-            call(listener::onPartitionsAssigned, added);
+            LOG.info("Assigned partitions {} in epoch {}", added, view.epoch());
+            invokeListener(listener::onPartitionsAssigned, added);
         }
     }
 
-    private void finish(Revocation open) {
+    private void completeRevocation(Revocation pending) {
         revocation = null;
-        Set<TopicPartition> partitions = keys(open.partitions());
-        LOG.info("gives up {}", partitions);
-        gaveUp = true;
+        Set<TopicPartition> partitions = keys(pending.partitions());
+        LOG.info("Revoking partitions {}", partitions);
+        revokedAny = true;
         try {
-            call(listener::onPartitionsRevoked, partitions);
+            invokeListener(listener::onPartitionsRevoked, partitions);
         } finally {
             partitions.forEach(assignment::remove);
-            context.meter().revoked(partitions.size());
+            context.metrics().recordRevoked(partitions.size());
         }
     }
 
-    private void lose() {
+    private void onMembershipLost() {
         revocation = null;
-        gaveUp = false;
-        identity.lose();
+        revokedAny = false;
+        identity.clear();
         if (assignment.isEmpty()) {
             return;
         }
         Set<TopicPartition> partitions = new TreeSet<>(assignment.keys());
-        LOG.warn("has lost {}", partitions);
-        context.meter().lost(partitions.size());
+        LOG.warn("Lost partitions {}", partitions);
+        context.metrics().recordLost(partitions.size());
         try {
-            call(listener::onPartitionsLost, partitions);
+            invokeListener(listener::onPartitionsLost, partitions);
         } finally {
             partitions.forEach(assignment::remove);
         }
@@ -241,23 +239,23 @@ final class Rebalancer {
         return keys;
     }
 
-    private void call(Consumer<Collection<TopicPartition>> method, Set<TopicPartition> partitions) {
-        boolean nested = calling;
-        calling = true;
+    private void invokeListener(Consumer<Collection<TopicPartition>> method, Set<TopicPartition> partitions) {
+        boolean nested = inListener;
+        inListener = true;
         try {
             method.accept(Set.copyOf(partitions));
         } finally {
-            calling = nested;
+            inListener = nested;
         }
     }
 
     /**
-     * Gives everything up and leaves, in the background and within this time.
+     * Revokes all partitions and leaves the group asynchronously.
      *
-     * @param keepPartitions for a static member that means to come back
+     * @param keepPartitions whether a static member intends to rejoin
      */
     void leave(String cause, boolean keepPartitions, long timeoutMs) {
-        wanted = null;
+        subscribed = null;
         revocation = null;
         GroupMember member = identity.member();
         if (member == null) {
@@ -267,18 +265,18 @@ final class Rebalancer {
         try {
             if (!partitions.isEmpty()) {
                 boolean owner = member.view().state() == State.MEMBER;
-                call(owner ? listener::onPartitionsRevoked : listener::onPartitionsLost, partitions);
+                invokeListener(owner ? listener::onPartitionsRevoked : listener::onPartitionsLost, partitions);
             }
         } finally {
             partitions.forEach(assignment::remove);
-            listener = NOBODY;
+            listener = NO_OP_LISTENER;
             member.leave(cause, keepPartitions, timeoutMs);
-            identity.end();
+            identity.detach();
             leaving = member;
         }
     }
 
-    /** Waits until the coordinator has heard of it, at most this long, and not at all in an interrupted thread. */
+    /** Waits for LeaveGroup to complete, until the timeout or an interrupt. */
     void awaitLeft(long timeoutMs) {
         GroupMember member = leaving;
         if (member == null) {
@@ -286,12 +284,12 @@ final class Rebalancer {
         }
         boolean left = false;
         try {
-            left = member.awaitEnd(timeoutMs);
+            left = member.awaitTermination(timeoutMs);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
         if (!left) {
-            LOG.info("the coordinator was not told in time that this member leaves");
+            LOG.info("LeaveGroup did not complete before the consumer closed");
             member.abandon();
         }
     }

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Takes records out of fetched batches and moves positions behind them. */
+/** Deserializes records from fetched batches and advances the positions. */
 final class RecordCollector<K, V> {
     private final Deserializer<? extends K> keyDeserializer;
     private final Deserializer<? extends V> valueDeserializer;
@@ -31,11 +31,11 @@ final class RecordCollector<K, V> {
     }
 
     /**
-     * A collector with these deserializers, or those that the options name.
+     * Uses the given deserializers, falling back to the configured ones.
      *
-     * @throws ConfigException if there is neither
+     * @throws ConfigException if neither is present
      */
-    @SuppressWarnings("unchecked") // The option's text names a class; whether it fits K and V only its use can tell.
+    @SuppressWarnings("unchecked") // A configured class cannot be checked against K and V.
     static <K, V> RecordCollector<K, V> of(
             OptionValues values,
             @Nullable Deserializer<? extends K> keyDeserializer,
@@ -43,64 +43,64 @@ final class RecordCollector<K, V> {
         return new RecordCollector<>(
                 keyDeserializer != null
                         ? keyDeserializer
-                        : (Deserializer<? extends K>) named(values, ConsumerOptions.KEY_DESERIALIZER),
+                        : (Deserializer<? extends K>) configured(values, ConsumerOptions.KEY_DESERIALIZER),
                 valueDeserializer != null
                         ? valueDeserializer
-                        : (Deserializer<? extends V>) named(values, ConsumerOptions.VALUE_DESERIALIZER),
+                        : (Deserializer<? extends V>) configured(values, ConsumerOptions.VALUE_DESERIALIZER),
                 values.intValue(ConsumerOptions.MAX_POLL_RECORDS));
     }
 
-    private static Deserializer<?> named(OptionValues values, String option) {
+    private static Deserializer<?> configured(OptionValues values, String option) {
         return values.instance(option, Deserializer.class)
                 .orElseThrow(
                         () -> new ConfigException("option " + option + " is missing, and no deserializer was given"));
     }
 
     /**
-     * The next records, partition by partition, as many as one poll may return.
+     * Collects up to {@code max.poll.records} records, partition by partition.
      *
-     * @throws BalsaException if there are none and the first partition with bytes cannot be read
+     * @throws BalsaException if a partition is unreadable and no records were collected before it
      */
     Map<TopicPartition, List<ConsumerRecord<K, V>>> collect(Collection<AssignedPartition> partitions) {
         Map<TopicPartition, List<ConsumerRecord<K, V>>> collected = new LinkedHashMap<>();
-        int left = maxRecords;
+        int remaining = maxRecords;
         for (AssignedPartition partition : partitions) {
-            if (partition.isPaused() || partition.isRevoked() || left == 0) {
+            if (partition.isPaused() || partition.isRevoked() || remaining == 0) {
                 continue;
             }
             List<ConsumerRecord<K, V>> records = new ArrayList<>();
             try {
-                take(partition, left, records);
+                drain(partition, remaining, records);
             } catch (BalsaException e) {
                 if (records.isEmpty() && collected.isEmpty()) {
                     throw e;
                 }
-                // What is good is returned; the next poll comes here again and fails.
+                // Return the records collected so far; a later poll reports the error.
             }
             if (!records.isEmpty()) {
-                left -= records.size();
+                remaining -= records.size();
                 collected.put(partition.partition(), records);
             }
         }
         return collected;
     }
 
-    private void take(AssignedPartition partition, int max, List<ConsumerRecord<K, V>> records) {
+    private void drain(AssignedPartition partition, int max, List<ConsumerRecord<K, V>> records) {
         BatchCursor cursor = partition.cursor();
         try {
             while (records.size() < max) {
                 BatchRecord record = cursor.peek(partition.position());
                 if (record == null) {
-                    // Everything fetched is handed out, or was never meant for callers.
+                    // The buffer is drained; skip any trailing control batches.
                     partition.advance(partition.nextFetchOffset());
                     return;
                 }
                 if (record.timestampMs() >= partition.skipBeforeMs()) {
-                    partition.skippedEnough();
+                    partition.stopSkipping();
                     records.add(convert(partition.partition(), record, cursor.leaderEpoch()));
                 }
                 cursor.consume();
-                partition.returned(record.offset() + 1, cursor.leaderEpoch());
+                partition.onRecordReturned(record.offset() + 1, cursor.leaderEpoch());
             }
         } catch (InvalidBatchException e) {
             throw new CorruptRecordException(partition.partition(), partition.position(), e);

@@ -3,7 +3,7 @@ package dev.balsa.client.consumer;
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.TopicPartition;
 
-/** A record's bytes could not be turned into key and value. Every poll says so again until the caller seeks behind it. */
+/** A record could not be deserialized. Every poll throws this until the application seeks past the record. */
 public final class RecordDeserializationException extends BalsaException {
     private static final long serialVersionUID = 1L;
 
@@ -16,7 +16,7 @@ public final class RecordDeserializationException extends BalsaException {
         super(
                 "SERIALIZATION",
                 "the record of " + partition + " at offset " + offset + " cannot be deserialised: " + cause
-                        + "; seek behind it to go on",
+                        + "; seek past it to continue",
                 false,
                 true,
                 cause);

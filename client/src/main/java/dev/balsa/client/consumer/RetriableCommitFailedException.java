@@ -3,8 +3,8 @@ package dev.balsa.client.consumer;
 import dev.balsa.client.BalsaException;
 
 /**
- * An asynchronous commit failed in a way that may pass. It is not tried again, since a later one may have succeeded; the next
- * commit covers what this one did not.
+ * An asynchronous commit failed with a transient error. It is not retried, since a later commit may have succeeded; the
+ * next commit supersedes it.
  */
 public final class RetriableCommitFailedException extends BalsaException {
     private static final long serialVersionUID = 1L;

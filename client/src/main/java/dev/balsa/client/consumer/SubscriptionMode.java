@@ -1,6 +1,6 @@
 package dev.balsa.client.consumer;
 
-/** How the consumer was told what to read. The ways exclude each other. */
+/** Keeps topic subscription, pattern subscription and manual assignment mutually exclusive. */
 final class SubscriptionMode {
     enum Mode {
         NONE,
@@ -11,11 +11,12 @@ final class SubscriptionMode {
 
     private Mode mode = Mode.NONE;
 
-    /** @throws IllegalStateException if another way was taken before */
+    /** @throws IllegalStateException if another mode is active */
     void enter(Mode wanted) {
         if (mode != Mode.NONE && mode != wanted) {
             throw new IllegalStateException(
-                    "topics, a pattern and partitions exclude each other; call unsubscribe() first");
+                    "topic subscription, pattern subscription and manual assignment are mutually exclusive; "
+                            + "call unsubscribe() first");
         }
         mode = wanted;
     }
@@ -24,7 +25,7 @@ final class SubscriptionMode {
         mode = Mode.NONE;
     }
 
-    /** @throws IllegalStateException if there is nothing to read */
+    /** @throws IllegalStateException if no mode is active */
     void requireAny() {
         if (mode == Mode.NONE) {
             throw new IllegalStateException("nothing is assigned or subscribed to; call subscribe() or assign() first");

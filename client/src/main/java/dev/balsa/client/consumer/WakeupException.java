@@ -2,7 +2,7 @@ package dev.balsa.client.consumer;
 
 import dev.balsa.client.BalsaException;
 
-/** A waiting call was ended by {@link BalsaConsumer#wakeup}. */
+/** A blocking call was aborted by {@link BalsaConsumer#wakeup}. */
 public final class WakeupException extends BalsaException {
     private static final long serialVersionUID = 1L;
 

@@ -1,16 +1,16 @@
 /**
- * The consumer. All of its state belongs to the thread that calls it; a member of a group has one more thread, which only sends
- * heartbeats (package {@code client.group}). Fetches run ahead of the caller: their answers wait in an inbox until the next
- * {@code poll}, within bounds.
+ * The consumer. Its state is confined to the application thread; a group member adds a heartbeat thread (package {@code
+ * client.group}). A bounded amount of prefetched data waits in an inbox until the next {@code poll}.
  *
  * <ul>
- *   <li>{@code BalsaConsumer}: what callers see; {@code ConsumerParts}: how it is put together; {@code WorkLoop}: how calls wait
- *   <li>{@code Fetcher}: which partitions to ask which broker for, and what to do with the answers
- *   <li>{@code Assignment}, {@code AssignedPartition}: what is read, its positions and fetched batches; {@code BatchCursor}:
- *       records out of batches
- *   <li>{@code Positions}, {@code OffsetSearch}, {@code OffsetLookups}, {@code RecordSearches}: where to read
- *   <li>{@code Rebalancer}: partitions that come and go; {@code Committer}, {@code AutoCommit}, {@code CommittedOffsets}:
- *       offsets of the group
+ *   <li>{@code BalsaConsumer}: public API; {@code ConsumerRuntime}: wiring; {@code ConsumerEventLoop}: drives blocking
+ *       calls
+ *   <li>{@code Fetcher}: fetch requests and responses
+ *   <li>{@code Assignment}, {@code AssignedPartition}, {@code BatchCursor}: per-partition positions and buffers
+ *   <li>{@code Positions}, {@code OffsetSearch}, {@code OffsetLookups}, {@code TimestampSearch}: seeks and offset
+ *       lookups
+ *   <li>{@code Rebalancer}: assignment changes
+ *   <li>{@code Committer}, {@code AutoCommit}, {@code CommittedOffsets}: group offsets
  * </ul>
  */
 @NullMarked

@@ -14,37 +14,35 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Calls to the group's coordinator, wherever it is: it is looked for before the first one and whenever it moves or falls
- * silent. Owned by one thread, on which outcomes are delivered.
+ * Sends requests to the group coordinator, rediscovering it when it moves or stops responding. Confined to one thread,
+ * which also receives the results.
  */
 public final class CoordinatorCalls {
-    /** A coordinator so late has perhaps stopped; others are asked whether there is another one. */
-    private static final long SUSPICION_MS = 500;
+    /** A response this overdue triggers rediscovery, since the coordinator may have stalled. */
+    private static final long SLOW_RESPONSE_MS = 500;
 
-    /** What to do after a call was sent and failed in a way that another try may mend. */
+    /** The policy for retriable errors. */
     public enum Retry {
-        /** The failure is delivered. */
+        /** Report the error. */
         NEVER,
-        /** Tried again until the deadline; for calls that may be repeated. */
+        /** Retry until the deadline; for idempotent requests. */
         UNTIL_DEADLINE
     }
 
     private final UnaryCalls calls;
-    private final Coordinator coordinator;
+    private final CoordinatorCache coordinator;
     private final CoordinatorFinder finder;
     private final Backoff backoff;
     private final long requestTimeoutMs;
-    private final List<Open<?, ?>> open = new ArrayList<>();
+    private final List<PendingCall<?, ?>> pending = new ArrayList<>();
 
     /**
-     * Calls of one thread.
-     *
-     * @param calls deliver on the owner's thread
-     * @param brokers those that may be asked for the coordinator, the best first; any thread may ask
+     * @param calls must deliver results on the owner thread
+     * @param brokers candidates for FindCoordinator, in order of preference; must be thread-safe
      */
     public CoordinatorCalls(
             UnaryCalls calls,
-            Coordinator coordinator,
+            CoordinatorCache coordinator,
             String group,
             Supplier<? extends Collection<String>> brokers,
             Backoff backoff,
@@ -56,7 +54,7 @@ public final class CoordinatorCalls {
         this.requestTimeoutMs = requestTimeoutMs;
     }
 
-    private static final class Open<Q, R> {
+    private static final class PendingCall<Q, R> {
         private final MethodDescriptor<Q, R> method;
         private final Q request;
         private final long deadlineMs;
@@ -65,12 +63,12 @@ public final class CoordinatorCalls {
         private final UnaryCalls.Receiver<R> receiver;
         private @Nullable Leader sentTo;
         private long sentAtMs;
-        private int tries;
+        private int attempts;
         private int failures;
         private long notBeforeMs;
         private @Nullable BrokerFailure lastFailure;
 
-        Open(
+        PendingCall(
                 MethodDescriptor<Q, R> method,
                 Q request,
                 long deadlineMs,
@@ -87,10 +85,10 @@ public final class CoordinatorCalls {
     }
 
     /**
-     * Starts a call; it goes out with the next {@link #step}. The outcome is delivered exactly once.
+     * Queues a request for the next {@link #step}. The result is delivered exactly once.
      *
-     * @param deadlineMs when it fails at the latest, on the clock of {@link #step}
-     * @param holdMs how long the coordinator is asked to hold the answer
+     * @param deadlineMs on the clock passed to {@link #step}
+     * @param holdMs the request's long-poll duration
      */
     public <Q, R> void start(
             MethodDescriptor<Q, R> method,
@@ -99,114 +97,115 @@ public final class CoordinatorCalls {
             int holdMs,
             Retry retry,
             UnaryCalls.Receiver<R> receiver) {
-        open.add(new Open<>(method, request, deadlineMs, holdMs, retry, receiver));
+        pending.add(new PendingCall<>(method, request, deadlineMs, holdMs, retry, receiver));
     }
 
-    /** Why looking for the coordinator failed; null if it did not. */
+    /** Returns the last discovery failure, or null. */
     public @Nullable BrokerFailure lastFailure() {
         return finder.lastFailure();
     }
 
-    /** Does what is due and returns when to call again at the latest. */
+    /** Sends, retries and expires requests. Returns the next wakeup time. */
     public long step(long nowMs) {
         long nextMs = Long.MAX_VALUE;
-        // A copy: receivers start further calls.
-        for (Open<?, ?> call : List.copyOf(open)) {
+        // Iterate over a copy: receivers may start new calls.
+        for (PendingCall<?, ?> call : List.copyOf(pending)) {
             nextMs = Math.min(nextMs, step(call, nowMs));
         }
         return Math.min(nextMs, finder.step(nowMs));
     }
 
-    private <Q, R> long step(Open<Q, R> call, long nowMs) {
+    private <Q, R> long step(PendingCall<Q, R> call, long nowMs) {
         if (nowMs >= call.deadlineMs) {
-            end(call, new Outcome.Failed<>(expired(call)));
+            complete(call, new Outcome.Failed<>(expired(call)));
             return nowMs;
         }
         Leader sentTo = call.sentTo;
         if (sentTo != null) {
-            return Math.min(call.deadlineMs, watch(call, sentTo, nowMs));
+            return Math.min(call.deadlineMs, checkOverdue(call, sentTo, nowMs));
         }
         if (call.notBeforeMs > nowMs) {
             return Math.min(call.deadlineMs, call.notBeforeMs);
         }
         Leader leader = coordinator.reachable(nowMs);
         if (leader == null) {
-            finder.want();
-            long againMs = coordinator.unreachableUntilMs();
-            return againMs > nowMs ? Math.min(call.deadlineMs, againMs) : call.deadlineMs;
+            finder.requestLookup();
+            long retryAtMs = coordinator.unreachableUntilMs();
+            return retryAtMs > nowMs ? Math.min(call.deadlineMs, retryAtMs) : call.deadlineMs;
         }
         send(call, leader, nowMs);
-        return Math.min(call.deadlineMs, nowMs + call.holdMs + SUSPICION_MS);
+        return Math.min(call.deadlineMs, nowMs + call.holdMs + SLOW_RESPONSE_MS);
     }
 
-    private <Q, R> void send(Open<Q, R> call, Leader leader, long nowMs) {
+    private <Q, R> void send(PendingCall<Q, R> call, Leader leader, long nowMs) {
         call.sentTo = leader;
         call.sentAtMs = nowMs;
-        int number = ++call.tries;
+        int attempt = ++call.attempts;
         long timeoutMs = Math.min(call.deadlineMs - nowMs, call.holdMs + requestTimeoutMs);
         calls.start(leader.endpoint(), call.method, call.request, timeoutMs, outcome -> {
-            if (call.tries == number && call.sentTo != null && open.contains(call)) {
-                ended(call, leader, outcome);
+            if (call.attempts == attempt && call.sentTo != null && pending.contains(call)) {
+                onResponse(call, leader, outcome);
             }
         });
     }
 
-    /** A silent coordinator is left as soon as one of a later term is known. */
-    private <Q, R> long watch(Open<Q, R> call, Leader sentTo, long nowMs) {
-        long suspectMs = call.sentAtMs + call.holdMs + SUSPICION_MS;
+    /** Abandons an overdue request once a newer coordinator is known. */
+    private <Q, R> long checkOverdue(PendingCall<Q, R> call, Leader sentTo, long nowMs) {
+        long suspectMs = call.sentAtMs + call.holdMs + SLOW_RESPONSE_MS;
         if (nowMs < suspectMs) {
             return suspectMs;
         }
-        if (coordinator.isOvertaken(sentTo)) {
-            failed(
+        if (coordinator.isSuperseded(sentTo)) {
+            onFailure(
                     call,
                     sentTo,
                     BrokerFailure.ofClient(
                             Status.Code.UNAVAILABLE,
-                            "broker " + sentTo.brokerId() + " did not answer, and another one is the coordinator now"),
+                            "broker " + sentTo.brokerId() + " did not respond and is no longer the coordinator"),
                     nowMs);
             return nowMs;
         }
-        finder.want();
-        return nowMs + SUSPICION_MS;
+        finder.requestLookup();
+        return nowMs + SLOW_RESPONSE_MS;
     }
 
-    private <Q, R> void ended(Open<Q, R> call, Leader leader, Outcome<R> outcome) {
+    private <Q, R> void onResponse(PendingCall<Q, R> call, Leader leader, Outcome<R> outcome) {
         if (outcome instanceof Outcome.Failed<R> failure) {
-            failed(call, leader, failure.failure(), call.sentAtMs);
+            onFailure(call, leader, failure.failure(), call.sentAtMs);
         } else {
-            end(call, outcome);
+            complete(call, outcome);
         }
     }
 
-    private <Q, R> void failed(Open<Q, R> call, Leader leader, BrokerFailure failure, long nowMs) {
+    private <Q, R> void onFailure(PendingCall<Q, R> call, Leader leader, BrokerFailure failure, long nowMs) {
         call.sentTo = null;
         call.failures++;
         call.lastFailure = failure;
         if (failure.isRetriable()) {
             Leader hint = failure.hint();
-            boolean elsewhere = (hint != null && coordinator.hear(hint)) || coordinator.isOvertaken(leader);
-            if (!elsewhere) {
-                coordinator.avoid(leader, nowMs + Math.max(failure.retryAfterMs(), backoff.delayMs(call.failures)));
-                finder.want();
+            boolean coordinatorChanged = (hint != null && coordinator.update(hint)) || coordinator.isSuperseded(leader);
+            if (!coordinatorChanged) {
+                coordinator.markUnreachable(
+                        leader, nowMs + Math.max(failure.retryAfterMs(), backoff.delayMs(call.failures)));
+                finder.requestLookup();
             }
         }
         if (!failure.isRetriable() || call.retry == Retry.NEVER) {
-            end(call, new Outcome.Failed<>(failure));
+            complete(call, new Outcome.Failed<>(failure));
         }
     }
 
-    private static BrokerFailure expired(Open<?, ?> call) {
+    private static BrokerFailure expired(PendingCall<?, ?> call) {
         BrokerFailure last = call.lastFailure;
         return BrokerFailure.ofClient(
                 Status.Code.DEADLINE_EXCEEDED,
-                "the group's coordinator " + (call.tries == 0 ? "was not found" : "did not answer") + " in time"
+                "the group's coordinator " + (call.attempts == 0 ? "was not found" : "did not respond") + " in time"
                         + (last == null ? "" : "; last failure: " + last.reasonName() + ", " + last.message()));
     }
 
-    private <Q, R> void end(Open<Q, R> call, Outcome<R> outcome) {
-        if (open.remove(call)) {
-            call.receiver.ended(outcome);
+    private <Q, R> void complete(PendingCall<Q, R> call, Outcome<R> outcome) {
+        if (pending.remove(call)) {
+            call.receiver.onComplete(outcome);
         }
     }
 }

@@ -18,38 +18,38 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks brokers where the coordinator is: one, and a second one when the first is slow or fails. While an election goes on the
- * questions come in short steps. Owned by one thread.
+ * Discovers the coordinator with hedged FindCoordinator requests, polling quickly during an election. Confined to one
+ * thread.
  */
 final class CoordinatorFinder {
-    /** An answer later than this makes another broker be asked; the first may be frozen. */
+    /** Delay before a hedged request goes to another broker, in case the first is frozen. */
     private static final long HEDGE_MS = 150;
 
     private static final int MAX_CALLS = 3;
     private static final long CALL_TIMEOUT_MS = 5_000;
 
-    /** Questions in short steps, before pauses begin to grow: about as long as an election takes. */
-    private static final int QUICK_QUESTIONS = 40;
+    /** Attempts before the backoff starts to grow; they span about one election. */
+    private static final int FAST_ATTEMPTS = 40;
 
     private final UnaryCalls calls;
-    private final Coordinator coordinator;
+    private final CoordinatorCache coordinator;
     private final String group;
     private final Supplier<? extends Collection<String>> brokers;
     private final Backoff backoff;
-    private final Set<String> asked = new LinkedHashSet<>();
-    /** When each broker was last asked, as a running number: those asked longest ago come first. */
-    private final Map<String, Long> turns = new HashMap<>();
+    private final Set<String> inFlight = new LinkedHashSet<>();
+    /** Sequence number of the latest request to each broker. */
+    private final Map<String, Long> lastUsed = new HashMap<>();
 
-    private long turn;
-    private boolean wanted;
-    private int questions;
+    private long sequence;
+    private boolean lookupRequested;
+    private int attempts;
     private long notBeforeMs;
     private @Nullable BrokerFailure lastFailure;
 
-    /** @param brokers those that may be asked, the best first */
+    /** @param brokers candidates in order of preference */
     CoordinatorFinder(
             UnaryCalls calls,
-            Coordinator coordinator,
+            CoordinatorCache coordinator,
             String group,
             Supplier<? extends Collection<String>> brokers,
             Backoff backoff) {
@@ -60,86 +60,86 @@ final class CoordinatorFinder {
         this.backoff = backoff;
     }
 
-    void want() {
-        if (!wanted) {
-            wanted = true;
-            questions = 0;
+    void requestLookup() {
+        if (!lookupRequested) {
+            lookupRequested = true;
+            attempts = 0;
         }
     }
 
-    /** Why the last question failed; null if it did not. */
+    /** Returns the last failure, or null after a success. */
     @Nullable
     BrokerFailure lastFailure() {
         return lastFailure;
     }
 
-    /** Asks if that is due and returns when to call again at the latest. */
+    /** Sends a request if one is due. Returns the next wakeup time. */
     long step(long nowMs) {
-        if (!wanted) {
+        if (!lookupRequested) {
             return Long.MAX_VALUE;
         }
-        if (nowMs < notBeforeMs || asked.size() >= MAX_CALLS) {
-            return asked.size() >= MAX_CALLS ? Long.MAX_VALUE : notBeforeMs;
+        if (nowMs < notBeforeMs || inFlight.size() >= MAX_CALLS) {
+            return inFlight.size() >= MAX_CALLS ? Long.MAX_VALUE : notBeforeMs;
         }
         String endpoint = choose();
-        notBeforeMs = nowMs + (endpoint == null ? pauseMs() : HEDGE_MS);
+        notBeforeMs = nowMs + (endpoint == null ? backoffMs() : HEDGE_MS);
         if (endpoint != null) {
-            ask(endpoint, nowMs);
+            send(endpoint, nowMs);
         }
-        return asked.size() >= MAX_CALLS ? Long.MAX_VALUE : notBeforeMs;
+        return inFlight.size() >= MAX_CALLS ? Long.MAX_VALUE : notBeforeMs;
     }
 
-    /** The broker not being asked that was asked longest ago. */
+    /** Picks the least recently used broker without a request in flight. */
     private @Nullable String choose() {
         String best = null;
-        long bestTurn = Long.MAX_VALUE;
+        long oldest = Long.MAX_VALUE;
         for (String broker : brokers.get()) {
-            long last = turns.getOrDefault(broker, 0L);
-            if (!asked.contains(broker) && last < bestTurn) {
+            long last = lastUsed.getOrDefault(broker, 0L);
+            if (!inFlight.contains(broker) && last < oldest) {
                 best = broker;
-                bestTurn = last;
+                oldest = last;
             }
         }
         return best;
     }
 
-    private void ask(String endpoint, long nowMs) {
-        asked.add(endpoint);
-        if (turns.size() > 1_000) {
-            turns.clear();
+    private void send(String endpoint, long nowMs) {
+        inFlight.add(endpoint);
+        if (lastUsed.size() > 1_000) {
+            lastUsed.clear();
         }
-        turns.put(endpoint, ++turn);
-        questions++;
+        lastUsed.put(endpoint, ++sequence);
+        attempts++;
         calls.start(
                 endpoint,
                 GroupServiceGrpc.getFindCoordinatorMethod(),
                 FindCoordinatorRequest.newBuilder().setGroup(group).build(),
                 CALL_TIMEOUT_MS,
-                outcome -> ended(endpoint, nowMs, outcome));
+                outcome -> onResponse(endpoint, nowMs, outcome));
     }
 
-    private void ended(String endpoint, long askedAtMs, Outcome<FindCoordinatorResponse> outcome) {
-        asked.remove(endpoint);
-        // The next question, if there is need for one, goes to another broker.
-        notBeforeMs = Math.min(notBeforeMs, askedAtMs + pauseMs());
+    private void onResponse(String endpoint, long sentAtMs, Outcome<FindCoordinatorResponse> outcome) {
+        inFlight.remove(endpoint);
+        // The next attempt, if any, goes to another broker.
+        notBeforeMs = Math.min(notBeforeMs, sentAtMs + backoffMs());
         if (outcome instanceof Outcome.Failed<FindCoordinatorResponse> failed) {
             lastFailure = failed.failure();
-        } else if (outcome instanceof Outcome.Answer<FindCoordinatorResponse> answer) {
-            LeaderHint hint = answer.value().getCoordinator();
+        } else if (outcome instanceof Outcome.Success<FindCoordinatorResponse> response) {
+            LeaderHint hint = response.value().getCoordinator();
             if (hint.getLeaderId() < 0 || hint.getEndpoint().isEmpty()) {
                 return;
             }
             lastFailure = null;
             Leader leader = new Leader(hint.getLeaderId(), hint.getEndpoint(), hint.getLeaderEpoch());
-            coordinator.hear(leader);
-            if (coordinator.reachable(askedAtMs) != null) {
-                wanted = false;
+            coordinator.update(leader);
+            if (coordinator.reachable(sentAtMs) != null) {
+                lookupRequested = false;
             }
         }
     }
 
-    private long pauseMs() {
-        int slow = questions - QUICK_QUESTIONS;
+    private long backoffMs() {
+        int slow = attempts - FAST_ATTEMPTS;
         return slow <= 0 ? Math.max(1, backoff.delayMs(1) / 2) : backoff.delayMs(slow);
     }
 }

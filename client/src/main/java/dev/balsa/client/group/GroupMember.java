@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A member of a group for one subscription, and the thread that keeps it alive while the application works. Its methods only
- * leave word for that thread; what it knows is in {@link #view}.
+ * Runs a group membership on a background heartbeat thread. Methods post tasks to that thread, which publishes its
+ * state through {@link #view}.
  */
 public final class GroupMember {
     private static final Logger LOG = LoggerFactory.getLogger(GroupMember.class);
@@ -25,57 +25,64 @@ public final class GroupMember {
 
     private final Inbox inbox = new Inbox();
     private final ClientClock clock;
-    private final Runnable onNews;
-    private final PollTimer polls;
+    private final Runnable onChange;
+    private final PollTimer pollTimer;
     private final CoordinatorCalls calls;
     private final Membership membership;
     private final Thread thread;
     private volatile MembershipView view;
     private volatile long validUntilMs = Long.MAX_VALUE;
     private volatile boolean abandoned;
-    private boolean silenceTold;
+    private boolean staleSessionLogged;
 
     /**
-     * What a member needs of its consumer.
+     * Dependencies supplied by the consumer.
      *
-     * @param brokers those that may be asked for the coordinator; any thread may ask
-     * @param backoff for the member's thread only
-     * @param memberIds makes ids that are unique for all times
-     * @param onNews called by the member's thread when there is a new view
+     * @param brokers candidates for FindCoordinator; must be thread-safe
+     * @param backoff used only by the heartbeat thread
+     * @param memberIds generates globally unique member ids
+     * @param onChange called on the heartbeat thread when the view changes
      */
-    public record Surroundings(
+    public record Dependencies(
             BrokerChannels channels,
-            Coordinator coordinator,
+            CoordinatorCache coordinator,
             Supplier<? extends Collection<String>> brokers,
             Backoff backoff,
             ClientClock clock,
             long requestTimeoutMs,
             Supplier<String> memberIds,
-            Runnable onNews) {}
+            Runnable onChange) {}
 
     /** Joins in the background. */
-    public GroupMember(MemberOptions options, Subscription subscription, Surroundings around) {
-        this.clock = around.clock();
-        this.onNews = around.onNews();
-        this.polls = new PollTimer(options.maxPollIntervalMs(), clock.nowMs());
+    public GroupMember(MemberOptions options, Subscription subscription, Dependencies dependencies) {
+        this.clock = dependencies.clock();
+        this.onChange = dependencies.onChange();
+        this.pollTimer = new PollTimer(options.maxPollIntervalMs(), clock.nowMs());
         this.calls = new CoordinatorCalls(
-                new UnaryCalls(around.channels(), inbox),
-                around.coordinator(),
+                new UnaryCalls(dependencies.channels(), inbox),
+                dependencies.coordinator(),
                 options.group(),
-                around.brokers(),
-                around.backoff(),
-                around.requestTimeoutMs());
+                dependencies.brokers(),
+                dependencies.backoff(),
+                dependencies.requestTimeoutMs());
         this.view = new MembershipView(0, State.JOINING, "", 0, Map.of(), null);
         this.membership = new Membership(
-                options, subscription, calls, clock, around.backoff(), polls, around.memberIds(), this::publish);
+                options,
+                subscription,
+                calls,
+                clock,
+                dependencies.backoff(),
+                pollTimer,
+                dependencies.memberIds(),
+                this::publish);
         this.thread = new Thread(this::run, options.clientId() + "-heartbeat");
         thread.setDaemon(true);
         thread.start();
     }
 
-    private void publish(MembershipView now) {
-        view = now;
-        onNews.run();
+    private void publish(MembershipView newView) {
+        view = newView;
+        onChange.run();
     }
 
     private void run() {
@@ -84,38 +91,42 @@ public final class GroupMember {
                 inbox.drain();
                 long nowMs = clock.nowMs();
                 long nextMs = Math.min(membership.step(nowMs), calls.step(nowMs));
-                heardUntil(membership.validUntilMs());
-                if (membership.isOver()) {
+                updateSessionDeadline(membership.validUntilMs());
+                if (membership.isTerminated()) {
                     return;
                 }
                 inbox.await(Math.max(1, Math.min(nextMs - nowMs, MAX_WAIT_MS)));
             }
         } catch (RuntimeException e) {
             if (!abandoned) {
-                // Without its thread the member expires; the consumer's next poll has to say so.
-                LOG.error("the heartbeat thread ends by a defect", e);
+                // The session will expire without heartbeats, so make the next poll fail.
+                LOG.error("Heartbeat thread failed unexpectedly", e);
                 publish(new MembershipView(
                         Long.MAX_VALUE,
                         State.FAILED,
                         view.memberId(),
                         0,
                         Map.of(),
-                        BrokerFailure.ofClient(Status.Code.INTERNAL, "the heartbeat thread ended by a defect: " + e)));
+                        BrokerFailure.ofClient(
+                                Status.Code.INTERNAL, "the heartbeat thread failed unexpectedly: " + e)));
             }
         }
     }
 
-    private void heardUntil(long untilMs) {
+    private void updateSessionDeadline(long untilMs) {
         long beforeMs = validUntilMs;
         validUntilMs = untilMs;
         long nowMs = clock.nowMs();
         if (untilMs > beforeMs && nowMs >= beforeMs) {
-            // A poll that returned nothing for that reason goes on at once.
-            silenceTold = false;
-            onNews.run();
-        } else if (nowMs >= untilMs && !silenceTold) {
-            silenceTold = true;
-            LOG.warn("{} has heard nothing for its session timeout; it reads nothing until it does", view.memberId());
+            // The session was renewed: wake a poll that is withholding records.
+            staleSessionLogged = false;
+            onChange.run();
+        } else if (nowMs >= untilMs && !staleSessionLogged) {
+            staleSessionLogged = true;
+            LOG.warn(
+                    "Member {} received no heartbeat response within the session timeout; pausing consumption"
+                            + " until it does",
+                    view.memberId());
         }
     }
 
@@ -123,57 +134,57 @@ public final class GroupMember {
         return view;
     }
 
-    /** Whether the member has heard nothing for so long that it may have been removed: it must not read on until it does. */
-    public boolean isSilent(long nowMs) {
+    /** Returns whether a session timeout has passed without a heartbeat response. If so, consumption must pause. */
+    public boolean isSessionStale(long nowMs) {
         return nowMs >= validUntilMs;
     }
 
-    /** The application polls: from now to {@link #pollEnded} the time between polls does not count. */
-    public void pollBegan() {
-        polls.begin();
+    /** Suspends the {@code max.poll.interval.ms} timer until {@link #onPollEnd}. */
+    public void onPollStart() {
+        pollTimer.begin();
     }
 
-    public void pollEnded() {
-        polls.end(clock.nowMs());
+    public void onPollEnd() {
+        pollTimer.end(clock.nowMs());
     }
 
-    /** Changes what the member wants. */
+    /** Replaces the subscription. */
     public void subscribe(Subscription subscription) {
         inbox.execute(() -> membership.subscribe(subscription, clock.nowMs()));
     }
 
     /**
-     * Says what is read now.
+     * Acknowledges an assignment.
      *
-     * @param epoch of the view that was acted upon
-     * @param gaveUp whether partitions were given up that others may wait for
+     * @param epoch the epoch of the applied view
+     * @param revokedAny whether partitions were released that other members may be waiting for
      */
-    public void confirm(long epoch, Map<TopicPartition, String> owned, boolean gaveUp) {
+    public void confirm(long epoch, Map<TopicPartition, String> owned, boolean revokedAny) {
         Map<TopicPartition, String> copy = Map.copyOf(owned);
-        inbox.execute(() -> membership.confirm(epoch, copy, gaveUp, clock.nowMs()));
+        inbox.execute(() -> membership.confirm(epoch, copy, revokedAny, clock.nowMs()));
     }
 
-    /** Joins again after a loss, once everything that was lost has been dropped. */
+    /** Rejoins the group. Call after dropping all lost partitions. */
     public void rejoin() {
         inbox.execute(() -> membership.rejoin(clock.nowMs()));
     }
 
     /**
-     * Leaves the group and ends the thread, in the background and within this time.
+     * Asynchronously leaves the group and stops the thread.
      *
-     * @param keepPartitions for a static member that means to come back
+     * @param keepPartitions whether a static member intends to rejoin
      */
     public void leave(String cause, boolean keepPartitions, long timeoutMs) {
         inbox.execute(() -> membership.leave(cause, keepPartitions, clock.nowMs() + timeoutMs));
     }
 
-    /** Waits until {@link #leave} is done; false if it is not in time. */
-    public boolean awaitEnd(long timeoutMs) throws InterruptedException {
+    /** Waits for {@link #leave} to complete; returns false on timeout. */
+    public boolean awaitTermination(long timeoutMs) throws InterruptedException {
         thread.join(Math.max(1, timeoutMs));
         return !thread.isAlive();
     }
 
-    /** Ends the thread at once, without a word to the coordinator. */
+    /** Stops the thread without sending LeaveGroup. */
     public void abandon() {
         abandoned = true;
         inbox.wake();

@@ -1,10 +1,10 @@
 package dev.balsa.client.group;
 
 /**
- * How a member takes part in its group. Times in milliseconds.
+ * Group membership settings. Times are in milliseconds.
  *
  * @param instanceId empty for a dynamic member
- * @param assignor empty for no opinion
+ * @param assignor empty for no preference
  */
 public record MemberOptions(
         String group,

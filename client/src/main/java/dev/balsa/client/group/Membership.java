@@ -21,18 +21,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One membership: joins, sends heartbeats, takes assignments in, notices its own loss. Heartbeats are held by the coordinator
- * while there is no news, so that changes arrive at once. Owned by the member's thread.
+ * The membership state machine: joins, sends heartbeats, receives assignments and detects fencing. Heartbeats are long
+ * polls, so assignment changes arrive immediately. Confined to the heartbeat thread.
  */
 final class Membership {
     private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
 
-    /** One that is held, one that confirms something, and one to another coordinator. */
+    /** One long poll, one acknowledgement, and one request to a new coordinator. */
     private static final int MAX_IN_FLIGHT = 3;
 
-    private static final long EARLY_PAUSE_MS = 50;
+    private static final long EARLY_RESPONSE_BACKOFF_MS = 50;
 
-    /** Longest time that coordinators hold a call. */
+    /** The coordinator's maximum long-poll duration. */
     private static final int MAX_HOLD_MS = 30_000;
 
     private static final long LEAVE_TIMEOUT_MS = 5_000;
@@ -41,14 +41,14 @@ final class Membership {
     private final CoordinatorCalls calls;
     private final ClientClock clock;
     private final Backoff backoff;
-    private final PollTimer polls;
+    private final PollTimer pollTimer;
     private final Supplier<String> memberIds;
     private final Consumer<MembershipView> views;
 
     private State state = State.JOINING;
     private String memberId;
     private long epoch;
-    /** The highest one it ever had: tells the coordinator whether somebody has taken its place since. */
+    /** The highest epoch ever held. Lets the coordinator detect that another process has replaced this member. */
     private long lastEpoch;
 
     private Map<TopicPartition, String> assignment = Map.of();
@@ -65,20 +65,20 @@ final class Membership {
 
     private int sessionTimeoutMs;
     private int intervalMs;
-    private long heardAtMs = Long.MIN_VALUE;
+    private long sessionRenewedAtMs = Long.MIN_VALUE;
     private long dueMs;
     private int inFlight;
-    private int earlyAnswers;
+    private int earlyResponses;
     private int failures;
     private int incarnation;
     private boolean hasLeft;
     private boolean leaving;
 
     /**
-     * A member that joins with the first {@link #step}.
+     * Creates a member that joins on the first {@link #step}.
      *
-     * @param memberIds makes ids that are unique for all times
-     * @param views gets every new view
+     * @param memberIds generates globally unique member ids
+     * @param views receives every new view
      */
     Membership(
             MemberOptions options,
@@ -86,7 +86,7 @@ final class Membership {
             CoordinatorCalls calls,
             ClientClock clock,
             Backoff backoff,
-            PollTimer polls,
+            PollTimer pollTimer,
             Supplier<String> memberIds,
             Consumer<MembershipView> views) {
         this.options = options;
@@ -94,7 +94,7 @@ final class Membership {
         this.calls = calls;
         this.clock = clock;
         this.backoff = backoff;
-        this.polls = polls;
+        this.pollTimer = pollTimer;
         this.memberIds = memberIds;
         this.views = views;
         this.memberId = memberIds.get();
@@ -108,26 +108,26 @@ final class Membership {
     }
 
     /**
-     * Until when the member may read what it has, unless it hears something. It is still a member afterwards for all it knows: a
-     * coordinator that was away gives everybody a whole new session, and only a coordinator can tell whether it has.
+     * Returns the time until which consuming is safe without another response. Membership may outlast it, because a
+     * recovered coordinator grants every member a new session.
      */
     long validUntilMs() {
-        return heardAtMs == Long.MIN_VALUE ? Long.MAX_VALUE : heardAtMs + sessionTimeoutMs;
+        return sessionRenewedAtMs == Long.MIN_VALUE ? Long.MAX_VALUE : sessionRenewedAtMs + sessionTimeoutMs;
     }
 
-    /** Sends what is due and returns when to call again at the latest. */
+    /** Sends a heartbeat if one is due. Returns the next wakeup time. */
     long step(long nowMs) {
         if (state != State.JOINING && state != State.MEMBER) {
             return Long.MAX_VALUE;
         }
-        if (nowMs >= polls.overdueAtMs()) {
-            pollsTooRarely(nowMs);
+        if (nowMs >= pollTimer.overdueAtMs()) {
+            onPollTimeout(nowMs);
             return Long.MAX_VALUE;
         }
         if (nowMs >= dueMs && inFlight < MAX_IN_FLIGHT) {
             heartbeat(nowMs);
         }
-        return Math.min(inFlight < MAX_IN_FLIGHT ? dueMs : Long.MAX_VALUE, polls.overdueAtMs());
+        return Math.min(inFlight < MAX_IN_FLIGHT ? dueMs : Long.MAX_VALUE, pollTimer.overdueAtMs());
     }
 
     private void heartbeat(long nowMs) {
@@ -150,16 +150,16 @@ final class Membership {
                     .setAssignor(options.assignor());
         }
         if (epoch == 0 || knownSubscriptionVersion != subscriptionVersion) {
-            request.setSubscription(subscription.wire());
+            request.setSubscription(subscription.toProto());
         }
         Map<TopicPartition, String> confirmed = owned;
         boolean confirms = epoch > 0 && confirmed != null && ownedEpoch == epoch && knownOwnedVersion != ownedVersion;
         if (confirms && confirmed != null) {
-            request.setOwned(Partitions.wire(confirmed));
+            request.setOwned(Partitions.toProto(confirmed));
         }
-        Sent sent =
-                new Sent(incarnation, nowMs, holdMs, subscriptionVersion, confirms ? ownedVersion : knownOwnedVersion);
-        // Not longer than the session leaves time for another try.
+        SentHeartbeat sent = new SentHeartbeat(
+                incarnation, nowMs, holdMs, subscriptionVersion, confirms ? ownedVersion : knownOwnedVersion);
+        // Leave time for a retry within the session.
         long deadlineMs = nowMs + holdMs + Math.max(1_000, sessionTimeoutMs / 3);
         calls.start(
                 GroupServiceGrpc.getGroupHeartbeatMethod(),
@@ -167,64 +167,63 @@ final class Membership {
                 deadlineMs,
                 holdMs,
                 Retry.NEVER,
-                outcome -> ended(sent, outcome));
+                outcome -> onHeartbeatComplete(sent, outcome));
     }
 
-    /** What has to be remembered of a call. */
-    private record Sent(int incarnation, long atMs, int holdMs, int subscriptionVersion, int ownedVersion) {}
+    /** The state captured when a heartbeat was sent. */
+    private record SentHeartbeat(int incarnation, long atMs, int holdMs, int subscriptionVersion, int ownedVersion) {}
 
-    private void ended(Sent sent, Outcome<GroupHeartbeatResponse> outcome) {
+    private void onHeartbeatComplete(SentHeartbeat sent, Outcome<GroupHeartbeatResponse> outcome) {
         if (sent.incarnation() != incarnation || (state != State.JOINING && state != State.MEMBER)) {
             return;
         }
         inFlight--;
         long nowMs = clock.nowMs();
-        if (outcome instanceof Outcome.Answer<GroupHeartbeatResponse> answer) {
-            answered(sent, answer.value(), nowMs);
+        if (outcome instanceof Outcome.Success<GroupHeartbeatResponse> response) {
+            onResponse(sent, response.value(), nowMs);
         } else if (outcome instanceof Outcome.Failed<GroupHeartbeatResponse> failed) {
-            failed(failed.failure(), nowMs);
+            onFailure(failed.failure(), nowMs);
         }
     }
 
-    private void answered(Sent sent, GroupHeartbeatResponse answer, long nowMs) {
+    private void onResponse(SentHeartbeat sent, GroupHeartbeatResponse response, long nowMs) {
         failures = 0;
-        heardAtMs = Math.max(heardAtMs, sent.atMs());
+        sessionRenewedAtMs = Math.max(sessionRenewedAtMs, sent.atMs());
         knownSubscriptionVersion = Math.max(knownSubscriptionVersion, sent.subscriptionVersion());
         knownOwnedVersion = Math.max(knownOwnedVersion, sent.ownedVersion());
-        sessionTimeoutMs = answer.getSessionTimeoutMs() > 0 ? answer.getSessionTimeoutMs() : sessionTimeoutMs;
-        intervalMs = answer.getHeartbeatIntervalMs() > 0 ? answer.getHeartbeatIntervalMs() : intervalMs;
-        boolean news = answer.getMemberEpoch() > epoch;
-        if (news) {
+        sessionTimeoutMs = response.getSessionTimeoutMs() > 0 ? response.getSessionTimeoutMs() : sessionTimeoutMs;
+        intervalMs = response.getHeartbeatIntervalMs() > 0 ? response.getHeartbeatIntervalMs() : intervalMs;
+        boolean epochAdvanced = response.getMemberEpoch() > epoch;
+        if (epochAdvanced) {
             boolean joined = epoch == 0;
             state = State.MEMBER;
-            epoch = answer.getMemberEpoch();
+            epoch = response.getMemberEpoch();
             lastEpoch = epoch;
-            assignment = Partitions.read(answer.getAssignment());
+            assignment = Partitions.fromProto(response.getAssignment());
             publish();
             if (joined) {
-                LOG.info("joined group {} as {} in epoch {}", options.group(), memberId, epoch);
+                LOG.info("Joined group {} as {} in epoch {}", options.group(), memberId, epoch);
             }
         }
         if (inFlight > 0) {
             return;
         }
-        // A coordinator that does not hold calls must not be asked without a pause.
-        earlyAnswers = news || nowMs - sent.atMs() >= sent.holdMs() / 2 ? 0 : earlyAnswers + 1;
-        dueMs = earlyAnswers == 0
+        // Back off if the coordinator ends long polls early, to avoid a busy loop.
+        earlyResponses = epochAdvanced || nowMs - sent.atMs() >= sent.holdMs() / 2 ? 0 : earlyResponses + 1;
+        dueMs = earlyResponses == 0
                 ? nowMs
-                : nowMs + Math.min(intervalMs, EARLY_PAUSE_MS << Math.min(10, earlyAnswers - 1));
+                : nowMs + Math.min(intervalMs, EARLY_RESPONSE_BACKOFF_MS << Math.min(10, earlyResponses - 1));
     }
 
-    private void failed(BrokerFailure failure, long nowMs) {
+    private void onFailure(BrokerFailure failure, long nowMs) {
         switch (failure.reason()) {
-            case REASON_UNKNOWN_MEMBER, REASON_FENCED_MEMBER_EPOCH -> lose(failure);
+            case REASON_UNKNOWN_MEMBER, REASON_FENCED_MEMBER_EPOCH -> markLost(failure);
             default -> {
                 if (!failure.isRetriable()) {
                     fail(failure);
                 } else if (inFlight == 0) {
                     failures++;
-                    // The first time at once: another coordinator may be known already, and if not it has to be looked
-                    // for.
+                    // The first retry is immediate: it either reaches a new coordinator or starts discovery.
                     dueMs = failures == 1 ? nowMs : nowMs + backoff.delayMs(failures - 1);
                 }
             }
@@ -232,45 +231,46 @@ final class Membership {
     }
 
     private void fail(BrokerFailure failure) {
-        LOG.error("cannot be a member of group {}: {} {}", options.group(), failure.reasonName(), failure.message());
+        LOG.error(
+                "Fatal membership error in group {}: {} {}", options.group(), failure.reasonName(), failure.message());
         state = State.FAILED;
-        end(failure);
+        reset(failure);
     }
 
-    private void lose(BrokerFailure why) {
-        LOG.warn("{} lost its place in group {}: {}", memberId, options.group(), why.message());
+    private void markLost(BrokerFailure cause) {
+        LOG.warn("Member {} lost its membership in group {}: {}", memberId, options.group(), cause.message());
         state = State.LOST;
-        end(why);
+        reset(cause);
     }
 
-    private void end(@Nullable BrokerFailure why) {
-        detail = why;
+    private void reset(@Nullable BrokerFailure cause) {
+        detail = cause;
         epoch = 0;
         assignment = Map.of();
         owned = null;
-        heardAtMs = Long.MIN_VALUE;
+        sessionRenewedAtMs = Long.MIN_VALUE;
         inFlight = 0;
         incarnation++;
         publish();
     }
 
-    private void pollsTooRarely(long nowMs) {
-        String cause = "poll() was not called for " + polls.maxIntervalMs()
-                + " ms (max.poll.interval.ms); take fewer records with max.poll.records, or raise it";
+    private void onPollTimeout(long nowMs) {
+        String cause = "poll() was not called for " + pollTimer.maxIntervalMs()
+                + " ms (max.poll.interval.ms); raise it or lower max.poll.records";
         if (!options.isStatic()) {
             sendLeave(epoch, "max.poll.interval.ms was exceeded", false, nowMs + LEAVE_TIMEOUT_MS, () -> {});
             hasLeft = true;
         }
-        lose(BrokerFailure.ofClient(Status.Code.DEADLINE_EXCEEDED, cause));
+        markLost(BrokerFailure.ofClient(Status.Code.DEADLINE_EXCEEDED, cause));
     }
 
-    /** The consumer's thread has dropped what was lost: joins again. */
+    /** Rejoins after the application thread has dropped the lost partitions. */
     void rejoin(long nowMs) {
         if (state != State.LOST) {
             return;
         }
         if (hasLeft) {
-            // A late call of the former member must not remove the new one.
+            // Use a new id, so that a delayed LeaveGroup cannot remove the new member.
             memberId = memberIds.get();
             hasLeft = false;
         }
@@ -281,37 +281,36 @@ final class Membership {
         publish();
     }
 
-    /** Wants something else from now on. */
-    void subscribe(Subscription wanted, long nowMs) {
-        if (!wanted.equals(subscription)) {
-            subscription = wanted;
+    void subscribe(Subscription updated, long nowMs) {
+        if (!updated.equals(subscription)) {
+            subscription = updated;
             subscriptionVersion++;
-            hurry(nowMs);
+            heartbeatNow(nowMs);
         }
     }
 
-    /** The consumer's thread reads these now, as of the assignment of this epoch. */
-    void confirm(long ofEpoch, Map<TopicPartition, String> nowOwned, boolean gaveUp, long nowMs) {
+    /** Records the partitions owned in this epoch, to be acknowledged by the next heartbeat. */
+    void confirm(long ofEpoch, Map<TopicPartition, String> nowOwned, boolean revokedAny, long nowMs) {
         if (state == State.MEMBER && ofEpoch == epoch) {
             owned = nowOwned;
             ownedEpoch = ofEpoch;
             ownedVersion++;
-            if (gaveUp) {
-                hurry(nowMs);
+            if (revokedAny) {
+                heartbeatNow(nowMs);
             }
         }
     }
 
-    private void hurry(long nowMs) {
+    private void heartbeatNow(long nowMs) {
         if (state == State.MEMBER) {
             dueMs = Math.min(dueMs, nowMs);
         }
     }
 
     /**
-     * Leaves. {@link #isOver} says when the coordinator has heard of it, or the deadline has passed.
+     * Leaves the group. {@link #isTerminated} becomes true once the request completes or expires.
      *
-     * @param keepPartitions a static member that means to come back
+     * @param keepPartitions whether a static member intends to rejoin
      */
     void leave(String cause, boolean keepPartitions, long deadlineMs) {
         boolean member = state == State.MEMBER || state == State.JOINING;
@@ -321,11 +320,10 @@ final class Membership {
             leaving = true;
             sendLeave(lastEpoch, cause, keepPartitions && options.isStatic(), deadlineMs, () -> leaving = false);
         }
-        end(null);
+        reset(null);
     }
 
-    /** Whether there is nothing left to do. */
-    boolean isOver() {
+    boolean isTerminated() {
         return state == State.LEFT && !leaving;
     }
 
@@ -341,7 +339,7 @@ final class Membership {
         calls.start(GroupServiceGrpc.getLeaveGroupMethod(), request, deadlineMs, 0, Retry.UNTIL_DEADLINE, outcome -> {
             if (outcome instanceof Outcome.Failed<?> failed) {
                 LOG.info(
-                        "group {} may count {} until its session is over: {}",
+                        "LeaveGroup failed; group {} may retain member {} until its session expires: {}",
                         options.group(),
                         request.getMemberId(),
                         failed.failure().message());
@@ -350,7 +348,7 @@ final class Membership {
         });
     }
 
-    /** Topics of the assignment, for tests and messages. */
+    /** Returns the assigned partitions, for tests and diagnostics. */
     Set<TopicPartition> assigned() {
         return assignment.keySet();
     }

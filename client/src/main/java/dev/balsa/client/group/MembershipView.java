@@ -6,13 +6,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a member knows of itself at one moment. Never changes.
+ * An immutable snapshot of the membership state.
  *
- * @param version counts the views of one member
- * @param memberId the id it has; another one after it left
- * @param epoch of the last answer; 0 while there is none
- * @param assignment the whole of it: topic id of each partition
- * @param detail why it was lost or ended; null otherwise
+ * @param version increases with every view
+ * @param memberId changes when the member rejoins after leaving
+ * @param epoch from the last heartbeat response; 0 if there is none
+ * @param assignment all assigned partitions with their topic ids
+ * @param detail the cause if lost or failed, otherwise null
  */
 public record MembershipView(
         long version,
@@ -21,17 +21,17 @@ public record MembershipView(
         long epoch,
         Map<TopicPartition, String> assignment,
         @Nullable BrokerFailure detail) {
-    /** Where a membership stands. */
+    /** The membership lifecycle. */
     public enum State {
-        /** Asked to be a member; no answer yet. */
+        /** Waiting for the first heartbeat response. */
         JOINING,
         /** Has an epoch and an assignment. */
         MEMBER,
-        /** Was removed, or must assume so. Nothing happens until the consumer's thread has dropped everything. */
+        /** Removed from the group, or presumed so. Rejoins once the application thread has dropped its partitions. */
         LOST,
-        /** Cannot be a member: what it asked for is wrong, or another process has its place. */
+        /** Fatal error: the request is invalid, or another process has fenced this member. */
         FAILED,
-        /** Left by itself. */
+        /** Left voluntarily. */
         LEFT
     }
 

@@ -7,11 +7,11 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Partitions with their topics' ids, as they are written on the wire. */
+/** Converts partitions and their topic ids to and from protobuf. */
 final class Partitions {
     private Partitions() {}
 
-    static GroupPartitionsList wire(Map<TopicPartition, String> partitions) {
+    static GroupPartitionsList toProto(Map<TopicPartition, String> partitions) {
         Map<String, GroupPartitions.Builder> byTopic = new LinkedHashMap<>();
         new TreeMap<>(partitions)
                 .forEach((partition, topicId) -> byTopic.computeIfAbsent(
@@ -25,8 +25,8 @@ final class Partitions {
         return list.build();
     }
 
-    /** Numbers that no partition can have are left out. */
-    static Map<TopicPartition, String> read(GroupPartitionsList list) {
+    /** Ignores negative partition numbers. */
+    static Map<TopicPartition, String> fromProto(GroupPartitionsList list) {
         Map<TopicPartition, String> partitions = new TreeMap<>();
         for (GroupPartitions topic : list.getTopicsList()) {
             for (int partition : topic.getPartitionsList()) {

@@ -1,6 +1,6 @@
 package dev.balsa.client.group;
 
-/** When the application polled last. Written by the consumer's thread, read by the member's. */
+/** Tracks {@code max.poll.interval.ms}. Written by the application thread, read by the heartbeat thread. */
 final class PollTimer {
     private final long maxIntervalMs;
     private volatile long endedAtMs;
@@ -20,9 +20,9 @@ final class PollTimer {
         polling = false;
     }
 
-    /** When the interval is over; far in the future while a poll goes on. */
+    /** Returns the deadline for the next poll, or {@code Long.MAX_VALUE} during a poll. */
     long overdueAtMs() {
-        // In this order: a poll that ends in between has set the later time before.
+        // Read the flag first: end() updates the time before clearing it.
         boolean now = polling;
         return now ? Long.MAX_VALUE : endedAtMs + maxIntervalMs;
     }

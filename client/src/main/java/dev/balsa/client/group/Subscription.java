@@ -5,16 +5,16 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * What a member wants to read.
+ * A member's subscription.
  *
- * @param topicPattern an RE2 expression for whole names; empty for none
+ * @param topicPattern an RE2 expression matched against full names; empty for none
  */
 public record Subscription(Set<String> topics, String topicPattern) {
     public Subscription {
         topics = Set.copyOf(topics);
     }
 
-    GroupSubscription wire() {
+    GroupSubscription toProto() {
         return GroupSubscription.newBuilder()
                 .addAllTopics(new TreeSet<>(topics))
                 .setTopicPattern(topicPattern)

@@ -1,14 +1,14 @@
 /**
- * The member's side of consumer groups: finding the coordinator and following it, heartbeats, assignments and their loss.
+ * The client side of the consumer group protocol.
  *
  * <ul>
- *   <li>{@code Coordinator}: where it is, as far as is known; {@code CoordinatorFinder}: asks for it; {@code CoordinatorCalls}:
- *       calls that follow it
- *   <li>{@code GroupMember}: one membership and its thread; {@code Membership}: its states and what is said when
+ *   <li>{@code CoordinatorCache}, {@code CoordinatorFinder}, {@code CoordinatorCalls}: coordinator discovery and
+ *       request routing
+ *   <li>{@code GroupMember}: the heartbeat thread; {@code Membership}: its state machine
  * </ul>
  *
- * <p>Knows nothing of records, positions and callbacks: those belong to the consumer's thread, which looks at
- * {@code MembershipView}s and confirms what it did about them.
+ * <p>Records, positions and callbacks belong to the application thread, which applies and acknowledges each {@code
+ * MembershipView}.
  */
 @NullMarked
 package dev.balsa.client.group;

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * One channel for each broker, made when first asked for. Clients keep separate sets for data and for control, as a full
- * connection window of one must not hold up the other. Safe for several threads.
+ * Lazily opens one channel per broker. Clients use separate instances for data and control traffic, so that flow
+ * control on one cannot block the other. Thread-safe.
  */
 public final class BrokerChannels implements AutoCloseable {
     private final ChannelFactory factory;
@@ -27,8 +27,8 @@ public final class BrokerChannels implements AutoCloseable {
     }
 
     /**
-     * Forgets a channel whose connection failed, so that the next use connects at once: a kept channel would go through the
-     * library's own pauses of a second and more. Calls still on it end by themselves.
+     * Drops a failed channel so that the next use reconnects immediately, bypassing gRPC's backoff of a second or more.
+     * In-flight calls are not cancelled.
      */
     public synchronized void discard(String endpoint, ManagedChannel channel) {
         if (channels.remove(endpoint, channel)) {
@@ -36,11 +36,11 @@ public final class BrokerChannels implements AutoCloseable {
         }
     }
 
-    /** Ends all calls. */
+    /** Cancels all calls and closes the channels. */
     @Override
     public synchronized void close() {
         closed = true;
-        // A call that ends now may discard its channel at once, on this thread.
+        // Iterate over a copy: a cancelled call may discard its channel reentrantly.
         List<ManagedChannel> open = List.copyOf(channels.values());
         channels.clear();
         open.forEach(ManagedChannel::shutdownNow);

@@ -11,12 +11,12 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What went wrong at a broker or on the way to it.
+ * A broker or transport error.
  *
- * @param reason {@code REASON_UNSPECIFIED} if no broker answered: the connection or the call itself failed
- * @param definitelyNotWritten see the wire contract; false whenever no broker said otherwise
- * @param hint the leader to go to, null if none was named
- * @param retryAfterMs 0 for no advice
+ * @param reason {@code REASON_UNSPECIFIED} for transport errors
+ * @param definitelyNotWritten true only if the broker guarantees that nothing was written
+ * @param hint the leader to retry against, or null
+ * @param retryAfterMs the suggested backoff, or 0
  */
 public record BrokerFailure(
         Reason reason,
@@ -34,7 +34,7 @@ public record BrokerFailure(
     private static final String REASON_PREFIX = "REASON_";
     private static final long MAX_RETRY_AFTER_MS = 60_000;
 
-    /** Reads one partition's error out of an answer. */
+    /** Converts a per-partition error. */
     public static BrokerFailure of(PartitionError error) {
         Status.Code code = Status.fromCodeValue(error.getCode()).getCode();
         return new BrokerFailure(
@@ -46,7 +46,7 @@ public record BrokerFailure(
                 Math.max(0, Math.min(MAX_RETRY_AFTER_MS, error.getRetryAfterMs())));
     }
 
-    /** Reads the end of a call or stream. */
+    /** Converts the error that ended a call or stream. */
     public static BrokerFailure of(Throwable error) {
         Status status = Status.fromThrowable(error);
         Metadata trailers = Status.trailersFromThrowable(error);
@@ -62,7 +62,7 @@ public record BrokerFailure(
                 0);
     }
 
-    /** A failure that this client states itself. */
+    /** Creates a client-side failure. */
     public static BrokerFailure ofClient(Status.Code code, String message) {
         return new BrokerFailure(Reason.REASON_UNSPECIFIED, code, message, false, null, 0);
     }
@@ -74,7 +74,7 @@ public record BrokerFailure(
         try {
             return Reason.valueOf(REASON_PREFIX + name);
         } catch (IllegalArgumentException e) {
-            // A newer broker's reason: the gRPC code still says what to do.
+            // An unknown reason from a newer broker: fall back to the gRPC status code.
             return Reason.UNRECOGNIZED;
         }
     }
@@ -92,17 +92,16 @@ public record BrokerFailure(
                 : null;
     }
 
-    /** Whether no broker stands behind this failure: its connection broke or could not be made. */
+    /** Returns whether the failure came from the transport rather than a broker. */
     public boolean isTransport() {
         return reason == Reason.REASON_UNSPECIFIED;
     }
 
-    /** Whether the connection itself is gone. */
     public boolean isConnectionLoss() {
         return isTransport() && code == Status.Code.UNAVAILABLE;
     }
 
-    /** Whether the same request may succeed later, perhaps at another broker. For writes see the producer's rules as well. */
+    /** Returns whether a retry may succeed, possibly on another broker. The producer applies additional rules. */
     public boolean isRetriable() {
         return switch (reason) {
             case REASON_NOT_LEADER,
@@ -116,12 +115,12 @@ public record BrokerFailure(
                     REASON_STREAM_PARTITION_FAILED,
                     REASON_THROTTLED,
                     REASON_DISK_FULL,
-                    // Brokers learn of new topics one after the other.
+                    // New topics propagate to brokers asynchronously.
                     REASON_UNKNOWN_TOPIC,
                     REASON_UNKNOWN_PARTITION,
-                    // The bytes were damaged on their way.
+                    // The batch was corrupted in transit.
                     REASON_CORRUPT_BATCH,
-                    // A broker with a failed disk ends, and another one leads.
+                    // A broker with a failed disk shuts down, and another takes over.
                     REASON_INTERNAL -> true;
             case REASON_TOPIC_EXISTS,
                     REASON_INVALID_NAME,
@@ -173,7 +172,7 @@ public record BrokerFailure(
         };
     }
 
-    /** The stable word for programs: the reason's name, or the gRPC code if no broker gave one. */
+    /** Returns the stable error code: the broker's reason, or else the gRPC status code. */
     public String reasonName() {
         boolean isNamed = reason != Reason.REASON_UNSPECIFIED && reason != Reason.UNRECOGNIZED;
         return isNamed ? reason.name().substring(REASON_PREFIX.length()) : code.toString();

@@ -6,14 +6,14 @@ import io.grpc.ManagedChannel;
 @FunctionalInterface
 public interface ChannelFactory {
     /**
-     * Makes a channel, which connects when it is first used.
+     * Creates a channel that connects on first use.
      *
      * @param endpoint host:port
-     * @throws IllegalArgumentException if it is not of that form
+     * @throws IllegalArgumentException if the endpoint is malformed
      */
     ManagedChannel open(String endpoint);
 
-    /** The same channels, with their sockets in this loop if they have any. Only the loop's owner opens them. */
+    /** Returns a factory whose channels do their I/O on the given loop. Only the loop's owner thread may use it. */
     default ChannelFactory servedBy(SocketLoop sockets) {
         return this;
     }

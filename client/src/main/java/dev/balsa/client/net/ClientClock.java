@@ -2,15 +2,15 @@ package dev.balsa.client.net;
 
 import java.util.concurrent.TimeUnit;
 
-/** The time as a client sees it. */
+/** The client's time source. */
 public interface ClientClock {
-    /** Milliseconds that only go forward; for deadlines. */
+    /** Monotonic milliseconds, for deadlines. */
     long nowMs();
 
-    /** Milliseconds since 1970; for record timestamps. */
+    /** Epoch milliseconds, for record timestamps. */
     long wallMs();
 
-    /** The machine's clocks. */
+    /** The system clock. */
     ClientClock SYSTEM = new ClientClock() {
         private final long startNanos = System.nanoTime();
 

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 
-/** A broker's address; IPv6 addresses stand in brackets. */
+/** A broker address. IPv6 literals are written in brackets. */
 public record Endpoint(String host, int port) {
     private static final int MAX_PORT = 65_535;
 
@@ -47,25 +47,25 @@ public record Endpoint(String host, int port) {
     }
 
     /**
-     * Asks the name service about every address once: one that is unknown may come up later, but if all are, the option is
-     * wrong.
+     * Checks that at least one host resolves. The others only cause warnings, since they may appear later.
      *
-     * @param resolves whether a host name is known
-     * @throws ConfigException if none of the hosts is known
+     * @param resolves tests whether a host name resolves
+     * @throws ConfigException if no host resolves
      */
-    public static void requireAnyKnown(String option, List<String> endpoints, Predicate<String> resolves, Logger log) {
+    public static void requireAnyResolvable(
+            String option, List<String> endpoints, Predicate<String> resolves, Logger log) {
         List<String> unknown = endpoints.stream()
                 .filter(endpoint -> !resolves.test(parse(endpoint).host()))
                 .toList();
         if (unknown.size() == endpoints.size()) {
-            throw new ConfigException("option " + option + ": no host of " + String.join(", ", endpoints)
-                    + " is known to the name service");
+            throw new ConfigException(
+                    "option " + option + ": no host of " + String.join(", ", endpoints) + " can be resolved");
         }
-        unknown.forEach(endpoint -> log.warn("{}: the host of {} is unknown at the moment", option, endpoint));
+        unknown.forEach(endpoint -> log.warn("{}: cannot currently resolve {}", option, endpoint));
     }
 
-    /** Whether the machine's name service knows the host; may take as long as that service does. */
-    public static boolean isKnown(String host) {
+    /** Performs a blocking DNS lookup. */
+    public static boolean isResolvable(String host) {
         try {
             return InetAddress.getAllByName(host).length > 0;
         } catch (UnknownHostException e) {

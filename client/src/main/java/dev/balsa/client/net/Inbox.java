@@ -8,25 +8,25 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tasks for the thread that owns a client's state, put in by any thread. Its size is bounded by what is under way: each call
- * puts in one task when it ends, each stream one for each answer.
+ * A multi-producer task queue for the thread that owns a client's state. In-flight requests bound its size: each
+ * response adds one task.
  */
 public final class Inbox implements Executor {
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean awake = new AtomicBoolean();
-    private final Waiting waiting;
+    private final WaitStrategy waitStrategy;
     private volatile @Nullable Thread waiter;
 
-    /** For an owner that sleeps while it waits. */
+    /** Creates an inbox whose owner parks while waiting. */
     public Inbox() {
-        this(Waiting.PARKED);
+        this(WaitStrategy.PARKED);
     }
 
-    public Inbox(Waiting waiting) {
-        this.waiting = waiting;
+    public Inbox(WaitStrategy waitStrategy) {
+        this.waitStrategy = waitStrategy;
     }
 
-    /** Puts in a task and wakes the owner. */
+    /** Enqueues a task and wakes the owner. */
     @Override
     public void execute(Runnable task) {
         tasks.add(task);
@@ -38,14 +38,14 @@ public final class Inbox implements Executor {
         if (awake.compareAndSet(false, true)) {
             Thread thread = waiter;
             if (thread != null) {
-                waiting.wake(thread);
+                waitStrategy.wake(thread);
             }
         }
     }
 
-    /** Owner only: runs what has been put in. Returns whether there was anything. */
+    /** Runs the queued tasks and returns whether there were any. Owner thread only. */
     public boolean drain() {
-        // Before the first poll: a task put in after the last one must make the next await return at once.
+        // Clear the flag before draining, so that a concurrently added task still wakes the next await.
         awake.set(false);
         boolean any = false;
         for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
@@ -55,17 +55,19 @@ public final class Inbox implements Executor {
         return any;
     }
 
-    /** Owner only: waits until {@link #wake}, a task, an interrupt (whose flag stays), or the end of the time. */
+    /** Blocks until a task, {@link #wake}, an interrupt (the flag stays set) or the timeout. Owner thread only. */
     public void await(long timeoutMs) {
-        long restNanos = TimeUnit.MILLISECONDS.toNanos(Math.max(0, timeoutMs));
-        long deadlineNanos = System.nanoTime() + restNanos;
+        long remainingNanos = TimeUnit.MILLISECONDS.toNanos(Math.max(0, timeoutMs));
+        long deadlineNanos = System.nanoTime() + remainingNanos;
         waiter = Thread.currentThread();
         try {
-            // Once at least: an owner that always has something to do would never get to its sockets.
+            // Run at least once, or a busy owner would never service its sockets.
             do {
-                waiting.await(awake.get() ? 0 : restNanos);
-                restNanos = deadlineNanos - System.nanoTime();
-            } while (restNanos > 0 && !awake.get() && !Thread.currentThread().isInterrupted());
+                waitStrategy.await(awake.get() ? 0 : remainingNanos);
+                remainingNanos = deadlineNanos - System.nanoTime();
+            } while (remainingNanos > 0
+                    && !awake.get()
+                    && !Thread.currentThread().isInterrupted());
         } finally {
             waiter = null;
         }

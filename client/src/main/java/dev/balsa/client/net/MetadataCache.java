@@ -17,13 +17,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is known of brokers, topics and leaders, gathered from metadata answers and leader hints. A leader is only ever replaced
- * by one of a later epoch: answers of different brokers arrive in any order. Safe for several threads.
+ * Caches brokers, topics and leaders from metadata responses and leader hints. Only a higher epoch replaces a leader,
+ * because responses from different brokers arrive in any order. Thread-safe.
  */
 public final class MetadataCache {
     private static final String UNKNOWN = "";
 
-    /** Changed under the lock only; values never change, so that callers on the way of every record read without it. */
+    /** Modified under the lock. Values are immutable, so the per-record path reads without locking. */
     private final Map<String, Topic> topics = new ConcurrentHashMap<>();
 
     private List<String> endpoints = List.of();
@@ -33,20 +33,20 @@ public final class MetadataCache {
     @SuppressWarnings("ArrayRecordComponent") // Never compared, and never changed.
     private record Topic(String id, @Nullable Leader[] leaders) {}
 
-    /** Takes an answer in and returns the partitions whose leader is now another one, or the same in a new term. */
-    public synchronized Set<TopicPartition> update(GetMetadataResponse answer) {
-        clusterId = answer.getClusterId();
+    /** Applies a response and returns the partitions whose leader or epoch changed. */
+    public synchronized Set<TopicPartition> update(GetMetadataResponse response) {
+        clusterId = response.getClusterId();
         Map<Integer, String> byId = new HashMap<>();
         List<String> alive = new ArrayList<>();
         List<String> others = new ArrayList<>();
-        for (BrokerMetadata broker : answer.getBrokersList()) {
+        for (BrokerMetadata broker : response.getBrokersList()) {
             byId.put(broker.getId(), broker.getEndpoint());
             (broker.getAlive() ? alive : others).add(broker.getEndpoint());
         }
         alive.addAll(others);
         endpoints = List.copyOf(alive);
         Set<TopicPartition> changed = new HashSet<>();
-        for (TopicMetadata topic : answer.getTopicsList()) {
+        for (TopicMetadata topic : response.getTopicsList()) {
             updateTopic(topic, byId, changed);
         }
         notifyAll();
@@ -55,7 +55,7 @@ public final class MetadataCache {
 
     private void updateTopic(TopicMetadata topic, Map<Integer, String> byId, Set<TopicPartition> changed) {
         Topic known = topics.get(topic.getName());
-        // A topic created again counts its terms from the start: epochs of the old one mean nothing.
+        // A recreated topic restarts its epochs, so discard the old ones.
         boolean same = known != null && known.id().equals(topic.getTopicId());
         @Nullable Leader[] old = same && known != null ? known.leaders() : new Leader[0];
         @Nullable Leader[] leaders = new Leader[Math.max(topic.getPartitionsCount(), old.length)];
@@ -66,7 +66,7 @@ public final class MetadataCache {
                 continue;
             }
             Leader leader = partition.hasLeader() ? leader(partition.getLeader(), byId) : null;
-            if (leader != null && isNews(leaders[number], leader)) {
+            if (leader != null && isNewer(leaders[number], leader)) {
                 leaders[number] = leader;
                 changed.add(new TopicPartition(topic.getName(), number));
             }
@@ -81,22 +81,22 @@ public final class MetadataCache {
                 : new Leader(hint.getLeaderId(), endpoint, hint.getLeaderEpoch());
     }
 
-    private static boolean isNews(@Nullable Leader known, Leader heard) {
+    private static boolean isNewer(@Nullable Leader known, Leader candidate) {
         return known == null
-                || heard.epoch() > known.epoch()
-                // A restarted broker may lead again in its term under another address.
-                || (heard.epoch() == known.epoch()
-                        && heard.brokerId() == known.brokerId()
-                        && !heard.endpoint().equals(known.endpoint()));
+                || candidate.epoch() > known.epoch()
+                // A restarted broker may have a new address in the same epoch.
+                || (candidate.epoch() == known.epoch()
+                        && candidate.brokerId() == known.brokerId()
+                        && !candidate.endpoint().equals(known.endpoint()));
     }
 
-    /** Takes in what an error answer said. Returns whether the leader is now another one. */
-    public synchronized boolean hear(TopicPartition partition, Leader hint) {
+    /** Applies the leader hint of an error response. Returns whether the leader changed. */
+    public synchronized boolean updateLeader(TopicPartition partition, Leader hint) {
         Topic topic = topics.get(partition.topic());
         if (topic == null || partition.partition() >= topic.leaders().length) {
             return false;
         }
-        if (!isNews(topic.leaders()[partition.partition()], hint)) {
+        if (!isNewer(topic.leaders()[partition.partition()], hint)) {
             return false;
         }
         @Nullable Leader[] leaders = topic.leaders().clone();
@@ -106,7 +106,7 @@ public final class MetadataCache {
         return true;
     }
 
-    /** The last leader heard of; it may be gone by now. */
+    /** Returns the last known leader, which may be stale. */
     public @Nullable Leader leader(TopicPartition partition) {
         Topic topic = topics.get(partition.topic());
         return topic == null || partition.partition() >= topic.leaders().length
@@ -120,22 +120,21 @@ public final class MetadataCache {
         return known == null ? 0 : known.leaders().length;
     }
 
-    /** Forgets a topic; whoever needs it asks again. */
-    public synchronized void forget(String topic) {
+    public synchronized void evict(String topic) {
         topics.remove(topic);
     }
 
-    /** Brokers heard of, those that were alive first. */
+    /** Returns the known brokers, live ones first. */
     public synchronized List<String> endpoints() {
         return endpoints;
     }
 
-    /** Empty until the first answer. */
+    /** Empty until the first response. */
     public synchronized String clusterId() {
         return clusterId;
     }
 
-    /** Lets everybody who waits go away empty-handed. */
+    /** Unblocks all waiting threads. */
     public synchronized void close() {
         closed = true;
         notifyAll();
@@ -149,11 +148,11 @@ public final class MetadataCache {
     public synchronized int awaitPartition(String topic, int partition, long timeoutMs) throws InterruptedException {
         long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
         while (partitionCount(topic) <= partition) {
-            long restNanos = deadlineNanos - System.nanoTime();
-            if (restNanos <= 0 || closed) {
+            long remainingNanos = deadlineNanos - System.nanoTime();
+            if (remainingNanos <= 0 || closed) {
                 return 0;
             }
-            TimeUnit.NANOSECONDS.timedWait(this, restNanos);
+            TimeUnit.NANOSECONDS.timedWait(this, remainingNanos);
         }
         return partitionCount(topic);
     }

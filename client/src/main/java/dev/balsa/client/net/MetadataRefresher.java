@@ -17,21 +17,21 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a {@link MetadataCache} fresh without ever blocking: asks one broker, a second one when the first is slow or fails, and
- * asks again soon while there is something that nobody knows yet. Owned by one thread, on which its calls also end.
+ * Refreshes a {@link MetadataCache} with non-blocking, hedged requests. Confined to one thread, which also receives the
+ * responses.
  *
- * <p>After a broker is killed the survivors need some hundred milliseconds for an election: while someone waits for its
- * outcome the questions come in short steps, and only a long wait makes them rare.
+ * <p>An election takes a few hundred milliseconds, so a missing leader is polled for at short intervals before the
+ * backoff starts to grow.
  */
 public final class MetadataRefresher {
-    /** An answer later than this makes a second broker be asked; the first may be frozen. */
+    /** Delay before a hedged request goes to another broker, in case the first is frozen. */
     private static final long HEDGE_MS = 150;
 
     private static final int MAX_CALLS = 3;
     private static final long CALL_TIMEOUT_MS = 5_000;
 
-    /** Questions in short steps, before pauses begin to grow. */
-    private static final int QUICK_QUESTIONS = 40;
+    /** Attempts before the backoff starts to grow. */
+    private static final int FAST_ATTEMPTS = 40;
 
     private static final long QUIET_MS = 5_000;
 
@@ -44,17 +44,17 @@ public final class MetadataRefresher {
     private final RandomGenerator random;
     private final Consumer<Set<TopicPartition>> onChange;
 
-    private final Map<String, Long> avoided = new HashMap<>();
-    private final Set<String> asked = new LinkedHashSet<>();
-    private long wantedSinceMs;
-    private boolean wanted;
+    private final Map<String, Long> failedAtMs = new HashMap<>();
+    private final Set<String> inFlight = new LinkedHashSet<>();
+    private long requestedAtMs;
+    private boolean updateRequested;
     private long notBeforeMs;
     private long hedgeAtMs = Long.MAX_VALUE;
-    private volatile long answeredAtMs;
-    private int questionsInARow;
+    private volatile long refreshedAtMs;
+    private int consecutiveAttempts;
     private volatile @Nullable BrokerFailure lastFailure;
 
-    /** @param onChange gets the partitions whose leader changed, on the owner's thread; called for every answer */
+    /** @param onChange called on the owner thread after every response, with the partitions whose leader changed */
     public MetadataRefresher(
             UnaryCalls calls,
             MetadataCache cache,
@@ -66,11 +66,7 @@ public final class MetadataRefresher {
         this(calls, cache, bootstrap, true, maxAgeMs, backoff, random, onChange);
     }
 
-    /**
-     * As the other one.
-     *
-     * @param rebootstrap false to ask the brokers named by the first answer only, even if none of them answers any more
-     */
+    /** @param rebootstrap false to use only discovered brokers, even if none of them responds */
     public MetadataRefresher(
             UnaryCalls calls,
             MetadataCache cache,
@@ -90,64 +86,64 @@ public final class MetadataRefresher {
         this.onChange = onChange;
     }
 
-    /** Asks for an answer that was begun after now. */
-    public void want(long nowMs) {
-        if (!wanted || nowMs > wantedSinceMs) {
-            if (!wanted && nowMs - answeredAtMs > QUIET_MS) {
-                questionsInARow = 0;
+    /** Requests a refresh. Requests sent before {@code nowMs} do not satisfy it. */
+    public void requestUpdate(long nowMs) {
+        if (!updateRequested || nowMs > requestedAtMs) {
+            if (!updateRequested && nowMs - refreshedAtMs > QUIET_MS) {
+                consecutiveAttempts = 0;
             }
-            wanted = true;
-            wantedSinceMs = nowMs;
+            updateRequested = true;
+            requestedAtMs = nowMs;
         }
     }
 
-    /** Says that this broker does not answer, so that others are asked first. */
-    public void avoid(String endpoint, long nowMs) {
-        avoided.put(endpoint, nowMs);
-        if (avoided.size() > 1000) {
-            avoided.clear();
+    /** Marks a broker as unresponsive, so that others are tried first. */
+    public void deprioritize(String endpoint, long nowMs) {
+        failedAtMs.put(endpoint, nowMs);
+        if (failedAtMs.size() > 1000) {
+            failedAtMs.clear();
         }
     }
 
-    /** When the question was asked whose answer is the newest, on the clock for deadlines. Any thread may ask. */
-    public long answeredAtMs() {
-        return answeredAtMs;
+    /** Returns the monotonic send time of the latest successful request. Thread-safe. */
+    public long refreshedAtMs() {
+        return refreshedAtMs;
     }
 
-    /** Why the last question failed; null after an answer. Any thread may ask. */
+    /** Returns the last failure, or null after a success. Thread-safe. */
     public @Nullable BrokerFailure lastFailure() {
         return lastFailure;
     }
 
-    /** Starts what is due and returns when to call again at the latest. */
+    /** Sends a request if one is due. Returns the next wakeup time. */
     public long poll(long nowMs, Collection<String> topics) {
         if (topics.isEmpty()) {
             // An empty list would ask for every topic of the cluster.
             return Long.MAX_VALUE;
         }
-        if (!wanted && nowMs - answeredAtMs >= maxAgeMs) {
-            want(nowMs);
+        if (!updateRequested && nowMs - refreshedAtMs >= maxAgeMs) {
+            requestUpdate(nowMs);
         }
-        if (wanted && asked.size() < MAX_CALLS) {
-            boolean first = asked.isEmpty() && nowMs >= notBeforeMs;
-            boolean hedge = !asked.isEmpty() && nowMs >= hedgeAtMs;
+        if (updateRequested && inFlight.size() < MAX_CALLS) {
+            boolean first = inFlight.isEmpty() && nowMs >= notBeforeMs;
+            boolean hedge = !inFlight.isEmpty() && nowMs >= hedgeAtMs;
             if (first || hedge) {
-                ask(nowMs, topics);
+                send(nowMs, topics);
             }
         }
-        if (!wanted) {
-            return answeredAtMs + maxAgeMs;
+        if (!updateRequested) {
+            return refreshedAtMs + maxAgeMs;
         }
-        return asked.isEmpty() ? Math.max(notBeforeMs, nowMs) : hedgeAtMs;
+        return inFlight.isEmpty() ? Math.max(notBeforeMs, nowMs) : hedgeAtMs;
     }
 
-    private void ask(long nowMs, Collection<String> topics) {
+    private void send(long nowMs, Collection<String> topics) {
         String endpoint = choose();
-        hedgeAtMs = endpoint == null || asked.size() + 1 >= MAX_CALLS ? nowMs + CALL_TIMEOUT_MS : nowMs + HEDGE_MS;
+        hedgeAtMs = endpoint == null || inFlight.size() + 1 >= MAX_CALLS ? nowMs + CALL_TIMEOUT_MS : nowMs + HEDGE_MS;
         if (endpoint == null) {
             return;
         }
-        asked.add(endpoint);
+        inFlight.add(endpoint);
         GetMetadataRequest request =
                 GetMetadataRequest.newBuilder().addAllTopics(topics).build();
         calls.start(
@@ -155,17 +151,17 @@ public final class MetadataRefresher {
                 MetadataServiceGrpc.getGetMetadataMethod(),
                 request,
                 CALL_TIMEOUT_MS,
-                outcome -> ended(endpoint, nowMs, outcome));
+                outcome -> onComplete(endpoint, nowMs, outcome));
     }
 
-    /** Among the brokers not asked right now one that was not avoided, or else the one avoided longest ago. */
+    /** Picks a broker without a request in flight, preferring healthy ones, then the least recently failed. */
     private @Nullable String choose() {
         Set<String> candidates = brokers();
-        candidates.removeAll(asked);
+        candidates.removeAll(inFlight);
         List<String> best = new ArrayList<>();
         long oldest = Long.MAX_VALUE;
         for (String candidate : candidates) {
-            long at = avoided.getOrDefault(candidate, Long.MIN_VALUE);
+            long at = failedAtMs.getOrDefault(candidate, Long.MIN_VALUE);
             if (at < oldest) {
                 best.clear();
                 oldest = at;
@@ -177,20 +173,20 @@ public final class MetadataRefresher {
         return best.isEmpty() ? null : best.get(random.nextInt(best.size()));
     }
 
-    private void ended(String endpoint, long askedAtMs, Outcome<GetMetadataResponse> outcome) {
-        asked.remove(endpoint);
-        if (outcome instanceof Outcome.Answer<GetMetadataResponse> answer) {
-            answered(endpoint, askedAtMs, answer.value());
+    private void onComplete(String endpoint, long sentAtMs, Outcome<GetMetadataResponse> outcome) {
+        inFlight.remove(endpoint);
+        if (outcome instanceof Outcome.Success<GetMetadataResponse> response) {
+            onResponse(endpoint, sentAtMs, response.value());
         } else if (outcome instanceof Outcome.Failed<GetMetadataResponse> failed) {
             lastFailure = failed.failure();
-            avoid(endpoint, askedAtMs);
-            // Another broker is asked at once, as long as one is left that was not tried just now.
-            notBeforeMs = avoided.keySet().containsAll(brokers()) ? askedAtMs + pauseMs() : askedAtMs;
-            questionsInARow++;
+            deprioritize(endpoint, sentAtMs);
+            // Fail over immediately; back off only when all brokers have failed.
+            notBeforeMs = failedAtMs.keySet().containsAll(brokers()) ? sentAtMs + backoffMs() : sentAtMs;
+            consecutiveAttempts++;
         }
     }
 
-    /** Those to ask, live ones first. */
+    /** Returns the candidate brokers, live ones first. */
     public Set<String> brokers() {
         Set<String> all = new LinkedHashSet<>(cache.endpoints());
         if (rebootstrap || all.isEmpty()) {
@@ -199,22 +195,22 @@ public final class MetadataRefresher {
         return all;
     }
 
-    private void answered(String endpoint, long askedAtMs, GetMetadataResponse answer) {
+    private void onResponse(String endpoint, long sentAtMs, GetMetadataResponse response) {
         lastFailure = null;
-        avoided.remove(endpoint);
-        Set<TopicPartition> changed = cache.update(answer);
-        questionsInARow = changed.isEmpty() ? questionsInARow + 1 : 0;
-        answeredAtMs = Math.max(answeredAtMs, askedAtMs);
-        notBeforeMs = Math.max(notBeforeMs, askedAtMs + pauseMs());
-        if (wantedSinceMs <= askedAtMs) {
-            wanted = false;
+        failedAtMs.remove(endpoint);
+        Set<TopicPartition> changed = cache.update(response);
+        consecutiveAttempts = changed.isEmpty() ? consecutiveAttempts + 1 : 0;
+        refreshedAtMs = Math.max(refreshedAtMs, sentAtMs);
+        notBeforeMs = Math.max(notBeforeMs, sentAtMs + backoffMs());
+        if (requestedAtMs <= sentAtMs) {
+            updateRequested = false;
         }
         onChange.accept(changed);
     }
 
-    private long pauseMs() {
-        long quickMs = Math.max(1, backoff.firstMs() / 2);
-        int doublings = Math.min(20, Math.max(0, questionsInARow - QUICK_QUESTIONS));
+    private long backoffMs() {
+        long quickMs = Math.max(1, backoff.initialMs() / 2);
+        int doublings = Math.min(20, Math.max(0, consecutiveAttempts - FAST_ATTEMPTS));
         return backoff.jittered(Math.min(Math.max(quickMs, backoff.maxMs()), quickMs << doublings));
     }
 }

@@ -1,6 +1,6 @@
 package dev.balsa.client.net;
 
-import dev.balsa.wire.transport.WholeFrameReads;
+import dev.balsa.wire.transport.FrameAlignedAllocator;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.buffer.PooledByteBufAllocator;
@@ -8,29 +8,29 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.util.ResourceLeakDetector;
 import java.util.concurrent.TimeUnit;
 
-/** Channels over TCP, without encryption. */
+/** Creates plaintext TCP channels. */
 public final class NettyChannelFactory implements ChannelFactory {
-    /** The default of 1 MiB holds back a stream that is filled in frames of a quarter of it. */
+    /** The default of 1 MiB throttles a stream of 256 KiB frames. */
     private static final int FLOW_CONTROL_WINDOW_BYTES = 2 << 20;
 
-    /** A quarter of a MiB: with netty's own bound of 64 KiB a large answer takes four times as many system calls. */
-    private static final int MOST_FRAMES_A_READ = 16;
+    /** 256 KiB per read. Netty's 64 KiB limit would take four times as many system calls for a large response. */
+    private static final int MAX_FRAMES_PER_READ = 16;
 
     /**
-     * Room for one lost packet. An attempt that meets a cut network goes on for twenty seconds otherwise, with ever longer pauses, and whoever
-     * waits for it does not notice that the broker is back.
+     * Allows for one lost packet. Otherwise a connect during a network partition backs off for twenty seconds and
+     * misses the broker's return.
      */
     private static final int CONNECT_TIMEOUT_MS = 2_000;
 
     private static final int PAGE_BYTES = 8 << 10;
-    /** So many pages make a piece, as a power of two. */
+    /** Base-2 logarithm of the number of pages per chunk. */
     private static final int PAGES_SHIFT = 11;
 
     /**
-     * The memory of gRPC comes in pieces of 2 MiB, and netty's own in such of 4: requests and answers of a megabyte have them made, cleared
-     * and given back all the time. A piece of 16 MiB stays. All clients of the process share it: their threads keep what is small.
+     * A process-wide allocator with 16 MiB chunks; threads cache small buffers. With the default chunks of gRPC (2 MiB)
+     * or Netty (4 MiB), megabyte-sized messages cause constant allocation, zeroing and freeing.
      */
-    private static final PooledByteBufAllocator MEMORY = new PooledByteBufAllocator(
+    private static final PooledByteBufAllocator ALLOCATOR = new PooledByteBufAllocator(
             true,
             1,
             1,
@@ -43,7 +43,10 @@ public final class NettyChannelFactory implements ChannelFactory {
     private static final long KEEPALIVE_TIME_SECONDS = 20;
     private static final long KEEPALIVE_TIMEOUT_SECONDS = 10;
 
-    /** Netty traces one network buffer in 128, with two stack traces each, unless told otherwise. Nobody outside of gRPC holds such a buffer. */
+    /**
+     * By default Netty samples one buffer in 128, at two stack traces each. That is needless here, since no buffer
+     * leaves gRPC.
+     */
     private static final String LEAK_DETECTION = "io.grpc.netty.shaded.io.netty.leakDetection.level";
 
     private final int maxInboundMessageBytes;
@@ -69,17 +72,17 @@ public final class NettyChannelFactory implements ChannelFactory {
         Endpoint parsed = Endpoint.parse(endpoint);
         return NettyChannelBuilder.forAddress(parsed.host(), parsed.port())
                 .usePlaintext()
-                // Retries of the library keep sent messages in memory and know nothing of leaders and sequences.
+                // gRPC's retries buffer sent messages and are unaware of leaders and sequence numbers.
                 .disableRetry()
                 .flowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
                 .maxInboundMessageSize(maxInboundMessageBytes)
-                .withOption(ChannelOption.ALLOCATOR, MEMORY)
-                .withOption(ChannelOption.RECVBUF_ALLOCATOR, WholeFrameReads.fromServers(MOST_FRAMES_A_READ))
+                .withOption(ChannelOption.ALLOCATOR, ALLOCATOR)
+                .withOption(ChannelOption.RECVBUF_ALLOCATOR, FrameAlignedAllocator.fromServers(MAX_FRAMES_PER_READ))
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MS)
                 .keepAliveTime(KEEPALIVE_TIME_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTimeout(KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .keepAliveWithoutCalls(true)
-                // All callbacks only fill an inbox.
+                // Callbacks only enqueue to an inbox.
                 .directExecutor();
     }
 }

@@ -15,11 +15,11 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Sockets that a client's own thread reads and writes whenever it waits. With the network on another thread, every request and every
- * answer has to wake one more thread, which takes longer than the work on a small one. Nothing is sent or heard while the owner does something
- * else. For the thread from {@link #newOwner} only, except for {@link #wake}.
+ * A Netty event loop that the client's own thread runs while it waits. This saves a thread handoff per request and
+ * response, which costs more than processing a small one. No I/O happens while the owner is busy. Confined to the
+ * thread from {@link #newOwner}, except for {@link #wake}.
  */
-public final class SocketLoop implements Waiting {
+public final class SocketLoop implements WaitStrategy {
     private static final long CLOSING_NANOS = 1_000_000_000L;
     private static final long CLOSING_STEP_NANOS = 1_000_000L;
 
@@ -27,11 +27,11 @@ public final class SocketLoop implements Waiting {
     private final List<ManagedChannel> channels = new ArrayList<>();
     private volatile boolean isWoken;
 
-    /** Holds file descriptors until its owner has ended. */
+    /** Holds file descriptors until the owner thread exits. */
     public SocketLoop() {
         IoHandlerFactory sockets = Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
         this.loop = new ManualIoEventLoop(null, sockets) {
-            // Netty forgets a wake-up that comes before it has begun to wait.
+            // Netty loses a wakeup that arrives before it blocks.
             @Override
             protected boolean canBlock() {
                 return !isWoken;
@@ -39,7 +39,7 @@ public final class SocketLoop implements Waiting {
         };
     }
 
-    /** Once: the thread that serves the sockets, not yet started. When its work has ended, it closes them. */
+    /** Creates the unstarted owner thread, which closes the sockets on exit. Call only once. */
     public Thread newOwner(String name, Runnable work) {
         Runnable workAndClose = () -> {
             try {
@@ -48,7 +48,7 @@ public final class SocketLoop implements Waiting {
                 close();
             }
         };
-        // Netty keeps buffers for threads of its own kind only.
+        // Netty caches buffers only on FastThreadLocalThreads.
         Thread owner = new FastThreadLocalThread(workAndClose, name);
         loop.setOwningThread(owner);
         return owner;
@@ -65,7 +65,7 @@ public final class SocketLoop implements Waiting {
 
     @Override
     public void await(long timeoutNanos) {
-        // Both read before they run tasks, so that no timer fires whose answer has come while the owner was busy.
+        // Both calls do I/O before tasks, so a deadline cannot fire for a response that has already arrived.
         if (timeoutNanos > 0) {
             loop.run(timeoutNanos);
         } else {
@@ -80,7 +80,7 @@ public final class SocketLoop implements Waiting {
         loop.wakeup();
     }
 
-    /** Channels first: they end by tasks, which a loop that has ended refuses. */
+    /** Closes the channels first: their shutdown needs tasks, which a terminated loop rejects. */
     private void close() {
         channels.forEach(ManagedChannel::shutdownNow);
         long deadlineNanos = System.nanoTime() + CLOSING_NANOS;

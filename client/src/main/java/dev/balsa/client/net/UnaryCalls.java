@@ -10,7 +10,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Unary calls whose outcome comes back through an executor, in practice an {@link Inbox}. */
+/** Asynchronous unary RPCs whose results are delivered through an executor, usually an {@link Inbox}. */
 public final class UnaryCalls {
     private final BrokerChannels channels;
     private final Executor owner;
@@ -21,53 +21,53 @@ public final class UnaryCalls {
     }
 
     /**
-     * What a call ended with.
+     * The result of a call.
      *
-     * @param <R> the answer
+     * @param <R> the response type
      */
     public sealed interface Outcome<R> {
-        /** @param <R> the answer */
-        record Answer<R>(R value) implements Outcome<R> {}
+        /** @param <R> the response type */
+        record Success<R>(R value) implements Outcome<R> {}
 
-        /** @param <R> what the answer would have been */
+        /** @param <R> the response type */
         record Failed<R>(BrokerFailure failure) implements Outcome<R> {}
     }
 
     /**
-     * Receives the outcome on the owner's thread, exactly once.
+     * Receives the result on the owner thread, exactly once.
      *
-     * @param <R> the answer
+     * @param <R> the response type
      */
     @FunctionalInterface
     public interface Receiver<R> {
-        void ended(Outcome<R> outcome);
+        void onComplete(Outcome<R> outcome);
     }
 
-    /** Starts a call and returns at once; it ends within {@code timeoutMs}. */
+    /** Starts a call without blocking. It completes within {@code timeoutMs}. */
     public <Q, R> void start(
             String endpoint, MethodDescriptor<Q, R> method, Q request, long timeoutMs, Receiver<R> receiver) {
         ManagedChannel channel;
         try {
             channel = channels.get(endpoint);
         } catch (IllegalArgumentException e) {
-            // A broker advertised an address that is none.
+            // A broker advertised a malformed address.
             BrokerFailure failure =
                     BrokerFailure.ofClient(Status.Code.UNAVAILABLE, "cannot connect: " + e.getMessage());
-            owner.execute(() -> receiver.ended(new Outcome.Failed<>(failure)));
+            owner.execute(() -> receiver.onComplete(new Outcome.Failed<>(failure)));
             return;
         }
         CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(Math.max(1, timeoutMs), TimeUnit.MILLISECONDS);
         ClientCalls.asyncUnaryCall(
-                channel.newCall(method, options), request, new Delivering<>(endpoint, channel, receiver));
+                channel.newCall(method, options), request, new ResponseObserver<>(endpoint, channel, receiver));
     }
 
-    private final class Delivering<R> implements StreamObserver<R> {
+    private final class ResponseObserver<R> implements StreamObserver<R> {
         private final String endpoint;
         private final ManagedChannel channel;
         private final Receiver<R> receiver;
-        private @Nullable R answer;
+        private @Nullable R response;
 
-        Delivering(String endpoint, ManagedChannel channel, Receiver<R> receiver) {
+        ResponseObserver(String endpoint, ManagedChannel channel, Receiver<R> receiver) {
             this.endpoint = endpoint;
             this.channel = channel;
             this.receiver = receiver;
@@ -75,7 +75,7 @@ public final class UnaryCalls {
 
         @Override
         public void onNext(R value) {
-            answer = value;
+            response = value;
         }
 
         @Override
@@ -84,18 +84,18 @@ public final class UnaryCalls {
             if (failure.isConnectionLoss()) {
                 channels.discard(endpoint, channel);
             }
-            owner.execute(() -> receiver.ended(new Outcome.Failed<>(failure)));
+            owner.execute(() -> receiver.onComplete(new Outcome.Failed<>(failure)));
         }
 
         @Override
         public void onCompleted() {
-            R value = answer;
+            R value = response;
             if (value == null) {
                 onError(Status.INTERNAL
-                        .withDescription("the call ended without an answer")
+                        .withDescription("the call ended without a response")
                         .asRuntimeException());
             } else {
-                owner.execute(() -> receiver.ended(new Outcome.Answer<>(value)));
+                owner.execute(() -> receiver.onComplete(new Outcome.Success<>(value)));
             }
         }
     }

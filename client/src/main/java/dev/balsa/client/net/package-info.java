@@ -1,9 +1,8 @@
 /**
- * How clients reach brokers: channels, what is known of brokers and leaders, unary calls, failures as values, backoff, and the
- * queue through which answers come back to the one thread that owns a client's state.
+ * Client networking: channels, the metadata cache, unary RPCs, errors and backoff.
  *
- * <p>gRPC callbacks run on network threads, or in a {@link dev.balsa.client.net.SocketLoop} while its owner waits, and
- * do nothing here but put a task into an {@link dev.balsa.client.net.Inbox}.
+ * <p>gRPC callbacks run on network threads or in a {@link dev.balsa.client.net.SocketLoop}. They only post tasks to the
+ * {@link dev.balsa.client.net.Inbox} of the thread that owns the client's state.
  */
 @NullMarked
 package dev.balsa.client.net;

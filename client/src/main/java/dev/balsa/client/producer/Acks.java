@@ -2,13 +2,13 @@ package dev.balsa.client.producer;
 
 import dev.balsa.proto.v1.AckLevel;
 
-/** How far a record has come when the broker answers. */
+/** The durability that a record has reached when the broker acknowledges it. */
 public enum Acks {
-    /** The broker has taken the request; nothing is promised and no offset is known. Written {@code 0}. */
+    /** {@code acks=0}: the broker accepted the request. There is no guarantee and no offset. */
     NONE,
-    /** On the leader's disk, or committed; lost if that leader is replaced before it replicated. Written {@code 1}. */
+    /** {@code acks=1}: on the leader's disk, or committed. Lost if the leader changes before replicating it. */
     LEADER,
-    /** On the disks of a majority, and committed. Written {@code all}. */
+    /** {@code acks=all}: durable on a majority and committed. */
     QUORUM;
 
     static Acks ofOption(String text) {
@@ -24,12 +24,12 @@ public enum Acks {
             case ACK_LEVEL_NONE -> NONE;
             case ACK_LEVEL_LEADER -> LEADER;
             case ACK_LEVEL_QUORUM -> QUORUM;
-            // A broker that does not say what was reached has promised nothing.
+            // Assume no guarantee if the broker reports none.
             case ACK_LEVEL_UNSPECIFIED, UNRECOGNIZED -> NONE;
         };
     }
 
-    AckLevel wire() {
+    AckLevel toProto() {
         return switch (this) {
             case NONE -> AckLevel.ACK_LEVEL_NONE;
             case LEADER -> AckLevel.ACK_LEVEL_LEADER;

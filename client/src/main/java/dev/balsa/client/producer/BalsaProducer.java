@@ -31,13 +31,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends records. Safe for any number of threads, and best shared by them.
+ * Publishes records. Thread-safe, and most efficient when shared.
  *
- * <p>With the defaults a record counts as written when a majority of the partition's voters has it on disk; retries write
- * nothing twice and change no order within a partition. See {@link ProducerOptions}.
+ * <p>By default a record is acknowledged once it is durable on a majority of the partition's voters, and retries cause
+ * neither duplicates nor reordering within a partition. See {@link ProducerOptions}.
  *
- * @param <K> keys
- * @param <V> values
+ * @param <K> the key type
+ * @param <V> the value type
  */
 public final class BalsaProducer<K, V> implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BalsaProducer.class);
@@ -49,10 +49,10 @@ public final class BalsaProducer<K, V> implements AutoCloseable {
     private final Serializer<? super K> keySerializer;
     private final Serializer<? super V> valueSerializer;
     private final Optional<Partitioner> partitioner;
-    private final StickyChoice sticky;
+    private final StickyPartitioner sticky;
     private final MetadataCache metadata = new MetadataCache();
     private final Inbox inbox;
-    private final ProducerMeter meter = new ProducerMeter();
+    private final ProducerMetrics metrics = new ProducerMetrics();
     private final MemoryBudget budget;
     private final BatchAccumulator accumulator;
     private final BrokerChannels dataChannels;
@@ -62,27 +62,27 @@ public final class BalsaProducer<K, V> implements AutoCloseable {
     private volatile boolean closed;
 
     /**
-     * Makes a producer whose serializers are named by the options {@code key.serializer} and {@code value.serializer}.
+     * Creates a producer that uses the configured {@code key.serializer} and {@code value.serializer}.
      *
-     * @throws ConfigException if an option is missing, of the wrong type, out of range, or contradicts another one
+     * @throws ConfigException if the configuration is invalid
      */
     public BalsaProducer(Map<?, ?> options) {
         this(options, null, null);
     }
 
     /**
-     * Makes a producer.
+     * Creates a producer.
      *
-     * @param keySerializer null to take the one the options name
-     * @param valueSerializer null to take the one the options name
-     * @throws ConfigException see {@link #BalsaProducer(Map)}
+     * @param keySerializer null to use {@code key.serializer}
+     * @param valueSerializer null to use {@code value.serializer}
+     * @throws ConfigException if the configuration is invalid
      */
     public BalsaProducer(
             Map<?, ?> options,
             @Nullable Serializer<? super K> keySerializer,
             @Nullable Serializer<? super V> valueSerializer) {
         this(
-                known(ProducerOptions.TABLE.read(options)),
+                validateBootstrap(ProducerOptions.TABLE.read(options)),
                 keySerializer,
                 valueSerializer,
                 new NettyChannelFactory(MAX_INBOUND_BYTES),
@@ -90,14 +90,14 @@ public final class BalsaProducer<K, V> implements AutoCloseable {
                 new Random());
     }
 
-    private static OptionValues known(OptionValues values) {
-        List<String> bootstrap = values.texts(ProducerOptions.BOOTSTRAP_SERVERS);
+    private static OptionValues validateBootstrap(OptionValues values) {
+        List<String> bootstrap = values.list(ProducerOptions.BOOTSTRAP_SERVERS);
         Endpoint.checkAll(ProducerOptions.BOOTSTRAP_SERVERS, bootstrap);
-        Endpoint.requireAnyKnown(ProducerOptions.BOOTSTRAP_SERVERS, bootstrap, Endpoint::isKnown, LOG);
+        Endpoint.requireAnyResolvable(ProducerOptions.BOOTSTRAP_SERVERS, bootstrap, Endpoint::isResolvable, LOG);
         return values;
     }
 
-    @SuppressWarnings("unchecked") // The option's text names a class; whether it fits K and V only its use can tell.
+    @SuppressWarnings("unchecked") // A configured class cannot be checked against K and V.
     BalsaProducer(
             OptionValues values,
             @Nullable Serializer<? super K> keySerializer,
@@ -110,18 +110,19 @@ public final class BalsaProducer<K, V> implements AutoCloseable {
         this.clock = clock;
         this.keySerializer = keySerializer != null
                 ? keySerializer
-                : (Serializer<? super K>) named(values, ProducerOptions.KEY_SERIALIZER);
+                : (Serializer<? super K>) configured(values, ProducerOptions.KEY_SERIALIZER);
         this.valueSerializer = valueSerializer != null
                 ? valueSerializer
-                : (Serializer<? super V>) named(values, ProducerOptions.VALUE_SERIALIZER);
+                : (Serializer<? super V>) configured(values, ProducerOptions.VALUE_SERIALIZER);
         this.partitioner = values.instance(ProducerOptions.PARTITIONER_CLASS, Partitioner.class);
-        // Behind all that may refuse an option: only the sender's thread closes it.
+        // Created after all validation, because only the sender thread closes it.
         SocketLoop sockets = new SocketLoop();
         this.inbox = new Inbox(sockets);
         this.budget = new MemoryBudget(settings.bufferBytes(), inbox::wake);
         this.accumulator = new BatchAccumulator(
-                new BatchSize(settings.batchBytes(), settings.maxRequestBytes()), clock, budget, meter, inbox::wake);
-        this.sticky = new StickyChoice(settings.batchBytes(), topic -> partition -> load(topic, partition), random);
+                new BatchSize(settings.batchBytes(), settings.maxRequestBytes()), clock, budget, metrics, inbox::wake);
+        this.sticky =
+                new StickyPartitioner(settings.batchBytes(), topic -> partition -> load(topic, partition), random);
         this.dataChannels = new BrokerChannels(channelFactory.servedBy(sockets));
         this.controlChannels = new BrokerChannels(channelFactory);
         String name = settings.clientId().isEmpty() ? "producer-" + COUNTER.incrementAndGet() : settings.clientId();
@@ -135,21 +136,21 @@ public final class BalsaProducer<K, V> implements AutoCloseable {
                 metadata,
                 accumulator,
                 budget,
-                meter,
+                metrics,
                 name);
-        this.thread = new SenderThread(name + "-sender", sender, inbox, sockets, clock, this::senderEnded);
+        this.thread = new SenderThread(name + "-sender", sender, inbox, sockets, clock, this::onSenderStopped);
         sender.warmUp();
         thread.start();
     }
 
-    private void senderEnded() {
+    private void onSenderStopped() {
         budget.close();
         metadata.close();
         dataChannels.close();
         controlChannels.close();
     }
 
-    private static Serializer<?> named(OptionValues values, String option) {
+    private static Serializer<?> configured(OptionValues values, String option) {
         return values.instance(option, Serializer.class)
                 .orElseThrow(
                         () -> new ConfigException("option " + option + " is missing, and no serializer was given"));
@@ -172,18 +173,17 @@ public final class BalsaProducer<K, V> implements AutoCloseable {
     }
 
     /**
-     * Puts a record into the batch of its partition and returns; it is sent by another thread. Waits up to {@code max.block.ms}
-     * if the topic's metadata or room in {@code buffer.memory} is missing.
+     * Appends a record to its partition's batch for asynchronous sending. Blocks for up to {@code max.block.ms} while
+     * metadata is missing or {@code buffer.memory} is full.
      *
-     * <p>Failures to write end the returned future, with a {@link BalsaException} as cause, and are told to the callback;
-     * that includes records that are too large and waits that took too long.
+     * <p>Delivery failures, including oversized records and timeouts, are reported as a {@link BalsaException} through
+     * both the future and the callback.
      *
-     * @throws SerializationException if key or value cannot be turned into bytes
-     * @throws IllegalArgumentException if the partitioner chose a partition that does not exist
+     * @throws SerializationException if the key or value cannot be serialized
+     * @throws IllegalArgumentException if the partitioner returns an invalid partition
      * @throws IllegalStateException after {@link #close}
-     * @throws BalsaException if this producer can send nothing any more, because a newer one took its place or the cluster is
-     *     another one
-     * @throws InterruptedClientException if the thread is interrupted while it waits
+     * @throws BalsaException after a fatal error: the producer was fenced or the cluster id changed
+     * @throws InterruptedClientException if the thread is interrupted while blocked
      */
     public Future<RecordMetadata> send(ProducerRecord<K, V> record, @Nullable Callback callback) {
         requireOpen();
@@ -192,31 +192,31 @@ public final class BalsaProducer<K, V> implements AutoCloseable {
         Long timestampMs = record.timestampMs();
         OutgoingRecord outgoing = new OutgoingRecord(
                 timestampMs == null ? clock.wallMs() : timestampMs, key, value, record.headers(), callback);
-        int wanted = record.partition() == null ? 0 : record.partition();
+        int requested = record.partition() == null ? 0 : record.partition();
         try {
             int count = metadata.partitionCount(record.topic());
             long waitedMs = 0;
-            if (count <= wanted) {
-                // Only then: every record would pay for looking at the clock.
-                long beganMs = clock.nowMs();
-                count = awaitPartition(record.topic(), wanted);
-                waitedMs = clock.nowMs() - beganMs;
+            if (count <= requested) {
+                // Read the clock only on this slow path.
+                long startMs = clock.nowMs();
+                count = awaitPartition(record.topic(), requested);
+                waitedMs = clock.nowMs() - startMs;
             }
-            int partition = record.partition() == null ? choose(record.topic(), outgoing, count) : wanted;
+            int partition = record.partition() == null ? choosePartition(record.topic(), outgoing, count) : requested;
             return append(record.topic(), partition, outgoing, waitedMs);
         } catch (InterruptedException e) {
             throw new InterruptedClientException("interrupted while waiting to send to " + record.topic(), e);
         } catch (ClientTimeoutException | RecordTooLargeException e) {
-            meter.failed(1);
+            metrics.recordErrors(1);
             if (callback != null) {
                 callback.onCompletion(null, e);
             }
-            return DeliveryFuture.failed(new TopicPartition(record.topic(), wanted), e);
+            return DeliveryFuture.failed(new TopicPartition(record.topic(), requested), e);
         }
     }
 
     private static <T> byte @Nullable [] serialize(
-            Serializer<? super T> serializer, String topic, @Nullable T data, String what) {
+            Serializer<? super T> serializer, String topic, @Nullable T data, String description) {
         if (data == null) {
             return null;
         }
@@ -224,20 +224,20 @@ public final class BalsaProducer<K, V> implements AutoCloseable {
             return serializer.serialize(topic, data);
         } catch (RuntimeException e) {
             throw new SerializationException(
-                    "the " + what + " of a record for " + topic + " cannot be serialised: " + e, e);
+                    "the " + description + " of a record for " + topic + " cannot be serialised: " + e, e);
         }
     }
 
     private int awaitPartition(String topic, int partition) throws InterruptedException {
-        int known = metadata.partitionCount(topic);
-        if (known > partition) {
-            return known;
+        int validateBootstrap = metadata.partitionCount(topic);
+        if (validateBootstrap > partition) {
+            return validateBootstrap;
         }
         sender.awaitTopic(topic);
-        long beganNanos = System.nanoTime();
+        long startNanos = System.nanoTime();
         int count = metadata.awaitPartition(topic, partition, settings.maxBlockMs());
-        meter.waitedForMetadata(System.nanoTime() - beganNanos);
-        sender.topicCame(topic, metadata.partitionCount(topic) > 0);
+        metrics.recordMetadataWait(System.nanoTime() - startNanos);
+        sender.stopAwaitingTopic(topic, metadata.partitionCount(topic) > 0);
         if (count > 0) {
             return count;
         }
@@ -245,7 +245,7 @@ public final class BalsaProducer<K, V> implements AutoCloseable {
         BrokerFailure failure = sender.lastMetadataFailure();
         String detail;
         if (failure != null) {
-            detail = "no broker answers: " + failure.message() + "; check " + ProducerOptions.BOOTSTRAP_SERVERS;
+            detail = "no broker responded: " + failure.message() + "; check " + ProducerOptions.BOOTSTRAP_SERVERS;
         } else if (metadata.partitionCount(topic) > 0) {
             detail = "the topic has " + metadata.partitionCount(topic) + " partitions";
         } else {
@@ -257,7 +257,7 @@ public final class BalsaProducer<K, V> implements AutoCloseable {
                 true);
     }
 
-    private int choose(String topic, OutgoingRecord record, int count) {
+    private int choosePartition(String topic, OutgoingRecord record, int count) {
         if (partitioner.isPresent()) {
             int chosen = partitioner.get().partition(topic, record.key(), record.value(), count);
             if (chosen < 0 || chosen >= count) {
@@ -292,7 +292,7 @@ public final class BalsaProducer<K, V> implements AutoCloseable {
         return accumulator.append(topic, partition, record);
     }
 
-    /** How many partitions a topic has; waits for metadata up to {@code max.block.ms}. */
+    /** Returns a topic's partition count, waiting up to {@code max.block.ms} for metadata. */
     public int partitionCount(String topic) {
         requireOpen();
         try {
@@ -303,16 +303,16 @@ public final class BalsaProducer<K, V> implements AutoCloseable {
     }
 
     /**
-     * Sends everything now and returns when all records sent before this call are written or have failed.
+     * Sends all buffered records immediately and blocks until all previously sent records have completed.
      *
-     * @throws IllegalStateException in a callback, where it would wait for itself, or after {@link #close}
+     * @throws IllegalStateException if called from a callback, which would deadlock, or after {@link #close}
      */
     public void flush() {
         requireOpen();
         if (thread.isCurrent()) {
-            throw new IllegalStateException("flush() in a callback would wait for itself");
+            throw new IllegalStateException("flush() must not be called from a callback: it would deadlock");
         }
-        long beganNanos = System.nanoTime();
+        long startNanos = System.nanoTime();
         accumulator.beginFlush();
         try {
             List<BatchOutcome> unfinished = accumulator.unfinished();
@@ -324,33 +324,33 @@ public final class BalsaProducer<K, V> implements AutoCloseable {
             throw new InterruptedClientException("interrupted while flushing", e);
         } finally {
             accumulator.endFlush();
-            meter.flushed(System.nanoTime() - beganNanos);
+            metrics.recordFlush(System.nanoTime() - startNanos);
         }
     }
 
     /**
-     * What this producer did since it was made, by name; names are those of Kafka's producer where it has the same metric.
+     * Returns a snapshot of the metrics, named as in Kafka where an equivalent exists.
      *
-     * <p>Those that end in {@code -total} count, {@code -avg} and {@code -max} are over the producer's whole life; times are
-     * milliseconds unless the name says {@code ns}, sizes bytes, {@code metadata-age} seconds. {@code record-duplicate-total}
-     * counts records whose answer said that an earlier try had written them, {@code byte-total} what the batches had after
-     * packing, {@code compression-rate-avg} that in proportion to what they had before.
+     * <p>Totals, averages and maxima cover the producer's lifetime. Sizes are in bytes and times in milliseconds,
+     * except for {@code ns} metrics and {@code metadata-age} (seconds). {@code record-duplicate-total} counts records
+     * that the broker deduplicated, {@code byte-total} is measured after compression, and {@code compression-rate-avg}
+     * is compressed over uncompressed size.
      *
-     * <p>A snapshot; cheap, and safe for any thread, also after {@link #close}.
+     * <p>Cheap, thread-safe and usable after {@link #close}.
      */
     public Map<String, Double> metrics() {
-        return meter.read(budget, sender.metadataAgeMs());
+        return metrics.snapshot(budget, sender.metadataAgeMs());
     }
 
-    /** Closes after everything sent is written or has failed, however long that takes within {@code delivery.timeout.ms}. */
+    /** Waits up to {@code delivery.timeout.ms} for all sent records to complete, then closes. */
     @Override
     public void close() {
         close(Duration.ofMillis(settings.deliveryTimeoutMs()));
     }
 
     /**
-     * Sends what is queued, waiting at most this long, and closes. Records not written by then fail. In a callback it does not
-     * wait.
+     * Waits up to the timeout for sent records to complete, fails the rest and closes. Does not block if called from a
+     * callback.
      */
     public void close(Duration timeout) {
         closed = true;
@@ -361,7 +361,7 @@ public final class BalsaProducer<K, V> implements AutoCloseable {
         }
         try {
             if (!thread.join(timeoutMs + 5_000)) {
-                LOG.warn("the sender did not end in time: a callback does not return");
+                LOG.warn("Sender thread did not stop in time; a callback may be blocked");
             }
         } catch (InterruptedException e) {
             throw new InterruptedClientException("interrupted while closing", e);
@@ -372,9 +372,9 @@ public final class BalsaProducer<K, V> implements AutoCloseable {
         if (closed) {
             throw new IllegalStateException("the producer is closed");
         }
-        BrokerFailure end = sender.endOfProducer();
-        if (end != null) {
-            throw end.toException(true);
+        BrokerFailure fatal = sender.fatalError();
+        if (fatal != null) {
+            throw fatal.toException(true);
         }
     }
 }

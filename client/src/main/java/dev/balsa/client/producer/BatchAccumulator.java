@@ -12,112 +12,114 @@ import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** All lanes, those with something new for the sender, and all batches that have not ended. */
+/** Accumulates records into per-partition batches, notifies the sender of new ones and tracks the incomplete ones. */
 final class BatchAccumulator {
     private final BatchSize batchSize;
-    private final BatchArrays arrays;
+    private final BatchArrayPool arrays;
     private final ClientClock clock;
     private final Runnable wakeSender;
-    private final ConcurrentMap<String, TopicLanes> topics = new ConcurrentHashMap<>();
-    private final Queue<PartitionLane> announced = new ConcurrentLinkedQueue<>();
+    private final ConcurrentMap<String, TopicBuffers> topics = new ConcurrentHashMap<>();
+    private final Queue<PartitionBuffer> dirty = new ConcurrentLinkedQueue<>();
     private final Set<BatchOutcome> unfinished = ConcurrentHashMap.newKeySet();
     private final AtomicInteger flushing = new AtomicInteger();
     private final MemoryBudget budget;
-    private final ProducerMeter meter;
-    private volatile @Nullable BalsaException closedBy;
+    private final ProducerMetrics metrics;
+    private volatile @Nullable BalsaException closeCause;
 
     BatchAccumulator(
-            BatchSize batchSize, ClientClock clock, MemoryBudget budget, ProducerMeter meter, Runnable wakeSender) {
+            BatchSize batchSize, ClientClock clock, MemoryBudget budget, ProducerMetrics metrics, Runnable wakeSender) {
         this.batchSize = batchSize;
-        this.arrays = new BatchArrays(budget.totalBytes() / 4);
+        this.arrays = new BatchArrayPool(budget.totalBytes() / 4);
         this.clock = clock;
         this.budget = budget;
-        this.meter = meter;
+        this.metrics = metrics;
         this.wakeSender = wakeSender;
     }
 
     DeliveryFuture append(String topic, int partition, OutgoingRecord record) {
-        PartitionLane lane = lanes(topic).get(partition);
-        PartitionLane.Appended appended = lane.append(record, clock, unfinished::add);
+        PartitionBuffer buffer = buffers(topic).get(partition);
+        PartitionBuffer.Appended appended = buffer.append(record, clock, unfinished::add);
         if (appended.newBatch()) {
-            if (lane.announce()) {
-                announced.add(lane);
+            if (buffer.markDirty()) {
+                dirty.add(buffer);
             }
             wakeSender.run();
         }
-        if (closedBy != null) {
-            // The sender has looked at this lane for the last time, or may have.
-            failAll(lane, closedBy);
+        if (closeCause != null) {
+            // The sender may already have drained this buffer for the last time.
+            failAll(buffer, closeCause);
         }
         return appended.delivery();
     }
 
-    /** After the sender's end: whatever is appended from now on, or was not yet taken, fails. */
+    /** Fails all undrained batches and all later appends. Called when the sender stops. */
     void close(BalsaException failure) {
-        closedBy = failure;
-        lanes().forEach(lane -> failAll(lane, failure));
+        closeCause = failure;
+        buffers().forEach(buffer -> failAll(buffer, failure));
     }
 
-    private void failAll(PartitionLane lane, BalsaException failure) {
-        for (ProducerBatch batch = lane.take(); batch != null; batch = lane.take()) {
-            meter.failed(batch.recordCount());
+    private void failAll(PartitionBuffer buffer, BalsaException failure) {
+        for (ProducerBatch batch = buffer.take(); batch != null; batch = buffer.take()) {
+            metrics.recordErrors(batch.recordCount());
             batch.fail(failure, budget);
-            ended(batch);
+            onComplete(batch);
         }
     }
 
-    /** Sender: the next lane with something new, or null. */
+    /** Returns the next buffer with a new batch, or null. Sender thread only. */
     @Nullable
-    PartitionLane nextAnnounced() {
-        PartitionLane lane = announced.poll();
-        if (lane != null) {
-            lane.looking();
+    PartitionBuffer pollDirty() {
+        PartitionBuffer buffer = dirty.poll();
+        if (buffer != null) {
+            buffer.clearDirty();
         }
-        return lane;
+        return buffer;
     }
 
-    List<PartitionLane> lanes() {
-        return topics.values().stream().flatMap(lanes -> lanes.all().stream()).toList();
+    List<PartitionBuffer> buffers() {
+        return topics.values().stream()
+                .flatMap(buffers -> buffers.all().stream())
+                .toList();
     }
 
-    private TopicLanes lanes(String topic) {
-        TopicLanes known = topics.get(topic);
-        // Looked up first: even for a key that is there, computeIfAbsent may lock.
-        return known != null ? known : topics.computeIfAbsent(topic, key -> new TopicLanes(key, batchSize, arrays));
+    private TopicBuffers buffers(String topic) {
+        TopicBuffers known = topics.get(topic);
+        // Try get() first: computeIfAbsent may lock even if the key is present.
+        return known != null ? known : topics.computeIfAbsent(topic, key -> new TopicBuffers(key, batchSize, arrays));
     }
 
-    private @Nullable PartitionLane find(TopicPartition partition) {
-        TopicLanes lanes = topics.get(partition.topic());
-        return lanes == null ? null : lanes.find(partition.partition());
+    private @Nullable PartitionBuffer find(TopicPartition partition) {
+        TopicBuffers buffers = topics.get(partition.topic());
+        return buffers == null ? null : buffers.find(partition.partition());
     }
 
-    /** When the oldest record of the partition was appended that is not under way; far in the future if there is none. */
+    /** Returns the append time of the oldest unsent record, or {@code Long.MAX_VALUE}. */
     long unsentSinceMs(TopicPartition partition) {
-        PartitionLane lane = find(partition);
-        return lane == null ? Long.MAX_VALUE : lane.unsentSinceMs();
+        PartitionBuffer buffer = find(partition);
+        return buffer == null ? Long.MAX_VALUE : buffer.unsentSinceMs();
     }
 
     long queuedBytes(TopicPartition partition) {
-        PartitionLane lane = find(partition);
-        return lane == null ? 0 : lane.queuedBytes();
+        PartitionBuffer buffer = find(partition);
+        return buffer == null ? 0 : buffer.queuedBytes();
     }
 
-    /** Sender: the batch has ended. */
-    void ended(ProducerBatch batch) {
-        // Once only, however often it ends: its array may be another batch's already.
-        byte[] array = unfinished.remove(batch.outcome()) ? batch.spareArray() : null;
+    /** Stops tracking a batch and recycles its array. */
+    void onComplete(ProducerBatch batch) {
+        // Release only once: on a repeated call another batch may own the array.
+        byte[] array = unfinished.remove(batch.outcome()) ? batch.reusableArray() : null;
         if (array != null) {
-            arrays.giveBack(array);
+            arrays.release(array);
         }
     }
 
-    /** Sender: the batch goes on as these two. */
-    void split(BatchOutcome whole, List<ProducerBatch> parts) {
+    /** Replaces a batch by its two halves. Sender thread only. */
+    void onSplit(BatchOutcome whole, List<ProducerBatch> parts) {
         parts.forEach(part -> unfinished.add(part.outcome()));
         unfinished.remove(whole);
     }
 
-    /** Everything appended before this call; ends when those have ended. */
+    /** Returns a snapshot of the incomplete batches. */
     List<BatchOutcome> unfinished() {
         return List.copyOf(unfinished);
     }

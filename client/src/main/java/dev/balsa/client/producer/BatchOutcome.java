@@ -4,52 +4,52 @@ import dev.balsa.client.BalsaException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** How a batch ended; many futures wait on it. */
+/** The eventual result of a batch, shared by the futures of its records. */
 final class BatchOutcome {
-    /** What a batch ends with. */
-    sealed interface End {
+    /** The terminal state of a batch. */
+    sealed interface Result {
         /** @param baseOffset -1 with acks 0 */
-        record Written(long baseOffset, int leaderEpoch, Acks reached, boolean duplicate) implements End {}
+        record Written(long baseOffset, int leaderEpoch, Acks reached, boolean duplicate) implements Result {}
 
-        record Failed(BalsaException failure) implements End {}
+        record Failed(BalsaException failure) implements Result {}
 
-        /** The batch was too large and went on as two; records from {@code secondFrom} on are in the second. */
-        record Split(int secondFrom, BatchOutcome first, BatchOutcome second) implements End {}
+        /** The batch was too large and was split. The second half starts at record {@code secondFrom}. */
+        record Split(int secondFrom, BatchOutcome first, BatchOutcome second) implements Result {}
     }
 
-    private @Nullable End end;
+    private @Nullable Result result;
 
-    synchronized void complete(End how) {
-        if (end == null) {
-            end = how;
+    synchronized void complete(Result value) {
+        if (result == null) {
+            result = value;
             notifyAll();
         }
     }
 
-    synchronized @Nullable End end() {
-        return end;
+    synchronized @Nullable Result result() {
+        return result;
     }
 
-    /** Waits up to {@code timeoutNanos}; null if the batch has not ended by then. */
-    synchronized @Nullable End await(long timeoutNanos) throws InterruptedException {
+    /** Waits for the result; returns null on timeout. */
+    synchronized @Nullable Result await(long timeoutNanos) throws InterruptedException {
         long deadlineNanos = System.nanoTime() + timeoutNanos;
-        while (end == null) {
-            long restNanos = deadlineNanos - System.nanoTime();
-            if (restNanos <= 0) {
+        while (result == null) {
+            long remainingNanos = deadlineNanos - System.nanoTime();
+            if (remainingNanos <= 0) {
                 return null;
             }
-            TimeUnit.NANOSECONDS.timedWait(this, restNanos);
+            TimeUnit.NANOSECONDS.timedWait(this, remainingNanos);
         }
-        return end;
+        return result;
     }
 
-    /** Waits until the batch, and what it was split into, has ended. */
+    /** Waits for the batch and, if it was split, for its parts. */
     void awaitAll() throws InterruptedException {
-        End how = null;
-        while (how == null) {
-            how = await(TimeUnit.HOURS.toNanos(1));
+        Result value = null;
+        while (value == null) {
+            value = await(TimeUnit.HOURS.toNanos(1));
         }
-        if (how instanceof End.Split split) {
+        if (value instanceof Result.Split split) {
             split.first().awaitAll();
             split.second().awaitAll();
         }

@@ -7,123 +7,123 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One partition's batches that are to be sent, in order: those that were taken back or are packed, then those being packed,
- * then the lane that is still being filled. Owned by the sender.
+ * One partition's unsent batches, in order: those ready to send (requeued or compressed), those being compressed, and
+ * those still open in the buffer. Confined to the sender thread.
  */
 final class BatchQueue {
-    /** With linger 0 a batch that is not full waits for the one under way, but no longer than this. */
-    private static final long GATHER_MS = 5;
+    /** With {@code linger.ms=0}, the longest that a partial batch waits for the in-flight one. */
+    private static final long IN_FLIGHT_LINGER_MS = 5;
 
-    private final PartitionLane lane;
+    private final PartitionBuffer buffer;
     private final SenderContext context;
     private final Deque<ProducerBatch> ready = new ArrayDeque<>();
-    private final @Nullable PackingLine packing;
+    private final @Nullable CompressionQueue compressing;
 
-    /** @param onPacked runs on the sender's thread when a batch is packed */
-    BatchQueue(PartitionLane lane, SenderContext context, Runnable onPacked) {
-        this.lane = lane;
+    /** @param onCompressed runs on the sender thread after each batch is compressed */
+    BatchQueue(PartitionBuffer buffer, SenderContext context, Runnable onCompressed) {
+        this.buffer = buffer;
         this.context = context;
-        this.packing = context.packing()
-                .map(threads -> new PackingLine(threads, onPacked))
+        this.compressing = context.compressionPool()
+                .map(threads -> new CompressionQueue(threads, onCompressed))
                 .orElse(null);
     }
 
     boolean isEmpty() {
-        return ready.isEmpty() && (packing == null || packing.isEmpty()) && lane.first() == null;
+        return ready.isEmpty() && (compressing == null || compressing.isEmpty()) && buffer.first() == null;
     }
 
     long unsentSinceMs() {
-        return lane.unsentSinceMs();
+        return buffer.unsentSinceMs();
     }
 
     /**
-     * Moves packed batches up and starts packing what is due, ahead of the moment when it can be sent.
+     * Marks compressed batches ready and starts compressing due ones ahead of sending.
      *
-     * @param idle whether nothing of the partition is under way
-     * @return when the lane is due next; far in the future if something else will tell
+     * @param idle whether the partition has nothing in flight
+     * @return the time the next open batch is due, or {@code Long.MAX_VALUE} if no timer is needed
      */
     long prepare(long nowMs, boolean idle) {
-        long dueMs = packing == null ? Long.MAX_VALUE : pack(packing, nowMs, idle);
-        tellHeldBack();
+        long dueMs = compressing == null ? Long.MAX_VALUE : compress(compressing, nowMs, idle);
+        publishOldestUnsent();
         return dueMs;
     }
 
-    /** Tells those who choose partitions what is held back; to be called whenever batches went without being sent. */
-    void tellHeldBack() {
+    /** Publishes the oldest queued batch's creation time to the partitioner. Call after removing unsent batches. */
+    void publishOldestUnsent() {
         long sinceMs = Long.MAX_VALUE;
         for (ProducerBatch batch : ready) {
             sinceMs = Math.min(sinceMs, batch.createdAtMs());
         }
-        if (packing != null) {
-            for (ProducerBatch batch : packing.batches()) {
-                // One that ended while it is packed only waits to be thrown away.
-                sinceMs = batch.isEnded() ? sinceMs : Math.min(sinceMs, batch.createdAtMs());
+        if (compressing != null) {
+            for (ProducerBatch batch : compressing.batches()) {
+                // Skip batches that expired during compression.
+                sinceMs = batch.isDone() ? sinceMs : Math.min(sinceMs, batch.createdAtMs());
             }
         }
-        lane.heldBackSince(sinceMs);
+        buffer.setOldestDrained(sinceMs);
     }
 
-    private long pack(PackingLine line, long nowMs, boolean idle) {
-        for (ProducerBatch batch = line.pollPacked(); batch != null; batch = line.pollPacked()) {
-            lane.packed(batch);
-            if (!batch.isEnded()) {
+    private long compress(CompressionQueue queue, long nowMs, boolean idle) {
+        for (ProducerBatch batch = queue.pollCompressed(); batch != null; batch = queue.pollCompressed()) {
+            buffer.onCompressed(batch);
+            if (!batch.isDone()) {
                 ready.addLast(batch);
             }
         }
-        while (ready.size() + line.size() < context.settings().maxInFlight()) {
-            long dueMs = laneDueMs(nowMs, idle && ready.isEmpty() && line.isEmpty());
+        while (ready.size() + queue.size() < context.settings().maxInFlight()) {
+            long dueMs = bufferDueMs(nowMs, idle && ready.isEmpty() && queue.isEmpty());
             if (dueMs > nowMs) {
                 return dueMs;
             }
-            ProducerBatch batch = lane.take();
+            ProducerBatch batch = buffer.take();
             if (batch == null) {
                 return Long.MAX_VALUE;
             }
-            line.add(batch);
+            queue.add(batch);
         }
         return Long.MAX_VALUE;
     }
 
-    /** When the next batch may leave; far in the future if something else will tell. */
+    /** Returns the time the next batch may be sent, or {@code Long.MAX_VALUE} if no timer is needed. */
     long dueMs(long nowMs, boolean idle) {
         if (!ready.isEmpty()) {
             return nowMs;
         }
-        return packing == null ? laneDueMs(nowMs, idle) : Long.MAX_VALUE;
+        return compressing == null ? bufferDueMs(nowMs, idle) : Long.MAX_VALUE;
     }
 
-    private long laneDueMs(long nowMs, boolean idle) {
-        PartitionLane.First first = lane.first();
+    private long bufferDueMs(long nowMs, boolean idle) {
+        PartitionBuffer.Head first = buffer.first();
         if (first == null) {
             return Long.MAX_VALUE;
         } else if (first.full()) {
             return nowMs;
         }
         long lingerMs = context.settings().lingerMs();
-        boolean hurrying = context.coordination().isHurrying();
-        long gatherMs = lingerMs > 0 ? lingerMs : GATHER_MS;
-        if (hurrying) {
-            // Even in a hurry what is under way comes first: its end gives room back, and the batch grows meanwhile.
-            gatherMs = Math.min(gatherMs, GATHER_MS);
+        boolean urgent = context.coordination().isUrgent();
+        long waitMs = lingerMs > 0 ? lingerMs : IN_FLIGHT_LINGER_MS;
+        if (urgent) {
+            // Still wait briefly for in-flight batches: their completion frees memory, and this batch grows meanwhile.
+            waitMs = Math.min(waitMs, IN_FLIGHT_LINGER_MS);
         }
-        if (idle && (hurrying || lingerMs == 0)) {
-            gatherMs = 0;
+        if (idle && (urgent || lingerMs == 0)) {
+            waitMs = 0;
         }
-        return first.createdAtMs() + Math.max(gatherMs, context.coordination().patienceMs());
+        return first.createdAtMs() + Math.max(waitMs, context.coordination().minLingerMs());
     }
 
     /** Whether there is a batch that would not grow by waiting. */
     boolean hasFull() {
-        PartitionLane.First open = packing == null ? lane.first() : null;
+        PartitionBuffer.Head open = compressing == null ? buffer.first() : null;
         return !ready.isEmpty() || (open != null && open.full());
     }
 
-    /** Takes the next batch for sending, closed and numbered; null if there is none. */
+    /** Removes the next batch, closed and with its sequence assigned; null if there is none. */
     @Nullable
     ProducerBatch take(BatchSequence sequence) {
         ProducerBatch batch = ready.pollFirst();
-        if (batch == null && packing == null) {
-            batch = lane.take();
+        if (batch == null && compressing == null) {
+            batch = buffer.take();
         }
         if (batch != null && !batch.isClosed()) {
             batch.close(sequence.next(batch.recordCount()));
@@ -131,7 +131,6 @@ final class BatchQueue {
         return batch;
     }
 
-    /** Gives back what was taken. */
     void addFirst(ProducerBatch batch) {
         ready.addFirst(batch);
     }
@@ -140,23 +139,23 @@ final class BatchQueue {
         ready.remove(batch);
     }
 
-    /** Those that were taken before or are packed, in order; a copy. */
+    /** Returns a copy of the ready batches, in order. */
     List<ProducerBatch> ready() {
         return List.copyOf(ready);
     }
 
-    /** The batches behind one of {@link #ready}. */
-    List<ProducerBatch> behind(ProducerBatch batch) {
-        List<ProducerBatch> behind = new ArrayList<>(ready);
-        behind.subList(0, behind.indexOf(batch) + 1).clear();
-        return behind;
+    /** Returns the ready batches that follow the given one. */
+    List<ProducerBatch> after(ProducerBatch batch) {
+        List<ProducerBatch> following = new ArrayList<>(ready);
+        following.subList(0, following.indexOf(batch) + 1).clear();
+        return following;
     }
 
-    /** Those being packed that were begun up to then. They leave the line by themselves once they are packed. */
-    List<ProducerBatch> packingUpTo(long createdUpToMs) {
+    /** Returns the batches being compressed that were created by the given time, without removing them. */
+    List<ProducerBatch> compressingUpTo(long createdUpToMs) {
         List<ProducerBatch> old = new ArrayList<>();
-        if (packing != null) {
-            for (ProducerBatch batch : packing.batches()) {
+        if (compressing != null) {
+            for (ProducerBatch batch : compressing.batches()) {
                 if (batch.createdAtMs() <= createdUpToMs) {
                     old.add(batch);
                 }
@@ -165,9 +164,9 @@ final class BatchQueue {
         return old;
     }
 
-    /** Takes the first batch of the lane if it was begun up to then. */
+    /** Removes the first open batch if it was created by the given time. */
     @Nullable
-    ProducerBatch takeFromLane(long createdUpToMs) {
-        return createdUpToMs == Long.MAX_VALUE ? lane.take() : lane.takeOlder(createdUpToMs + 1);
+    ProducerBatch takeOpen(long createdUpToMs) {
+        return createdUpToMs == Long.MAX_VALUE ? buffer.take() : buffer.takeOlder(createdUpToMs + 1);
     }
 }

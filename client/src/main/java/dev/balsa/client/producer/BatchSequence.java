@@ -6,19 +6,18 @@ import java.util.Collection;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sequence numbers of one partition, and the epoch they count in. Numbers are given out when a batch is first taken for
- * sending; afterwards they change only where no copy of the batch can have been written. Partitions know nothing of each
- * other's epochs, neither here nor at the brokers.
+ * The sequence numbers and producer epoch of one partition. A batch gets its sequence when first sent, and is
+ * renumbered only if no copy can have been written. Epochs are per partition, both here and on the broker.
  */
 final class BatchSequence {
-    /** Epochs in a row, without a written batch between them, after which something else must be wrong. */
-    private static final int MAX_EPOCHS = 3;
+    /** The limit on consecutive epoch bumps without a successful write. */
+    private static final int MAX_EPOCH_BUMPS = 3;
 
     private final boolean idempotent;
     private @Nullable Identity identity;
-    private @Nullable Identity spent;
+    private @Nullable Identity exhausted;
     private int nextSequence;
-    private int epochsInARow;
+    private int consecutiveBumps;
 
     BatchSequence(boolean idempotent) {
         this.idempotent = idempotent;
@@ -28,20 +27,20 @@ final class BatchSequence {
         return idempotent && identity == null;
     }
 
-    /** The identity that has no epochs left; null if there is none. */
+    /** Returns the identity whose epochs are exhausted, or null. */
     @Nullable
-    Identity spentIdentity() {
-        return spent;
+    Identity exhaustedIdentity() {
+        return exhausted;
     }
 
-    /** Starts at 0 under a new identity, and numbers what is queued anew. */
-    void begin(Identity newIdentity, Collection<ProducerBatch> queued) {
+    /** Restarts at sequence 0 under a new identity and renumbers the queued batches. */
+    void reset(Identity newIdentity, Collection<ProducerBatch> queued) {
         identity = newIdentity;
         nextSequence = 0;
         renumber(queued);
     }
 
-    /** The numbers for the next {@code recordCount} records. */
+    /** Allocates sequence numbers for {@code recordCount} records. */
     ProducerStamp next(int recordCount) {
         if (!idempotent) {
             return ProducerStamp.NONE;
@@ -54,48 +53,48 @@ final class BatchSequence {
         return stamp;
     }
 
-    /** A batch was written. */
-    void confirmed() {
-        epochsInARow = 0;
+    void onAcknowledged() {
+        consecutiveBumps = 0;
     }
 
-    /** Whether new epochs do not help. */
-    boolean isGivenUp() {
-        return epochsInARow >= MAX_EPOCHS;
+    boolean isBumpLimitReached() {
+        return consecutiveBumps >= MAX_EPOCH_BUMPS;
     }
 
     /**
-     * Ends the epoch: everything queued is numbered anew in the next one. As soon as the partition has a batch of that, it
-     * refuses whatever of this one is still on its way. Behind the last of 32,768 epochs comes another id, which fences nothing off.
+     * Bumps the epoch and renumbers the queued batches. The first write in the new epoch fences delayed batches of the
+     * old one. After 32,768 epochs a new producer id is needed, which provides no fencing.
      */
-    void endEpoch(Collection<ProducerBatch> queued) {
-        epochsInARow++;
+    void bumpEpoch(Collection<ProducerBatch> queued) {
+        consecutiveBumps++;
         if (identity == null) {
             return;
         }
         if (identity.epoch() == Short.MAX_VALUE) {
-            spent = identity;
+            exhausted = identity;
             identity = null;
         } else {
-            begin(new Identity(identity.producerId(), (short) (identity.epoch() + 1)), queued);
+            reset(new Identity(identity.producerId(), (short) (identity.epoch() + 1)), queued);
         }
     }
 
     /**
-     * A batch will not be sent again. If no copy of it, nor of those behind it, can have been written, these take its numbers.
-     * Otherwise they keep theirs: if it was written after all they fit, and if not the broker says so and they start anew.
+     * Handles an abandoned batch. Its successors take over its sequence numbers if neither it nor they can have been
+     * written. Otherwise they keep theirs: either it was written and they fit, or the broker reports a gap and the
+     * epoch is bumped.
      */
-    void dropped(ProducerBatch batch, Collection<ProducerBatch> behind) {
-        boolean certain = !batch.isOutcomeUnknown() && behind.stream().noneMatch(ProducerBatch::isOutcomeUnknown);
-        if (idempotent && identity != null && batch.isClosed() && certain) {
+    void onDropped(ProducerBatch batch, Collection<ProducerBatch> following) {
+        boolean definitelyNotWritten =
+                !batch.isOutcomeUnknown() && following.stream().noneMatch(ProducerBatch::isOutcomeUnknown);
+        if (idempotent && identity != null && batch.isClosed() && definitelyNotWritten) {
             nextSequence = batch.stamp().baseSequence();
-            renumber(behind);
+            renumber(following);
         }
     }
 
     private void renumber(Collection<ProducerBatch> queued) {
         for (ProducerBatch batch : queued) {
-            // Those that were never sent have no numbers yet and get theirs when they are.
+            // Batches that were never sent have no sequence yet.
             if (batch.isClosed()) {
                 batch.restamp(next(batch.recordCount()));
             }

@@ -1,9 +1,9 @@
 package dev.balsa.client.producer;
 
 /**
- * How large batches may become.
+ * Batch size limits.
  *
- * @param bytes {@code batch.size}: when they are sent
- * @param mostBytes before they are packed, however well that goes
+ * @param bytes {@code batch.size}, the target size after compression
+ * @param maxBytes the hard limit before compression
  */
-record BatchSize(int bytes, int mostBytes) {}
+record BatchSize(int bytes, int maxBytes) {}

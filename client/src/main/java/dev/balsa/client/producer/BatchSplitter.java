@@ -13,13 +13,13 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Turns a closed batch that a broker found too large into two closed ones with the same records and sequence numbers. */
+/** Splits a batch that the broker rejected as too large, preserving records and sequence numbers. */
 final class BatchSplitter {
     private static final Logger LOG = LoggerFactory.getLogger(BatchSplitter.class);
 
     private BatchSplitter() {}
 
-    /** Empty if the batch's own bytes cannot be read back. */
+    /** Returns the two closed halves, or an empty list if the batch cannot be decoded. */
     static List<ProducerBatch> split(ProducerBatch batch, Optional<PayloadCompressor> compressor) {
         List<BatchRecord> records = new ArrayList<>(batch.recordCount());
         try {
@@ -29,13 +29,13 @@ final class BatchSplitter {
                 records.add(reader.next());
             }
         } catch (InvalidBatchException e) {
-            LOG.error("a batch for {} cannot be read back to be split", batch.partition(), e);
+            LOG.error("Failed to decode a batch for {} in order to split it", batch.partition(), e);
             return List.of();
         }
         ProducerStamp stamp = batch.stamp();
         List<ProducerBatch> parts = batch.split(records);
         for (ProducerBatch part : parts) {
-            compressor.ifPresent(part::pack);
+            compressor.ifPresent(part::compress);
             part.close(stamp);
             stamp = stamp.equals(ProducerStamp.NONE) ? stamp : after(stamp, part.recordCount());
         }

@@ -5,7 +5,7 @@ import dev.balsa.client.TopicPartition;
 import dev.balsa.client.net.BrokerChannels;
 import dev.balsa.client.net.BrokerFailure;
 import dev.balsa.client.net.Inbox;
-import dev.balsa.client.producer.BatchOutcome.End;
+import dev.balsa.client.producer.BatchOutcome.Result;
 import dev.balsa.client.producer.SentRequest.Slot;
 import dev.balsa.proto.v1.Appended;
 import dev.balsa.proto.v1.IndexedWriteResult;
@@ -28,27 +28,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Everything that goes to one broker: the partitions with something to send, one stream, and the requests under way on it.
- * Owned by the sender; never waits, so that a broker that is dead or frozen holds up nothing but itself.
+ * Sends batches to one broker over one stream and tracks the in-flight requests. Never blocks, so a dead or frozen
+ * broker does not delay the others. Confined to the sender thread.
  */
 final class BrokerSender implements ProduceStream.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(BrokerSender.class);
 
-    /** A request is sent when it has this many bytes; larger ones cost more than they save. */
-    private static final int FRAME_BYTES = 512 << 10;
+    /** Target request size; larger requests cost more than they save. */
+    private static final int TARGET_REQUEST_BYTES = 512 << 10;
 
-    /** Of one partition in a request. Brokers recognise as many as fit into the requests that may be under way. */
-    private static final int MOST_BATCHES = 4;
+    /** Per request. The broker's deduplication window covers this many for every in-flight request. */
+    private static final int MAX_BATCHES_PER_PARTITION = 4;
 
-    /** A request that is not answered after this time is not counted as under way any more, unless others take as long. */
-    private static final long LEAST_COUNTED_MS = 100;
+    /** Lower bound on the time that a request counts toward the in-flight limit. */
+    private static final long MIN_STALL_MS = 100;
 
-    private static final long MOST_COUNTED_MS = 1_000;
-    /** Weight of the newest answer in the usual time of answers. */
-    private static final double NEWEST = 0.125;
+    private static final long MAX_STALL_MS = 1_000;
+    /** Weight of the latest sample in the moving average of response latency. */
+    private static final double EWMA_WEIGHT = 0.125;
 
-    /** Silence of a broker that owes answers, after which others are asked whether it still leads. */
-    private static final long SUSPICION_MS = 500;
+    /** A response this overdue triggers a metadata refresh, since the leader may have stalled. */
+    private static final long SLOW_RESPONSE_MS = 500;
 
     private final String endpoint;
     private final BrokerChannels channels;
@@ -64,8 +64,8 @@ final class BrokerSender implements ProduceStream.Listener {
     private long nextCorrelationId;
     private int failures;
     private long retryAtMs;
-    private long heardAtMs;
-    private double usualMs;
+    private long lastActivityMs;
+    private double averageLatencyMs;
 
     BrokerSender(String endpoint, BrokerChannels channels, Inbox inbox, SenderContext context) {
         this.endpoint = endpoint;
@@ -74,19 +74,19 @@ final class BrokerSender implements ProduceStream.Listener {
         this.context = context;
     }
 
-    /** The caller has noted that it now stands in this queue. */
+    /** The partition must already have recorded that it is queued here. */
     void enqueue(PartitionSender partition) {
         if (queue.isEmpty() && requests.isEmpty()) {
-            heardAtMs = context.clock().nowMs();
+            lastActivityMs = context.clock().nowMs();
         }
         queue.addLast(partition);
     }
 
-    /** Sends what it can and returns when to call again at the latest. */
-    long pump(long nowMs) {
+    /** Sends as many requests as the limits allow. Returns the next wakeup time. */
+    long sendPending(long nowMs) {
         while (!queue.isEmpty()) {
-            if (unansweredSince(nowMs) >= context.settings().maxInFlight()) {
-                return nextTooOldMs(nowMs);
+            if (countInFlight(nowMs) >= context.settings().maxInFlight()) {
+                return nextStallMs(nowMs);
             }
             if (stream == null) {
                 if (nowMs < retryAtMs) {
@@ -103,62 +103,62 @@ final class BrokerSender implements ProduceStream.Listener {
     }
 
     /**
-     * Requests under way that are young enough to count. While there are as many as may be, partitions wait here and their
-     * batches grow: with many partitions the batches would otherwise get tiny and the broker would choke on their number. One
-     * that a single partition without a quorum keeps open must not hold up all others, so it counts for twice the usual time only:
-     * less, and a broker that is slow because it has too much to do would get ever more, and smaller batches.
+     * Counts the requests that apply toward the in-flight limit. The limit is backpressure that lets batches grow;
+     * without it, many partitions would flood the broker with tiny ones. A request stops counting after twice the
+     * average latency, so that one partition without a quorum cannot block the rest. A shorter cutoff would send an
+     * overloaded broker ever more and smaller batches.
      */
-    private int unansweredSince(long nowMs) {
+    private int countInFlight(long nowMs) {
         int count = 0;
-        long countedMs = countedMs();
+        long stallThresholdMs = stallThresholdMs();
         for (SentRequest request : requests.values()) {
-            count += !request.isDone() && nowMs - request.sentAtMs() < countedMs ? 1 : 0;
+            count += !request.isDone() && nowMs - request.sentAtMs() < stallThresholdMs ? 1 : 0;
         }
         return count;
     }
 
-    private long nextTooOldMs(long nowMs) {
-        long countedMs = countedMs();
+    private long nextStallMs(long nowMs) {
+        long stallThresholdMs = stallThresholdMs();
         for (SentRequest request : requests.values()) {
-            if (!request.isDone() && nowMs - request.sentAtMs() < countedMs) {
-                return request.sentAtMs() + countedMs;
+            if (!request.isDone() && nowMs - request.sentAtMs() < stallThresholdMs) {
+                return request.sentAtMs() + stallThresholdMs;
             }
         }
         return nowMs;
     }
 
-    private long countedMs() {
-        return Math.max(LEAST_COUNTED_MS, Math.min((long) (2 * usualMs), MOST_COUNTED_MS));
+    private long stallThresholdMs() {
+        return Math.max(MIN_STALL_MS, Math.min((long) (2 * averageLatencyMs), MAX_STALL_MS));
     }
 
     private void open(long nowMs) {
         try {
             channel = channels.get(endpoint);
         } catch (IllegalArgumentException e) {
-            unreachable(BrokerFailure.ofClient(Status.Code.UNAVAILABLE, "cannot connect: " + e.getMessage()), nowMs);
+            onUnreachable(BrokerFailure.ofClient(Status.Code.UNAVAILABLE, "cannot connect: " + e.getMessage()), nowMs);
             return;
         }
-        heardAtMs = nowMs;
+        lastActivityMs = nowMs;
         firstMessage = true;
         stream = ProduceStream.open(channel, inbox, this);
     }
 
     private void sendOne(ProduceStream target, long nowMs) {
-        List<Slot> slots = gather(nowMs);
+        List<Slot> slots = drainBatches(nowMs);
         if (slots.isEmpty()) {
             return;
         }
         ProduceStreamRequest.Builder message = ProduceStreamRequest.newBuilder()
                 .setCorrelationId(nextCorrelationId)
-                .setAcks(context.settings().acks().wire())
-                // A little less than we wait ourselves, so that the broker's answer, which knows more, comes first.
+                .setAcks(context.settings().acks().toProto())
+                // Slightly below the client timeout, so that the broker's more specific error arrives first.
                 .setTimeoutMs((int) Math.max(1, context.settings().requestTimeoutMs() * 9 / 10));
         if (firstMessage) {
             message.setClusterId(context.metadata().clusterId());
             firstMessage = false;
         }
         if (requests.isEmpty()) {
-            heardAtMs = nowMs;
+            lastActivityMs = nowMs;
         }
         SentRequest request = new SentRequest(target, nowMs, slots);
         requests.put(nextCorrelationId, request);
@@ -166,12 +166,12 @@ final class BrokerSender implements ProduceStream.Listener {
         long sizeBytes = 0;
         for (Slot slot : slots) {
             sizeBytes += slot.batch().sizeBytes();
-            context.meter().sent(slot.batch(), nowMs);
+            context.metrics().recordSend(slot.batch(), nowMs);
             message.addWrites(write(slot));
             owners.add(slot.owner());
-            slot.owner().sent(slot.batch(), request, this);
+            slot.owner().onSent(slot.batch(), request, this);
         }
-        context.meter().requestSent(sizeBytes);
+        context.metrics().recordRequest(sizeBytes);
         target.send(message.build());
         for (Slot slot : slots) {
             slot.owner().evaluate(nowMs);
@@ -179,13 +179,13 @@ final class BrokerSender implements ProduceStream.Listener {
     }
 
     /**
-     * One batch of each partition that stands in the queue now, as far as a frame goes; and if there is room left, more of those that have
-     * other full ones: fewer requests, for brokers and for us, and more under way while disks are slow.
+     * Takes one batch from each queued partition up to the target size, then fills up with further full batches. This
+     * saves requests and keeps more data in flight when disks are slow.
      */
-    private List<Slot> gather(long nowMs) {
+    private List<Slot> drainBatches(long nowMs) {
         List<Slot> slots = new ArrayList<>();
         int sizeBytes = 0;
-        for (int rest = queue.size(); rest > 0 && sizeBytes < FRAME_BYTES; rest--) {
+        for (int rest = queue.size(); rest > 0 && sizeBytes < TARGET_REQUEST_BYTES; rest--) {
             PartitionSender partition = queue.removeFirst();
             if (!partition.leaveQueue(this)) {
                 continue;
@@ -197,9 +197,9 @@ final class BrokerSender implements ProduceStream.Listener {
             sizeBytes = add(partition, partition.takeNext(), slots, sizeBytes, nowMs);
         }
         List<Slot> firsts = List.copyOf(slots);
-        for (int batches = 1; batches < MOST_BATCHES; batches++) {
+        for (int batches = 1; batches < MAX_BATCHES_PER_PARTITION; batches++) {
             for (Slot first : firsts) {
-                if (sizeBytes < FRAME_BYTES) {
+                if (sizeBytes < TARGET_REQUEST_BYTES) {
                     sizeBytes = add(first.owner(), first.owner().takeAnotherFull(), slots, sizeBytes, nowMs);
                 }
             }
@@ -207,7 +207,9 @@ final class BrokerSender implements ProduceStream.Listener {
         return slots;
     }
 
-    /** @return size of the request with the batch; the largest there can be if it has no room for it, so that nothing follows */
+    /**
+     * @return the new request size, or {@code Integer.MAX_VALUE} if the batch does not fit, which closes the request
+     */
     private int add(PartitionSender owner, @Nullable ProducerBatch batch, List<Slot> slots, int sizeBytes, long nowMs) {
         if (batch == null) {
             return sizeBytes;
@@ -228,17 +230,17 @@ final class BrokerSender implements ProduceStream.Listener {
                 .setTarget(dev.balsa.proto.v1.TopicPartition.newBuilder()
                         .setTopic(partition.topic())
                         .setPartition(partition.partition()))
-                // Not copied: a batch's bytes never change, a new stamp makes new ones.
+                // Zero-copy is safe: batch bytes are immutable, and restamping copies them.
                 .setEncodedBatch(UnsafeByteOperations.unsafeWrap(slot.batch().bytes()))
                 .setResume(slot.owner().takeResume())
                 .build();
     }
 
     @Override
-    public void answered(ProduceStream from, ProduceStreamResponse response) {
+    public void onResponse(ProduceStream from, ProduceStreamResponse response) {
         long nowMs = context.clock().nowMs();
         SentRequest request = from == stream ? requests.get(response.getCorrelationId()) : null;
-        heardAtMs = from == stream ? nowMs : heardAtMs;
+        lastActivityMs = from == stream ? nowMs : lastActivityMs;
         if (request == null) {
             return;
         }
@@ -247,37 +249,38 @@ final class BrokerSender implements ProduceStream.Listener {
         for (IndexedWriteResult indexed : response.getResultsList()) {
             slots.add(request.take(indexed.getWriteIndex()));
         }
-        // Before the batches end: whoever waited for them may look at the metrics at once.
+        // Update metrics before completing batches, since a waiting thread may read them immediately.
         if (request.isDone()) {
-            long tookMs = nowMs - request.sentAtMs();
-            usualMs += NEWEST * (Math.min(tookMs, MOST_COUNTED_MS) - usualMs);
-            context.meter().requestAnswered(tookMs);
+            long elapsedMs = nowMs - request.sentAtMs();
+            averageLatencyMs += EWMA_WEIGHT * (Math.min(elapsedMs, MAX_STALL_MS) - averageLatencyMs);
+            context.metrics().recordResponse(elapsedMs);
             requests.remove(response.getCorrelationId());
         }
         for (int i = 0; i < slots.size(); i++) {
             Slot slot = slots.get(i);
-            // A failed batch takes back those behind it, which may be of the same request.
+            // A failed batch requeues its successors, which may be in this same request.
             if (slot != null && slot.batch().sentIn() == request) {
-                answered(slot, response.getResults(i).getResult(), nowMs);
+                onResponse(slot, response.getResults(i).getResult(), nowMs);
             }
         }
     }
 
-    private static void answered(Slot slot, PartitionWriteResult result, long nowMs) {
+    private static void onResponse(Slot slot, PartitionWriteResult result, long nowMs) {
         switch (result.getOutcomeCase()) {
-            case APPENDED -> slot.owner().written(slot.batch(), written(result.getAppended()), nowMs);
-            case ERROR -> slot.owner().failed(slot.batch(), BrokerFailure.of(result.getError()), nowMs);
+            case APPENDED -> slot.owner().onAcknowledged(slot.batch(), toResult(result.getAppended()), nowMs);
+            case ERROR -> slot.owner().onFailure(slot.batch(), BrokerFailure.of(result.getError()), nowMs);
             case OUTCOME_NOT_SET ->
                 slot.owner()
-                        .failed(
+                        .onFailure(
                                 slot.batch(),
-                                BrokerFailure.ofClient(Status.Code.INTERNAL, "the broker's answer has no outcome"),
+                                BrokerFailure.ofClient(
+                                        Status.Code.INTERNAL, "the broker's response contains no result"),
                                 nowMs);
         }
     }
 
-    private static End.Written written(Appended appended) {
-        return new End.Written(
+    private static Result.Written toResult(Appended appended) {
+        return new Result.Written(
                 appended.getBaseOffset(),
                 appended.getLeaderEpoch(),
                 Acks.of(appended.getReached()),
@@ -285,8 +288,8 @@ final class BrokerSender implements ProduceStream.Listener {
     }
 
     @Override
-    public void closed(ProduceStream which, BrokerFailure failure) {
-        if (which != stream) {
+    public void onClosed(ProduceStream source, BrokerFailure failure) {
+        if (source != stream) {
             return;
         }
         long nowMs = context.clock().nowMs();
@@ -294,8 +297,8 @@ final class BrokerSender implements ProduceStream.Listener {
             channels.discard(endpoint, channel);
         }
         reset(failure, nowMs);
-        if (FailureAction.of(failure, context.settings().idempotent()) == FailureAction.END_PRODUCER) {
-            context.coordination().endProducer(failure);
+        if (FailureAction.of(failure, context.settings().idempotent()) == FailureAction.FATAL) {
+            context.coordination().onFatalError(failure);
         }
     }
 
@@ -303,85 +306,84 @@ final class BrokerSender implements ProduceStream.Listener {
         ProduceStream old = stream;
         stream = null;
         channel = null;
-        forgetRequests();
+        abandonRequests();
         List<PartitionSender> affected = List.copyOf(owners);
         owners.clear();
         if (old != null) {
-            unreachable(failure, nowMs);
-            affected.forEach(partition -> partition.streamClosed(old, failure, nowMs));
+            onUnreachable(failure, nowMs);
+            affected.forEach(partition -> partition.onStreamClosed(old, failure, nowMs));
         }
     }
 
-    private void unreachable(BrokerFailure failure, long nowMs) {
+    private void onUnreachable(BrokerFailure failure, long nowMs) {
         failures++;
-        LOG.debug("no stream to {}: {} {}", endpoint, failure.reasonName(), failure.message());
+        LOG.debug("Produce stream to {} failed: {} {}", endpoint, failure.reasonName(), failure.message());
         retryAtMs = nowMs + context.reconnectBackoff().delayMs(failures);
-        context.refresher().avoid(endpoint, nowMs);
+        context.refresher().deprioritize(endpoint, nowMs);
         List<PartitionSender> waiting = List.copyOf(queue);
         queue.clear();
         for (PartitionSender partition : waiting) {
             if (partition.leaveQueue(this)) {
-                partition.brokerUnreachable(failure, nowMs);
+                partition.onBrokerUnreachable(failure, nowMs);
             }
         }
     }
 
-    /** Looks for silence: asks others about this broker, and gives the stream up when a request's time is over. */
-    void sweep(long nowMs) {
+    /** Refreshes metadata if the broker is slow to respond, and aborts the stream when a request times out. */
+    void checkTimeouts(long nowMs) {
         owners.removeIf(partition -> !partition.hasWork());
         int before = requests.size();
         requests.values().removeIf(SentRequest::isDone);
-        context.meter().requestsGivenUp(before - requests.size());
+        context.metrics().recordAbandoned(before - requests.size());
         if (requests.isEmpty() && (queue.isEmpty() || stream == null)) {
             return;
         }
-        long silentMs = nowMs - heardAtMs;
-        if (silentMs >= SUSPICION_MS) {
-            context.refresher().avoid(endpoint, nowMs);
-            context.refresher().want(nowMs);
+        long silentMs = nowMs - lastActivityMs;
+        if (silentMs >= SLOW_RESPONSE_MS) {
+            context.refresher().deprioritize(endpoint, nowMs);
+            context.refresher().requestUpdate(nowMs);
         }
-        if (silentMs >= 2 * SUSPICION_MS && owners.stream().anyMatch(PartitionSender::isOvertaken)) {
-            // It leads again since, and says nothing on this stream: the machine was restarted under an open
-            // connection.
-            giveUp("no answer from " + endpoint + ", which leads in a new term", nowMs);
+        if (silentMs >= 2 * SLOW_RESPONSE_MS && owners.stream().anyMatch(PartitionSender::hasStaleInFlight)) {
+            // The broker leads in a new epoch but ignores this stream: the connection is half-open after a reboot.
+            abortStream("no response from " + endpoint + ", which leads in a new term", nowMs);
             return;
         }
         long oldestMs = requests.values().stream()
                 .mapToLong(SentRequest::sentAtMs)
                 .findFirst()
-                .orElse(heardAtMs);
+                .orElse(lastActivityMs);
         if (nowMs - oldestMs >= context.settings().requestTimeoutMs()) {
-            giveUp(
-                    "no answer from " + endpoint + " within "
+            abortStream(
+                    "no response from " + endpoint + " within "
                             + context.settings().requestTimeoutMs() + " ms",
                     nowMs);
         }
     }
 
-    private void giveUp(String why, long nowMs) {
+    private void abortStream(String cause, long nowMs) {
         ProduceStream silent = stream;
         if (silent == null) {
             return;
         }
-        silent.cancel(why);
+        silent.cancel(cause);
         if (channel != null) {
             channels.discard(endpoint, channel);
         }
-        reset(BrokerFailure.ofClient(Status.Code.DEADLINE_EXCEEDED, why), nowMs);
+        reset(BrokerFailure.ofClient(Status.Code.DEADLINE_EXCEEDED, cause), nowMs);
     }
 
-    private void forgetRequests() {
-        context.meter().requestsGivenUp(requests.size());
+    private void abandonRequests() {
+        context.metrics().recordAbandoned(requests.size());
         requests.clear();
     }
 
-    /** Ends the stream; nobody waits for its answers any more. */
+    /** Cancels the stream and abandons its in-flight requests. */
     void close() {
         if (stream != null) {
             stream.cancel("the producer is closed");
             stream = null;
         }
-        forgetRequests();
+        abandonRequests();
         owners.clear();
         queue.clear();
     }

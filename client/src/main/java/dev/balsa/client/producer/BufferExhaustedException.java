@@ -4,15 +4,15 @@ import dev.balsa.client.ClientTimeoutException;
 import dev.balsa.client.net.BrokerFailure;
 import org.jspecify.annotations.Nullable;
 
-/** {@code buffer.memory} was still full after {@code max.block.ms}: records come faster than brokers take them. */
+/** {@code buffer.memory} stayed full for {@code max.block.ms}: records are produced faster than brokers accept them. */
 public final class BufferExhaustedException extends ClientTimeoutException {
     private static final long serialVersionUID = 1L;
 
-    /** @param failure why something that waits was not written, null if nobody knows of a reason */
+    /** @param failure the last error of a buffered batch, or null */
     BufferExhaustedException(long sizeBytes, long bufferBytes, long waitedMs, @Nullable BrokerFailure failure) {
         super(
                 "BUFFER_EXHAUSTED",
-                "no room for " + sizeBytes + " bytes in buffer.memory=" + bufferBytes + " within max.block.ms="
+                "cannot allocate " + sizeBytes + " bytes in buffer.memory=" + bufferBytes + " within max.block.ms="
                         + waitedMs + "; "
                         + (failure == null
                                 ? "brokers are slower than this producer, or not reachable"

@@ -2,14 +2,14 @@ package dev.balsa.client.producer;
 
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.TopicPartition;
-import dev.balsa.client.producer.BatchOutcome.End;
+import dev.balsa.client.producer.BatchOutcome.Result;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** One record on its way: what {@code send} returns, and whom to call at the end. Cannot be cancelled. */
+/** The future and callback of one sent record. Cannot be cancelled. */
 final class DeliveryFuture implements Future<RecordMetadata> {
     private final TopicPartition partition;
     private final BatchOutcome outcome;
@@ -19,7 +19,7 @@ final class DeliveryFuture implements Future<RecordMetadata> {
     private final int valueBytes;
     private final @Nullable Callback callback;
 
-    /** @param index place of the record in its batch */
+    /** @param index the record's index in its batch */
     DeliveryFuture(
             TopicPartition partition,
             BatchOutcome outcome,
@@ -37,42 +37,41 @@ final class DeliveryFuture implements Future<RecordMetadata> {
         this.callback = callback;
     }
 
-    /** The same record in another batch, for {@link End.Split}. */
+    /** Rebinds the record to one half of a split batch. */
     DeliveryFuture movedTo(BatchOutcome otherOutcome, int otherIndex) {
         return new DeliveryFuture(partition, otherOutcome, otherIndex, timestampMs, keyBytes, valueBytes, callback);
     }
 
-    /** A record that never got into a batch. Its callback has not been called. */
+    /** Returns a failed future for a record that was never appended. Does not invoke its callback. */
     static DeliveryFuture failed(TopicPartition partition, BalsaException failure) {
         BatchOutcome outcome = new BatchOutcome();
-        outcome.complete(new End.Failed(failure));
+        outcome.complete(new Result.Failed(failure));
         return new DeliveryFuture(partition, outcome, 0, 0, -1, -1, null);
     }
 
-    /** The partition that was chosen. */
     int partition() {
         return partition.partition();
     }
 
     /** Calls the callback; the batch must not have been split. */
-    void notifyCallback(End end) {
+    void notifyCallback(Result result) {
         if (callback == null) {
             return;
         }
-        if (end instanceof End.Written written) {
+        if (result instanceof Result.Written written) {
             callback.onCompletion(metadata(written, index), null);
-        } else if (end instanceof End.Failed failed) {
+        } else if (result instanceof Result.Failed failed) {
             callback.onCompletion(null, failed.failure());
         } else {
             throw new IllegalStateException("the batch was split");
         }
     }
 
-    private RecordMetadata metadata(End.Written written, int place) {
+    private RecordMetadata metadata(Result.Written written, int recordIndex) {
         return new RecordMetadata(
                 partition.topic(),
                 partition.partition(),
-                written.baseOffset() < 0 ? -1 : written.baseOffset() + place,
+                written.baseOffset() < 0 ? -1 : written.baseOffset() + recordIndex,
                 timestampMs,
                 keyBytes,
                 valueBytes,
@@ -86,7 +85,7 @@ final class DeliveryFuture implements Future<RecordMetadata> {
         try {
             return get(Long.MAX_VALUE / 2, TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
-            throw new IllegalStateException("centuries have passed", e);
+            throw new IllegalStateException("an unbounded wait timed out", e);
         }
     }
 
@@ -95,18 +94,18 @@ final class DeliveryFuture implements Future<RecordMetadata> {
             throws InterruptedException, ExecutionException, TimeoutException {
         long deadlineNanos = System.nanoTime() + unit.toNanos(timeout);
         BatchOutcome waitingFor = outcome;
-        int place = index;
+        int recordIndex = index;
         while (true) {
-            End end = waitingFor.await(deadlineNanos - System.nanoTime());
-            if (end == null) {
-                throw new TimeoutException("the record is still on its way to " + partition);
-            } else if (end instanceof End.Written written) {
-                return metadata(written, place);
-            } else if (end instanceof End.Failed failed) {
+            Result result = waitingFor.await(deadlineNanos - System.nanoTime());
+            if (result == null) {
+                throw new TimeoutException("the record has not yet been acknowledged by " + partition);
+            } else if (result instanceof Result.Written written) {
+                return metadata(written, recordIndex);
+            } else if (result instanceof Result.Failed failed) {
                 throw new ExecutionException(failed.failure());
-            } else if (end instanceof End.Split split) {
-                waitingFor = place < split.secondFrom() ? split.first() : split.second();
-                place = place < split.secondFrom() ? place : place - split.secondFrom();
+            } else if (result instanceof Result.Split split) {
+                waitingFor = recordIndex < split.secondFrom() ? split.first() : split.second();
+                recordIndex = recordIndex < split.secondFrom() ? recordIndex : recordIndex - split.secondFrom();
             }
         }
     }
@@ -114,12 +113,12 @@ final class DeliveryFuture implements Future<RecordMetadata> {
     @Override
     public boolean isDone() {
         BatchOutcome waitingFor = outcome;
-        int place = index;
-        while (waitingFor.end() instanceof End.Split split) {
-            waitingFor = place < split.secondFrom() ? split.first() : split.second();
-            place = place < split.secondFrom() ? place : place - split.secondFrom();
+        int recordIndex = index;
+        while (waitingFor.result() instanceof Result.Split split) {
+            waitingFor = recordIndex < split.secondFrom() ? split.first() : split.second();
+            recordIndex = recordIndex < split.secondFrom() ? recordIndex : recordIndex - split.secondFrom();
         }
-        return waitingFor.end() != null;
+        return waitingFor.result() != null;
     }
 
     @Override

@@ -1,44 +1,46 @@
 package dev.balsa.client.producer;
 
-import static dev.balsa.client.config.ForeignOption.ignored;
-import static dev.balsa.client.config.ForeignOption.refused;
+import static dev.balsa.client.config.UnsupportedOption.ignored;
+import static dev.balsa.client.config.UnsupportedOption.rejected;
 
-import dev.balsa.client.config.ForeignOption;
+import dev.balsa.client.config.UnsupportedOption;
 import java.util.List;
 import java.util.Set;
 
-/** Options of Kafka's producer without a counterpart here, and what holds instead. */
+/** Kafka producer options that Balsa does not support. */
 final class KafkaOnlyOptions {
-    private static final String CONNECTIONS = "connections to brokers stay open and are watched by keepalive pings";
-    private static final String METRICS = "metrics() of the producer has its metrics since it was made";
-    private static final String RACKS = "placement knows no racks";
-    private static final String SECURITY = "this client speaks PLAINTEXT only";
+    private static final String CONNECTIONS = "connections stay open and are monitored by keepalive pings";
+    private static final String METRICS = "use the producer's metrics() method";
+    private static final String RACKS = "placement is not rack-aware";
+    private static final String SECURITY = "this client supports only PLAINTEXT";
     private static final String TRANSACTIONS = "this client has no transactions";
 
-    static final List<ForeignOption> LIST = List.of(
-            refused("security.protocol", Set.of("plaintext"), SECURITY),
+    static final List<UnsupportedOption> LIST = List.of(
+            rejected("security.protocol", Set.of("plaintext"), SECURITY),
             ignored("ssl.", SECURITY),
             ignored("sasl.", SECURITY),
             ignored("security.providers", SECURITY),
-            refused("transaction.two.phase.commit.enable", Set.of("false"), TRANSACTIONS),
+            rejected("transaction.two.phase.commit.enable", Set.of("false"), TRANSACTIONS),
             ignored("transaction.timeout.ms", TRANSACTIONS),
-            refused(
+            rejected(
                     "interceptor.classes",
                     Set.of("", "[]"),
-                    "there are no interceptors; what they would change in records would be left out"),
-            refused(
+                    "interceptors are not supported, and skipping them could change records"),
+            rejected(
                     "config.providers",
                     Set.of("", "[]"),
-                    "values are taken as they stand, references are not resolved"),
-            refused("key.serializer.encoding", Set.of("utf-8", "utf8"), "text is always written as UTF-8"),
-            refused("value.serializer.encoding", Set.of("utf-8", "utf8"), "text is always written as UTF-8"),
-            refused("serializer.encoding", Set.of("utf-8", "utf8"), "text is always written as UTF-8"),
-            refused(
+                    "config providers are not supported; values are used literally"),
+            rejected("key.serializer.encoding", Set.of("utf-8", "utf8"), "text is always written as UTF-8"),
+            rejected("value.serializer.encoding", Set.of("utf-8", "utf8"), "text is always written as UTF-8"),
+            rejected("serializer.encoding", Set.of("utf-8", "utf8"), "text is always written as UTF-8"),
+            rejected(
                     "metadata.cluster.check.enable",
                     Set.of("true"),
-                    "brokers always refuse a producer that knows them as part of another cluster"),
-            ignored("metadata.recovery.rebootstrap.trigger.ms", "the first addresses are asked whenever others fail"),
-            ignored("bootstrap.resolve.timeout.ms", "addresses are resolved once when the producer is made"),
+                    "brokers always reject a producer with a mismatched cluster id"),
+            ignored(
+                    "metadata.recovery.rebootstrap.trigger.ms",
+                    "bootstrap.servers is retried whenever the known brokers fail"),
+            ignored("bootstrap.resolve.timeout.ms", "addresses are resolved once, when the producer is created"),
             ignored("buffer.memory.allocation.strategy", "batches begin small and grow"),
             ignored("connections.max.idle.ms", CONNECTIONS),
             ignored("socket.connection.setup.timeout.ms", CONNECTIONS),

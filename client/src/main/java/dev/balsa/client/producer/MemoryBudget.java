@@ -7,28 +7,31 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
-/** The bytes of {@code buffer.memory}, taken by senders and given back when batches end. Those who wait are served in turn. */
+/**
+ * Enforces {@code buffer.memory}. Bytes are reserved on send and released when the batch completes. Blocked threads are
+ * served in FIFO order.
+ */
 final class MemoryBudget {
     private final long totalBytes;
     private final Runnable onPressure;
     private final ReentrantLock lock = new ReentrantLock();
     private final Deque<Condition> waiting = new ArrayDeque<>();
     private final AtomicLong freeBytes;
-    private volatile boolean pressed;
+    private volatile boolean hasWaiters;
     private long exhaustedCount;
     private long waitedNanos;
     private volatile boolean closed;
 
-    /** @param onPressure called by a thread that begins to wait, so that batches are sent before they are full */
+    /** @param onPressure called when a thread blocks, so that partial batches are sent early */
     MemoryBudget(long totalBytes, Runnable onPressure) {
         this.totalBytes = totalBytes;
         this.freeBytes = new AtomicLong(totalBytes);
         this.onPressure = onPressure;
     }
 
-    /** Takes bytes if they are there and nobody waits for some; without a lock, as every record does this. */
+    /** Lock-free fast path: reserves the bytes if they are available and no thread is waiting. */
     boolean tryReserve(long bytes) {
-        return !pressed && !closed && take(bytes);
+        return !hasWaiters && !closed && take(bytes);
     }
 
     private boolean take(long bytes) {
@@ -43,9 +46,9 @@ final class MemoryBudget {
     }
 
     /**
-     * Takes bytes, waiting for them if need be.
+     * Reserves bytes, blocking if necessary.
      *
-     * @return false if the time ran out or the budget was closed
+     * @return false on timeout or close
      */
     boolean reserve(long bytes, long timeoutMs) throws InterruptedException {
         if (tryReserve(bytes)) {
@@ -62,32 +65,32 @@ final class MemoryBudget {
     private boolean awaitTurn(long bytes, long timeoutMs) throws InterruptedException {
         Condition turn = lock.newCondition();
         waiting.addLast(turn);
-        pressed = true;
+        hasWaiters = true;
         onPressure.run();
-        long beganNanos = System.nanoTime();
+        long startNanos = System.nanoTime();
         try {
-            long restNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMs);
+            long remainingNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMs);
             while (!closed && !(turn.equals(waiting.peekFirst()) && take(bytes))) {
-                if (restNanos <= 0) {
+                if (remainingNanos <= 0) {
                     exhaustedCount++;
                     return false;
                 }
-                restNanos = turn.awaitNanos(restNanos);
+                remainingNanos = turn.awaitNanos(remainingNanos);
             }
-            // Closed with the bytes taken or not: nothing is sent any more either way.
+            // After close nothing is sent, so a leaked reservation is harmless.
             return !closed;
         } finally {
-            waitedNanos += System.nanoTime() - beganNanos;
+            waitedNanos += System.nanoTime() - startNanos;
             waiting.remove(turn);
-            pressed = !waiting.isEmpty();
+            hasWaiters = !waiting.isEmpty();
             wakeFirst();
         }
     }
 
     void release(long bytes) {
         freeBytes.addAndGet(bytes);
-        // Whoever begins to wait says so first and then looks at the bytes: one of the two sees the other.
-        if (pressed) {
+        // A waiter sets the flag before checking the free bytes, so no wakeup is lost.
+        if (hasWaiters) {
             lock.lock();
             try {
                 wakeFirst();
@@ -104,14 +107,13 @@ final class MemoryBudget {
         }
     }
 
-    /** Whether more than half of the bytes are taken: records come faster than brokers take them. */
-    boolean isCrowded() {
+    /** Returns whether more than half of the budget is in use, which indicates backpressure. */
+    boolean isLow() {
         return freeBytes.get() < totalBytes / 2;
     }
 
-    /** Whether somebody waits for bytes. */
-    boolean isPressed() {
-        return pressed;
+    boolean hasWaiters() {
+        return hasWaiters;
     }
 
     long totalBytes() {
@@ -122,7 +124,7 @@ final class MemoryBudget {
         return freeBytes.get();
     }
 
-    /** How often somebody waited in vain. */
+    /** Returns the number of reservations that timed out. */
     long exhaustedCount() {
         lock.lock();
         try {
@@ -132,7 +134,7 @@ final class MemoryBudget {
         }
     }
 
-    /** Time that threads have spent waiting, all added up. */
+    /** Returns the total time that threads have been blocked. */
     long waitedNanos() {
         lock.lock();
         try {
@@ -151,7 +153,7 @@ final class MemoryBudget {
         }
     }
 
-    /** Lets everybody who waits go away empty-handed. */
+    /** Unblocks all waiting threads; their reservations fail. */
     void close() {
         lock.lock();
         try {

@@ -4,7 +4,7 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
-/** The 32-bit MurmurHash2, seeded so that keys land where other clients of this family put them. */
+/** 32-bit MurmurHash2, compatible with Kafka's default partitioner. */
 final class Murmur2 {
     private static final int SEED = 0x9747b28c;
     private static final int MULTIPLIER = 0x5bd1e995;

@@ -6,9 +6,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record in bytes, on its way into a batch. The arrays belong to it alone.
+ * A serialized record that has not been appended yet. It owns its arrays.
  *
- * @param timestampMs milliseconds since 1970
+ * @param timestampMs epoch milliseconds
  */
 @SuppressWarnings("ArrayRecordComponent") // Never compared.
 record OutgoingRecord(
@@ -17,7 +17,7 @@ record OutgoingRecord(
         byte @Nullable [] value,
         List<Header> headers,
         @Nullable Callback callback) {
-    /** An upper bound of what the record takes in a batch. */
+    /** Returns an upper bound on the record's encoded size. */
     long reservedBytes() {
         long total = ProducerBatch.RECORD_OVERHEAD_BYTES;
         total += key == null ? 0 : key.length;

@@ -5,7 +5,7 @@ import dev.balsa.client.ClientTimeoutException;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.net.BrokerFailure;
 import dev.balsa.client.net.Leader;
-import dev.balsa.client.producer.BatchOutcome.End;
+import dev.balsa.client.producer.BatchOutcome.Result;
 import dev.balsa.client.producer.ProducerIdentities.Identity;
 import dev.balsa.proto.v1.Reason;
 import java.util.ArrayDeque;
@@ -16,17 +16,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One partition's batches behind the lane, in order: those waiting to be sent (again), then, before them, those under way on one
- * stream. Owned by the sender.
+ * Sends one partition's batches in order and handles their retries. Confined to the sender thread.
  *
- * <p>Order through failures: when a batch fails, it and everything sent after it go back to the front of the queue as they were,
- * and the first write after that carries {@code resume}. So no batch ever overtakes a failed one, and sequence numbers given
- * out once stay in their order.
+ * <p>When a batch fails, it and all later in-flight batches are requeued at the front, and the next write sets {@code
+ * resume}. No batch can therefore overtake a failed one, and sequence numbers stay in order.
  */
 final class PartitionSender {
     private static final Logger LOG = LoggerFactory.getLogger(PartitionSender.class);
 
-    /** Leader hints followed one after the other before a pause. */
+    /** Consecutive leader hints to follow before backing off. */
     private static final int MAX_REDIRECTS = 3;
 
     private final TopicPartition partition;
@@ -41,17 +39,17 @@ final class PartitionSender {
     private boolean resume;
     private int failures;
     private int redirects;
-    private long blockedUntilMs;
-    private int blockedEpoch;
+    private long backoffUntilMs;
+    private int backoffEpoch;
     private boolean seekingLeader;
     private long timerAtMs = Long.MAX_VALUE;
     private @Nullable BrokerFailure lastFailure;
 
-    PartitionSender(PartitionLane lane, SenderContext context) {
-        this.partition = lane.partition();
+    PartitionSender(PartitionBuffer buffer, SenderContext context) {
+        this.partition = buffer.partition();
         this.context = context;
         this.queue =
-                new BatchQueue(lane, context, () -> evaluate(context.clock().nowMs()));
+                new BatchQueue(buffer, context, () -> evaluate(context.clock().nowMs()));
         this.sequence = new BatchSequence(context.settings().idempotent());
     }
 
@@ -63,12 +61,12 @@ final class PartitionSender {
         return !inFlight.isEmpty() || !queue.isEmpty();
     }
 
-    /** When the oldest record was appended that is not under way; far in the future if there is none. */
+    /** Returns the append time of the oldest unsent record, or {@code Long.MAX_VALUE}. */
     long unsentSinceMs() {
         return queue.unsentSinceMs();
     }
 
-    /** Looks whether something can be sent, and puts itself into the queue of the broker that is to get it. */
+    /** Enqueues this partition with its leader's sender if a batch is ready. */
     void evaluate(long nowMs) {
         if (!hasWork()) {
             return;
@@ -83,7 +81,7 @@ final class PartitionSender {
         }
     }
 
-    /** The broker that may get a batch right now; if there is none, whatever will change that has been set going. */
+    /** Returns the broker to send to now. Otherwise arranges to be evaluated again and returns null. */
     @Nullable
     BrokerSender target(long nowMs) {
         if (queue.isEmpty()) {
@@ -91,27 +89,27 @@ final class PartitionSender {
         }
         Leader leader = context.metadata().leader(partition);
         if (leader == null) {
-            context.refresher().want(nowMs);
+            context.refresher().requestUpdate(nowMs);
             context.coordination().awaitLeader(this);
             return null;
         }
-        if (nowMs < blockedUntilMs && leader.epoch() <= blockedEpoch) {
-            setTimer(blockedUntilMs);
+        if (nowMs < backoffUntilMs && leader.epoch() <= backoffEpoch) {
+            setTimer(backoffUntilMs);
             if (seekingLeader) {
-                context.refresher().want(nowMs);
+                context.refresher().requestUpdate(nowMs);
                 context.coordination().awaitLeader(this);
             }
             return null;
         }
         BrokerSender broker = context.coordination().broker(leader.endpoint());
         if (!inFlight.isEmpty() && sentTo != broker) {
-            // Two brokers at a time could write in either order.
+            // Sending to two brokers concurrently could reorder batches.
             return null;
         }
         ProducerBatch oldest = inFlight.peekFirst();
-        if (oldest != null && oldest.isEnded()) {
-            // It was given up. Sent behind it, a batch would be as doubtful as soon as the connection turns out to be
-            // dead.
+        if (oldest != null && oldest.isDone()) {
+            // The oldest batch has expired, so the connection may be dead. Another batch on it would also end with an
+            // unknown outcome.
             return null;
         }
         if (SentRequest.count(inFlight) >= context.settings().maxInFlight() || !hasIdentity()) {
@@ -126,21 +124,21 @@ final class PartitionSender {
     }
 
     /**
-     * If the partition has another leader while batches are under way to the old one, which may be frozen, they are sent again
-     * at once. That needs idempotence: without it they might be written twice, so that their end has to be awaited.
+     * Resends in-flight batches immediately after a leader change, since the old leader may be frozen. Without
+     * idempotence this could create duplicates, so the responses are awaited instead.
      */
     private void followLeader() {
         Leader leader = context.metadata().leader(partition);
-        if (leader == null || !context.settings().idempotent() || !isOvertaken()) {
+        if (leader == null || !context.settings().idempotent() || !hasStaleInFlight()) {
             return;
         }
         if (sentTo != context.coordination().broker(leader.endpoint())) {
-            takeBackAll();
+            requeueInFlight();
         }
     }
 
-    /** Whether batches are under way to a leader whose term is over. */
-    boolean isOvertaken() {
+    /** Returns whether batches are in flight to a leader of an older epoch. */
+    boolean hasStaleInFlight() {
         Leader leader = context.metadata().leader(partition);
         return !inFlight.isEmpty() && leader != null && leader.epoch() > sentEpoch;
     }
@@ -149,12 +147,12 @@ final class PartitionSender {
         if (!sequence.needsIdentity()) {
             return true;
         }
-        Identity identity = context.identities().get(sequence.spentIdentity());
+        Identity identity = context.identities().get(sequence.exhaustedIdentity());
         if (identity == null) {
             context.coordination().awaitIdentity(this);
             return false;
         }
-        sequence.begin(identity, queue.ready());
+        sequence.reset(identity, queue.ready());
         return true;
     }
 
@@ -165,13 +163,13 @@ final class PartitionSender {
         }
     }
 
-    void timerFired(long atMs) {
+    void onTimer(long atMs) {
         if (atMs >= timerAtMs) {
             timerAtMs = Long.MAX_VALUE;
         }
     }
 
-    /** Whether this broker's queue is still the one it stands in; then it leaves it. */
+    /** Leaves the broker's queue. Returns false if the queue entry is stale. */
     boolean leaveQueue(BrokerSender broker) {
         if (queuedAt != broker) {
             return false;
@@ -180,34 +178,34 @@ final class PartitionSender {
         return true;
     }
 
-    /** Takes the next batch for sending, closed and numbered; null if there is none. */
+    /** Removes the next batch, closed and with its sequence assigned; null if there is none. */
     @Nullable
     ProducerBatch takeNext() {
         return queue.take(sequence);
     }
 
     /**
-     * Takes one more batch for the same request; null unless there is one that would not grow by waiting. Without idempotence there is none: what
-     * stands behind a batch of unknown outcome is sent again with it, and would be written twice.
+     * Takes another full batch for the same request, or returns null. Requires idempotence: batches following one with
+     * an unknown outcome are resent with it and would be duplicated.
      */
     @Nullable
     ProducerBatch takeAnotherFull() {
         return context.settings().idempotent() && queue.hasFull() ? queue.take(sequence) : null;
     }
 
-    /** Gives back what was taken and the request had no room for. */
+    /** Requeues a batch that did not fit in the request. */
     void putBack(ProducerBatch batch) {
         queue.addFirst(batch);
     }
 
-    /** Whether the next write has to ask for the partition to be accepted again; asked once for each write. */
+    /** Returns and clears the flag that makes the broker accept this partition again after a failure. */
     boolean takeResume() {
         boolean wasSet = resume;
         resume = false;
         return wasSet;
     }
 
-    void sent(ProducerBatch batch, SentRequest request, BrokerSender broker) {
+    void onSent(ProducerBatch batch, SentRequest request, BrokerSender broker) {
         Leader leader = context.metadata().leader(partition);
         sentTo = broker;
         sentEpoch = leader == null ? 0 : leader.epoch();
@@ -215,70 +213,70 @@ final class PartitionSender {
         inFlight.addLast(batch);
     }
 
-    void written(ProducerBatch batch, End.Written answer, long nowMs) {
-        batch.written(answer);
+    void onAcknowledged(ProducerBatch batch, Result.Written response, long nowMs) {
+        batch.written(response);
         batch.sentIn(null);
         failures = 0;
         redirects = 0;
         lastFailure = null;
-        sequence.confirmed();
-        // Answers come in order; should a broker break that, callbacks still do not.
+        sequence.onAcknowledged();
+        // Complete batches in send order, even if the broker responds out of order.
         for (ProducerBatch first = inFlight.peekFirst(); first != null; first = inFlight.peekFirst()) {
-            End.Written done = first.written();
+            Result.Written done = first.written();
             if (done == null) {
                 break;
             }
             inFlight.pollFirst();
-            end(first, done);
+            complete(first, done);
         }
         evaluate(nowMs);
     }
 
-    /** Why the newest attempt failed; null if it did not. */
+    /** Returns the last failure, or null after a success. */
     @Nullable
     BrokerFailure lastFailure() {
         return lastFailure;
     }
 
-    void failed(ProducerBatch batch, BrokerFailure failure, long nowMs) {
+    void onFailure(ProducerBatch batch, BrokerFailure failure, long nowMs) {
         lastFailure = failure;
-        takeBackFrom(batch, !failure.definitelyNotWritten());
+        requeueFrom(batch, !failure.definitelyNotWritten());
         batch.countFailure();
-        if (batch.isEnded()) {
-            // Its time ran out while it was under way: it is reported, and must not be sent once more.
+        if (batch.isDone()) {
+            // The batch expired in flight and was reported as failed, so it must not be resent.
             drop(batch);
         } else if (isAtMostOnce() && batch.isOutcomeUnknown()) {
-            block(failure, sentEpoch, nowMs);
+            backOff(failure, sentEpoch, nowMs);
         } else {
-            decide(batch, failure, nowMs);
+            handleFailure(batch, failure, nowMs);
         }
         if (isAtMostOnce()) {
-            failDoubtful(failure);
+            failAmbiguous(failure);
         }
         evaluate(nowMs);
     }
 
-    /** With acks=0 nobody waits for an answer that would tell a second copy from the first. */
+    /** With acks=0 a retry cannot be deduplicated, so delivery is at most once. */
     private boolean isAtMostOnce() {
         return context.settings().acks() == Acks.NONE;
     }
 
-    /** Ends what may have been written, or may still be. */
-    private void failDoubtful(BrokerFailure failure) {
-        for (ProducerBatch doubtful : queue.ready()) {
-            if (doubtful.isOutcomeUnknown()) {
-                fail(doubtful, failure);
+    /** Fails the queued batches whose outcome is unknown. */
+    private void failAmbiguous(BrokerFailure failure) {
+        for (ProducerBatch ambiguous : queue.ready()) {
+            if (ambiguous.isOutcomeUnknown()) {
+                fail(ambiguous, failure);
             }
         }
     }
 
-    private void decide(ProducerBatch batch, BrokerFailure failure, long nowMs) {
+    private void handleFailure(ProducerBatch batch, BrokerFailure failure, long nowMs) {
         switch (FailureAction.of(failure, context.settings().idempotent())) {
             case RETRY -> retry(batch, failure, nowMs);
             case SPLIT -> split(batch, failure);
-            case RENUMBER -> renumber(batch, failure);
+            case BUMP_EPOCH -> bumpEpoch(batch, failure);
             case FAIL -> fail(batch, failure);
-            case END_PRODUCER -> context.coordination().endProducer(failure);
+            case FATAL -> context.coordination().onFatalError(failure);
         }
     }
 
@@ -290,85 +288,85 @@ final class PartitionSender {
         int triedEpoch = sentEpoch;
         Leader hint = failure.hint();
         if (hint != null) {
-            context.metadata().hear(partition, hint);
+            context.metadata().updateLeader(partition, hint);
         }
         Leader leader = context.metadata().leader(partition);
-        boolean elsewhere = leader != null && leader.epoch() > triedEpoch;
-        if (elsewhere && redirects < MAX_REDIRECTS) {
+        boolean leaderChanged = leader != null && leader.epoch() > triedEpoch;
+        if (leaderChanged && redirects < MAX_REDIRECTS) {
             redirects++;
-            blockedUntilMs = 0;
+            backoffUntilMs = 0;
             return;
         }
-        block(failure, elsewhere && leader != null ? leader.epoch() : triedEpoch, nowMs);
+        backOff(failure, leaderChanged && leader != null ? leader.epoch() : triedEpoch, nowMs);
     }
 
-    private void block(BrokerFailure failure, int epoch, long nowMs) {
+    private void backOff(BrokerFailure failure, int epoch, long nowMs) {
         failures++;
         redirects = 0;
-        long pauseMs = Math.max(failure.retryAfterMs(), context.backoff().delayMs(failures));
+        long backoffMs = Math.max(failure.retryAfterMs(), context.backoff().delayMs(failures));
         LOG.debug(
-                "{} waits {} ms or for a new leader: {} {}",
+                "Retrying {} in {} ms or after a leader change: {} {}",
                 partition,
-                pauseMs,
+                backoffMs,
                 failure.reasonName(),
                 failure.message());
-        blockedUntilMs = nowMs + pauseMs;
-        blockedEpoch = epoch;
+        backoffUntilMs = nowMs + backoffMs;
+        backoffEpoch = epoch;
         seekingLeader = failure.reason() != Reason.REASON_STREAM_PARTITION_FAILED
                 && failure.reason() != Reason.REASON_THROTTLED
                 && failure.reason() != Reason.REASON_DISK_FULL;
     }
 
-    /** The stream that carried its batches is gone; whether they were written is unknown. */
-    void streamClosed(ProduceStream stream, BrokerFailure failure, long nowMs) {
+    /** Handles the loss of a stream, which leaves the outcome of its batches unknown. */
+    void onStreamClosed(ProduceStream stream, BrokerFailure failure, long nowMs) {
         if (!SentRequest.isAnyOn(stream, inFlight)) {
             return;
         }
         lastFailure = failure;
         List<ProducerBatch> lost = List.copyOf(inFlight);
-        takeBackAll();
+        requeueInFlight();
         for (ProducerBatch batch : lost) {
             batch.countFailure();
-            if (!batch.isEnded() && batch.failures() > context.settings().retries()) {
+            if (!batch.isDone() && batch.failures() > context.settings().retries()) {
                 fail(batch, failure);
             }
         }
         if (isAtMostOnce()) {
-            failDoubtful(failure);
+            failAmbiguous(failure);
         }
-        block(failure, sentEpoch, nowMs);
+        backOff(failure, sentEpoch, nowMs);
         evaluate(nowMs);
     }
 
-    /** The broker it is queued at cannot be reached: wait a while, or for another leader. */
-    void brokerUnreachable(BrokerFailure failure, long nowMs) {
+    /** Backs off until the delay passes or the leader changes. */
+    void onBrokerUnreachable(BrokerFailure failure, long nowMs) {
         lastFailure = failure;
         Leader leader = context.metadata().leader(partition);
-        block(failure, leader == null ? 0 : leader.epoch(), nowMs);
+        backOff(failure, leader == null ? 0 : leader.epoch(), nowMs);
         evaluate(nowMs);
     }
 
-    /** Nobody will hear what has become of the batches under way. Those that have ended must not be sent once more. */
-    private void takeBackAll() {
+    /** Requeues all in-flight batches with an unknown outcome, dropping those that have expired. */
+    private void requeueInFlight() {
         ProducerBatch first = inFlight.peekFirst();
         if (first != null) {
-            takeBackFrom(first, true);
-            queue.ready().stream().filter(ProducerBatch::isEnded).forEach(this::drop);
+            requeueFrom(first, true);
+            queue.ready().stream().filter(ProducerBatch::isDone).forEach(this::drop);
         }
     }
 
-    /** Moves a batch under way, and all behind it, to the front of what is to be sent. */
-    private void takeBackFrom(ProducerBatch batch, boolean outcomeUnknown) {
+    /** Moves an in-flight batch and its successors to the front of the queue. */
+    private void requeueFrom(ProducerBatch batch, boolean outcomeUnknown) {
         resume = true;
         while (inFlight.contains(batch)) {
             ProducerBatch last = inFlight.removeLast();
             SentRequest request = last.sentIn();
             if (request != null) {
-                request.forget(last);
+                request.detach(last);
                 last.sentIn(null);
             }
             if (outcomeUnknown) {
-                // What was sent behind it may have got into the log together with it.
+                // Later batches may have been appended along with it.
                 last.markOutcomeUnknown();
             }
             queue.addFirst(last);
@@ -385,63 +383,63 @@ final class PartitionSender {
             fail(batch, failure);
             return;
         }
-        LOG.info("a batch of {} records for {} was too large and is sent in two", batch.recordCount(), partition);
+        LOG.info("Splitting an oversized batch of {} records for {}", batch.recordCount(), partition);
         queue.remove(batch);
         queue.addFirst(parts.get(1));
         queue.addFirst(parts.get(0));
-        context.meter().split();
-        context.accumulator().split(batch.outcome(), parts);
+        context.metrics().recordSplit();
+        context.accumulator().onSplit(batch.outcome(), parts);
     }
 
     /**
-     * The broker expects another sequence number: an earlier batch of unknown outcome was given up, or the broker has forgotten
-     * this producer. That says what its log holds now, not what still arrives: a copy on its way may get there before the first
-     * batch of the next epoch, which fences it off. So only batches without such a copy go on, or they might be written twice.
+     * Recovers from a sequence mismatch, caused by an abandoned batch or by lost producer state on the broker. A
+     * delayed copy could still be appended before the new epoch fences it, so batches with an unknown outcome are
+     * failed rather than risk duplicates.
      */
-    private void renumber(ProducerBatch batch, BrokerFailure failure) {
-        failDoubtful(failure);
-        if (sequence.isGivenUp() && !batch.isEnded()) {
+    private void bumpEpoch(ProducerBatch batch, BrokerFailure failure) {
+        failAmbiguous(failure);
+        if (sequence.isBumpLimitReached() && !batch.isDone()) {
             fail(batch, failure);
         }
-        LOG.warn("{} goes on in a new epoch: {} {}", partition, failure.reasonName(), failure.message());
-        sequence.endEpoch(queue.ready());
+        LOG.warn("Bumping the producer epoch for {}: {} {}", partition, failure.reasonName(), failure.message());
+        sequence.bumpEpoch(queue.ready());
     }
 
     private void fail(ProducerBatch batch, BrokerFailure failure) {
         boolean notWritten = !batch.isOutcomeUnknown();
         drop(batch);
-        end(batch, new End.Failed(failure.toException(notWritten)));
+        complete(batch, new Result.Failed(failure.toException(notWritten)));
     }
 
-    /** Takes a batch out of the queue for good; those behind it move up in the sequence if that is safe. */
+    /** Removes a batch from the queue and closes the sequence gap if that is safe. */
     private void drop(ProducerBatch batch) {
-        List<ProducerBatch> behind = queue.behind(batch);
+        List<ProducerBatch> following = queue.after(batch);
         queue.remove(batch);
-        queue.tellHeldBack();
-        sequence.dropped(batch, behind);
+        queue.publishOldestUnsent();
+        sequence.onDropped(batch, following);
     }
 
-    private void end(ProducerBatch batch, End how) {
-        if (!batch.isEnded() && how instanceof End.Failed) {
-            context.meter().failed(batch.recordCount());
-        } else if (!batch.isEnded() && how instanceof End.Written written && written.duplicate()) {
-            context.meter().duplicate(batch.recordCount());
+    private void complete(ProducerBatch batch, Result result) {
+        if (!batch.isDone() && result instanceof Result.Failed) {
+            context.metrics().recordErrors(batch.recordCount());
+        } else if (!batch.isDone() && result instanceof Result.Written written && written.duplicate()) {
+            context.metrics().recordDuplicates(batch.recordCount());
         }
-        batch.end(how, context.budget());
-        context.accumulator().ended(batch);
+        batch.complete(result, context.budget());
+        context.accumulator().onComplete(batch);
     }
 
-    /** Ends the batches whose time has run out. */
+    /** Fails the batches that have exceeded {@code delivery.timeout.ms}. */
     void expire(long nowMs) {
         long createdUpToMs = nowMs - context.settings().deliveryTimeoutMs();
         for (ProducerBatch batch : inFlight) {
             if (batch.createdAtMs() > createdUpToMs) {
                 break;
             }
-            // It stays under way: its answer still says how the sequence goes on.
+            // Keep it in flight: its response determines the next sequence number.
             batch.markOutcomeUnknown();
-            if (!batch.isEnded()) {
-                end(batch, new End.Failed(timedOut(batch)));
+            if (!batch.isDone()) {
+                complete(batch, new Result.Failed(timedOut(batch)));
             }
         }
         for (ProducerBatch first : queue.ready()) {
@@ -449,17 +447,17 @@ final class PartitionSender {
                 break;
             }
             drop(first);
-            end(first, new End.Failed(timedOut(first)));
+            complete(first, new Result.Failed(timedOut(first)));
         }
-        for (ProducerBatch first : queue.packingUpTo(createdUpToMs)) {
-            end(first, new End.Failed(timedOut(first)));
+        for (ProducerBatch first : queue.compressingUpTo(createdUpToMs)) {
+            complete(first, new Result.Failed(timedOut(first)));
         }
-        for (ProducerBatch first = queue.takeFromLane(createdUpToMs);
+        for (ProducerBatch first = queue.takeOpen(createdUpToMs);
                 first != null;
-                first = queue.takeFromLane(createdUpToMs)) {
-            end(first, new End.Failed(timedOut(first)));
+                first = queue.takeOpen(createdUpToMs)) {
+            complete(first, new Result.Failed(timedOut(first)));
         }
-        queue.tellHeldBack();
+        queue.publishOldestUnsent();
     }
 
     private BalsaException timedOut(ProducerBatch batch) {
@@ -470,26 +468,26 @@ final class PartitionSender {
         }
         String outcome = batch.isOutcomeUnknown() ? "it is unknown whether it was written" : "it was not written";
         return new ClientTimeoutException(
-                "no answer for a batch of " + batch.recordCount() + " records to " + partition + " within "
+                "no acknowledgement for a batch of " + batch.recordCount() + " records to " + partition + " within "
                         + context.settings().deliveryTimeoutMs() + " ms; " + outcome
                         + (cause == null ? "" : "; last failure: " + cause.reasonName() + ", " + cause.message()),
                 !batch.isOutcomeUnknown());
     }
 
-    /** Ends everything at once: the producer is closed or broken. */
+    /** Fails all batches, on close or after a fatal error. */
     void abort(BrokerFailure failure) {
-        takeBackAll();
+        requeueInFlight();
         for (ProducerBatch batch : queue.ready()) {
             queue.remove(batch);
-            end(batch, new End.Failed(failure.toException(!batch.isOutcomeUnknown())));
+            complete(batch, new Result.Failed(failure.toException(!batch.isOutcomeUnknown())));
         }
-        for (ProducerBatch batch : queue.packingUpTo(Long.MAX_VALUE)) {
-            end(batch, new End.Failed(failure.toException(true)));
+        for (ProducerBatch batch : queue.compressingUpTo(Long.MAX_VALUE)) {
+            complete(batch, new Result.Failed(failure.toException(true)));
         }
-        for (ProducerBatch batch = queue.takeFromLane(Long.MAX_VALUE);
+        for (ProducerBatch batch = queue.takeOpen(Long.MAX_VALUE);
                 batch != null;
-                batch = queue.takeFromLane(Long.MAX_VALUE)) {
-            end(batch, new End.Failed(failure.toException(true)));
+                batch = queue.takeOpen(Long.MAX_VALUE)) {
+            complete(batch, new Result.Failed(failure.toException(true)));
         }
     }
 }

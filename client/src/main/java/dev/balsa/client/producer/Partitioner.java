@@ -2,7 +2,7 @@ package dev.balsa.client.producer;
 
 import org.jspecify.annotations.Nullable;
 
-/** Chooses the partition of records that name none. Called by any thread that sends. */
+/** Chooses the partition for records that do not specify one. Implementations must be thread-safe. */
 @FunctionalInterface
 public interface Partitioner {
     /**

@@ -13,17 +13,17 @@ import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ClientResponseObserver;
 import org.jspecify.annotations.Nullable;
 
-/** One open stream to one broker. Used by the sender's thread; what it hears goes through the inbox. */
+/** A produce stream to one broker. Confined to the sender thread, which receives events through the inbox. */
 final class ProduceStream {
     /** The default of 32 KiB would stop the sender after every frame. */
     private static final int ON_READY_THRESHOLD_BYTES = 512 << 10;
 
-    /** Hears of a stream on the sender's thread. */
+    /** Receives stream events on the sender thread. */
     interface Listener {
-        void answered(ProduceStream stream, ProduceStreamResponse response);
+        void onResponse(ProduceStream stream, ProduceStreamResponse response);
 
-        /** The last thing heard of a stream. */
-        void closed(ProduceStream stream, BrokerFailure failure);
+        /** The final event of a stream. */
+        void onClosed(ProduceStream stream, BrokerFailure failure);
     }
 
     private final Inbox inbox;
@@ -43,22 +43,22 @@ final class ProduceStream {
         return stream;
     }
 
-    /** Whether the connection takes more now; the library would buffer without bound if asked regardless. */
+    /** Returns whether flow control allows a send. gRPC buffers without limit if this is ignored. */
     boolean isReady() {
         return requests != null && requests.isReady();
     }
 
-    /** Only when {@link #isReady}. */
+    /** Call only if {@link #isReady}. */
     void send(ProduceStreamRequest request) {
         if (requests != null) {
             requests.onNext(request);
         }
     }
 
-    /** Ends the stream at once; what is under way may still be written. */
-    void cancel(String why) {
+    /** Cancels the stream. In-flight batches may still be written. */
+    void cancel(String cause) {
         if (requests != null) {
-            requests.cancel(why, null);
+            requests.cancel(cause, null);
         }
     }
 
@@ -71,13 +71,13 @@ final class ProduceStream {
 
         @Override
         public void onNext(ProduceStreamResponse response) {
-            inbox.execute(() -> listener.answered(ProduceStream.this, response));
+            inbox.execute(() -> listener.onResponse(ProduceStream.this, response));
         }
 
         @Override
         public void onError(Throwable error) {
             BrokerFailure failure = BrokerFailure.of(error);
-            inbox.execute(() -> listener.closed(ProduceStream.this, failure));
+            inbox.execute(() -> listener.onClosed(ProduceStream.this, failure));
         }
 
         @Override

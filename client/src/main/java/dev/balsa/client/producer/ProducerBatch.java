@@ -3,7 +3,7 @@ package dev.balsa.client.producer;
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.Header;
 import dev.balsa.client.TopicPartition;
-import dev.balsa.client.producer.BatchOutcome.End;
+import dev.balsa.client.producer.BatchOutcome.Result;
 import dev.balsa.wire.record.BatchRecord;
 import dev.balsa.wire.record.BatchStamp;
 import dev.balsa.wire.record.PayloadCompressor;
@@ -20,13 +20,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One batch from its first record to its callbacks. Until it is taken out of its lane it is guarded by the lane's lock, from
- * then on it belongs to the sender.
+ * A batch, from its first append to its callbacks. Guarded by the {@link PartitionBuffer} lock until drained, then
+ * confined to the sender thread.
  */
 final class ProducerBatch {
     private static final Logger LOG = LoggerFactory.getLogger(ProducerBatch.class);
 
-    /** Sizes of records are reserved ahead by this upper bound of what a record adds to its key, value and headers. */
+    /** Upper bound on a record's encoding overhead, used to reserve memory. */
     static final int RECORD_OVERHEAD_BYTES = 40;
 
     private final TopicPartition partition;
@@ -35,24 +35,24 @@ final class ProducerBatch {
     private final RecordBatchBuilder builder;
     private final List<DeliveryFuture> deliveries;
     private long reservedBytes;
-    private int unpackedBytes;
+    private int uncompressedBytes;
     private int largestRecordBytes;
 
     private @Nullable ByteBuffer bytes;
     private @Nullable ProducerStamp stamp;
     private @Nullable SentRequest sentIn;
-    private End.@Nullable Written written;
+    private Result.@Nullable Written written;
     private int failures;
     private int timesSent;
     private boolean outcomeUnknown;
-    private boolean ended;
+    private boolean done;
 
     /**
-     * Makes an empty batch.
+     * Creates an empty batch.
      *
-     * @param createdAtMs on the clock for deadlines
-     * @param array for its records; a larger one takes its place if need be
-     * @param initialRecords how many records are expected; a guess
+     * @param createdAtMs monotonic time
+     * @param array initial storage, replaced if it is too small
+     * @param initialRecords the expected record count
      */
     ProducerBatch(TopicPartition partition, long createdAtMs, byte[] array, int initialRecords) {
         this.partition = partition;
@@ -61,7 +61,7 @@ final class ProducerBatch {
         this.deliveries = new ArrayList<>(initialRecords);
     }
 
-    /** Part of a batch that was too large, with the deliveries that go with its records. */
+    /** Creates one half of a split batch. */
     private ProducerBatch(
             ProducerBatch whole, RecordBatchBuilder builder, List<DeliveryFuture> deliveries, long reservedBytes) {
         this.partition = whole.partition;
@@ -75,7 +75,7 @@ final class ProducerBatch {
         }
     }
 
-    /** Appends unless the batch, not being empty, would outgrow {@code maxBytes}. */
+    /** Appends a record, or returns null if a non-empty batch would exceed {@code maxBytes}. */
     @Nullable
     DeliveryFuture tryAppend(OutgoingRecord record, int maxBytes) {
         byte[] key = record.key();
@@ -113,23 +113,23 @@ final class ProducerBatch {
         return wrapped;
     }
 
-    /** Packs the records. Nothing is appended any more; the one who packs is the only one to touch the batch meanwhile. */
-    void pack(PayloadCompressor compressor) {
-        unpackedBytes = builder.sizeBytes();
+    /** Compresses the records. Requires exclusive access; no appends may follow. */
+    void compress(PayloadCompressor compressor) {
+        uncompressedBytes = builder.sizeBytes();
         try {
-            builder.pack(compressor);
+            builder.compress(compressor);
         } catch (IOException e) {
-            throw new UncheckedIOException("packing in memory failed", e);
+            throw new UncheckedIOException("in-memory compression failed", e);
         }
     }
 
-    /** Closes the batch under its first sequence numbers. */
+    /** Finalizes the batch with its initial sequence number. */
     void close(ProducerStamp producer) {
         stamp = producer;
         bytes = builder.build(producer);
     }
 
-    /** Gives a closed batch other sequence numbers. The old bytes stay as they are: the network layer may still hold them. */
+    /** Assigns a new sequence to a copy of the bytes, since the transport may still reference the original. */
     void restamp(ProducerStamp producer) {
         ByteBuffer old = bytes();
         ByteBuffer copy = ByteBuffer.allocate(old.remaining());
@@ -140,16 +140,16 @@ final class ProducerBatch {
     }
 
     /**
-     * Splits a closed batch of several records in two of about the same size, not yet closed, and ends it with them.
+     * Splits a closed batch into two unclosed halves and completes it as split.
      *
-     * @param records its records, read back from its bytes
+     * @param records the batch's decoded records; at least two
      */
     List<ProducerBatch> split(List<BatchRecord> records) {
         int half = records.size() / 2;
         ProducerBatch first = part(records, 0, half, reservedBytes / 2);
         ProducerBatch second = part(records, half, records.size(), reservedBytes - reservedBytes / 2);
-        ended = true;
-        outcome.complete(new End.Split(half, first.outcome, second.outcome));
+        done = true;
+        outcome.complete(new Result.Split(half, first.outcome, second.outcome));
         return List.of(first, second);
     }
 
@@ -161,25 +161,28 @@ final class ProducerBatch {
         return new ProducerBatch(this, part, deliveries.subList(from, to), partReservedBytes);
     }
 
-    /** Calls the callbacks and then lets those who wait go on; does nothing the second time. */
-    void end(End how, MemoryBudget budget) {
-        if (ended) {
+    /** Runs the callbacks, then completes the futures. Idempotent. */
+    void complete(Result result, MemoryBudget budget) {
+        if (done) {
             return;
         }
-        ended = true;
+        done = true;
         for (DeliveryFuture delivery : deliveries) {
             try {
-                delivery.notifyCallback(how);
+                delivery.notifyCallback(result);
             } catch (RuntimeException e) {
-                LOG.error("a callback for {} failed; the record's outcome is not changed by that", partition, e);
+                LOG.error(
+                        "Producer callback for {} threw an exception; the record's outcome is unaffected",
+                        partition,
+                        e);
             }
         }
         budget.release(reservedBytes);
-        outcome.complete(how);
+        outcome.complete(result);
     }
 
     void fail(BalsaException failure, MemoryBudget budget) {
-        end(new End.Failed(failure), budget);
+        complete(new Result.Failed(failure), budget);
     }
 
     TopicPartition partition() {
@@ -194,14 +197,13 @@ final class ProducerBatch {
         return createdAtMs;
     }
 
-    /** Size so far, before packing. */
+    /** Returns the current size of an open batch, before compression. */
     int openSizeBytes() {
         return builder.sizeBytes();
     }
 
-    /** Size before packing. */
-    int unpackedBytes() {
-        return Math.max(unpackedBytes, builder.sizeBytes());
+    int uncompressedBytes() {
+        return Math.max(uncompressedBytes, builder.sizeBytes());
     }
 
     int largestRecordBytes() {
@@ -235,7 +237,7 @@ final class ProducerBatch {
         return stamp;
     }
 
-    /** The request that carries it now; null if it is not under way. */
+    /** Returns the in-flight request that carries this batch, or null. */
     @Nullable
     SentRequest sentIn() {
         return sentIn;
@@ -246,28 +248,27 @@ final class ProducerBatch {
         timesSent += request == null ? 0 : 1;
     }
 
-    /** Whether some request has carried it. */
-    boolean isSentBefore() {
+    boolean wasSent() {
         return timesSent > 0;
     }
 
-    /** The answer, if it is there but earlier batches are still waiting for theirs. */
-    End.@Nullable Written written() {
+    /** Returns the acknowledgement, which is held until earlier batches complete, or null. */
+    Result.@Nullable Written written() {
         return written;
     }
 
-    void written(End.Written answer) {
-        written = answer;
+    void written(Result.Written response) {
+        written = response;
     }
 
     /**
-     * The array that holds it, for another batch; null if somebody may still read this one. By the time its answer is there, the network has a
-     * copy of a request. But one that was given up may still wait in a stream that ends, and would carry what is written there next.
+     * Returns the backing array if it is safe to reuse, or null. It is safe only after a single, acknowledged send: an
+     * abandoned request may still be queued in a closing stream and would transmit the overwritten bytes.
      */
-    byte @Nullable [] spareArray() {
+    byte @Nullable [] reusableArray() {
         boolean mayBeRead = written == null || timesSent != 1;
-        // Packed ones are too small for records that are not.
-        return mayBeRead || unpackedBytes > 0 ? null : bytes().array();
+        // Arrays of compressed batches are too small to reuse for uncompressed records.
+        return mayBeRead || uncompressedBytes > 0 ? null : bytes().array();
     }
 
     int failures() {
@@ -278,18 +279,18 @@ final class ProducerBatch {
         failures++;
     }
 
-    /** Whether some try of it may have been written although no answer said so. */
+    /** Returns whether an unacknowledged attempt may have been written. */
     boolean isOutcomeUnknown() {
         return outcomeUnknown;
     }
 
-    /** For good: what a broker says to a later try holds for that one only. */
+    /** Irreversible: a later rejection applies only to that attempt. */
     void markOutcomeUnknown() {
         outcomeUnknown = true;
     }
 
-    /** Whether its callbacks were called. It may still be under way. */
-    boolean isEnded() {
-        return ended;
+    /** Returns whether the callbacks have run. An expired batch may still be in flight. */
+    boolean isDone() {
+        return done;
     }
 }

@@ -13,86 +13,86 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gets producer ids from the cluster. All partitions use the same one; only a partition that has gone through all its epochs
- * needs another. Owned by the sender.
+ * Obtains producer ids. All partitions share one, unless a partition exhausts its epochs. Confined to the sender
+ * thread.
  */
 final class ProducerIdentities {
     private static final long CALL_TIMEOUT_MS = 5_000;
 
-    /** A producer id that brokers know. */
+    /** A producer id and epoch. */
     record Identity(long producerId, short epoch) {}
 
     private final UnaryCalls calls;
     private final MetadataRefresher metadata;
     private final Backoff backoff;
-    private final Runnable onNews;
+    private final Runnable onChange;
     private @Nullable Identity current;
     private @Nullable BrokerFailure lastFailure;
-    private boolean wanted;
-    private boolean asking;
+    private boolean requested;
+    private boolean inFlight;
     private long notBeforeMs;
     private int failures;
-    private int turn;
+    private int brokerIndex;
 
-    /** @param onNews called on the sender's thread when there is a new identity */
-    ProducerIdentities(UnaryCalls calls, MetadataRefresher metadata, Backoff backoff, Runnable onNews) {
+    /** @param onChange called on the sender thread when a new identity arrives */
+    ProducerIdentities(UnaryCalls calls, MetadataRefresher metadata, Backoff backoff, Runnable onChange) {
         this.calls = calls;
         this.metadata = metadata;
         this.backoff = backoff;
-        this.onNews = onNews;
+        this.onChange = onChange;
     }
 
-    /** An identity with another id than {@code spent}; null if it has to be asked for, which this call starts. */
+    /** Returns an identity whose id differs from {@code exhausted}, or requests one and returns null. */
     @Nullable
-    Identity get(@Nullable Identity spent) {
-        if (current != null && (spent == null || spent.producerId() != current.producerId())) {
+    Identity get(@Nullable Identity exhausted) {
+        if (current != null && (exhausted == null || exhausted.producerId() != current.producerId())) {
             return current;
         }
-        wanted = true;
+        requested = true;
         return null;
     }
 
-    /** Starts what is due and returns when to call again at the latest. */
+    /** Sends InitProducer if it is due. Returns the next wakeup time. */
     long poll(long nowMs) {
-        if (!wanted || asking) {
+        if (!requested || inFlight) {
             return Long.MAX_VALUE;
         }
         if (nowMs < notBeforeMs) {
             return notBeforeMs;
         }
-        asking = true;
+        inFlight = true;
         calls.start(
                 nextBroker(),
                 ProduceServiceGrpc.getInitProducerMethod(),
                 InitProducerRequest.getDefaultInstance(),
                 CALL_TIMEOUT_MS,
-                outcome -> ended(nowMs, outcome));
+                outcome -> onResponse(nowMs, outcome));
         return Long.MAX_VALUE;
     }
 
     private String nextBroker() {
-        List<String> inTurn = new ArrayList<>(metadata.brokers());
-        return inTurn.get(Math.floorMod(turn, inTurn.size()));
+        List<String> brokers = new ArrayList<>(metadata.brokers());
+        return brokers.get(Math.floorMod(brokerIndex, brokers.size()));
     }
 
-    private void ended(long askedAtMs, Outcome<InitProducerResponse> outcome) {
-        asking = false;
-        if (outcome instanceof Outcome.Answer<InitProducerResponse> answer) {
-            InitProducerResponse response = answer.value();
+    private void onResponse(long sentAtMs, Outcome<InitProducerResponse> outcome) {
+        inFlight = false;
+        if (outcome instanceof Outcome.Success<InitProducerResponse> success) {
+            InitProducerResponse response = success.value();
             current = new Identity(response.getProducerId(), (short) response.getProducerEpoch());
             lastFailure = null;
-            wanted = false;
+            requested = false;
             failures = 0;
-            onNews.run();
+            onChange.run();
         } else if (outcome instanceof Outcome.Failed<InitProducerResponse> failed) {
             lastFailure = failed.failure();
             failures++;
-            turn++;
-            notBeforeMs = askedAtMs + backoff.delayMs(failures);
+            brokerIndex++;
+            notBeforeMs = sentAtMs + backoff.delayMs(failures);
         }
     }
 
-    /** Why there is no identity yet; null if nothing failed. */
+    /** Returns the last failure, or null after a success. */
     @Nullable
     BrokerFailure lastFailure() {
         return lastFailure;

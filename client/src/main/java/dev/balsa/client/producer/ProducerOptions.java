@@ -5,9 +5,9 @@ import static dev.balsa.client.config.Option.count;
 import static dev.balsa.client.config.Option.flag;
 import static dev.balsa.client.config.Option.instance;
 import static dev.balsa.client.config.Option.label;
-import static dev.balsa.client.config.Option.requiredTexts;
+import static dev.balsa.client.config.Option.range;
+import static dev.balsa.client.config.Option.requiredList;
 import static dev.balsa.client.config.Option.text;
-import static dev.balsa.client.config.Option.whole;
 
 import dev.balsa.client.config.Option;
 import dev.balsa.client.config.OptionTable;
@@ -15,7 +15,7 @@ import dev.balsa.client.serialization.Serializer;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The options of {@link BalsaProducer}: names and meaning are Kafka's, so that its configuration files can be used. */
+/** Configuration of {@link BalsaProducer}. Names and semantics follow Kafka, so existing files can be reused. */
 public final class ProducerOptions {
     public static final String BOOTSTRAP_SERVERS = "bootstrap.servers";
     public static final String CLIENT_ID = "client.id";
@@ -55,72 +55,82 @@ public final class ProducerOptions {
     private static final String USE_ALL_DNS_IPS = "use_all_dns_ips";
 
     public static final OptionTable TABLE = new OptionTable(
-            Stream.of(whereToAndWhen(), batching(), failures(), records())
+            Stream.of(connection(), batching(), failures(), records())
                     .flatMap(List::stream)
                     .toList(),
             KafkaOnlyOptions.LIST);
 
     private ProducerOptions() {}
 
-    private static List<Option> whereToAndWhen() {
+    private static List<Option> connection() {
         return List.of(
-                requiredTexts(BOOTSTRAP_SERVERS, "host:port of brokers to ask first, separated by commas"),
+                requiredList(BOOTSTRAP_SERVERS, "comma-separated host:port list of brokers for the initial connection"),
                 choice(
                         CLIENT_DNS_LOOKUP,
                         USE_ALL_DNS_IPS,
                         List.of(USE_ALL_DNS_IPS, CANONICAL_BOOTSTRAP),
-                        "all addresses of a name are tried in turn; canonical names are for Kerberos, which is not spoken"),
+                        "all addresses of a host are tried in turn; canonical names (for Kerberos) are not supported"),
                 label(CLIENT_ID, "name of this client in logs and metrics; empty: producer-N"),
                 choice(
                         ACKS,
                         "all",
                         List.of("all", "-1", "0", "1"),
-                        "when a record counts as written: 0 taken, 1 on the leader's disk, all on the disks of a majority"),
-                whole(METADATA_MAX_AGE_MS, 300_000, 0, Long.MAX_VALUE, "metadata older than this is asked for anew"),
-                whole(
+                        "durability required for an acknowledgement: 0 accepted, 1 on the leader's disk, all on "
+                                + "the disks of a majority"),
+                range(
+                        METADATA_MAX_AGE_MS,
+                        300_000,
+                        0,
+                        Long.MAX_VALUE,
+                        "maximum age of cached metadata before it is refreshed"),
+                range(
                         METADATA_MAX_IDLE_MS,
                         300_000,
                         5_000,
                         Long.MAX_VALUE,
-                        "a topic nothing was sent to for so long is forgotten until the next record for it"),
+                        "idle time after which a topic's metadata is evicted"),
                 choice(
                         METADATA_RECOVERY_STRATEGY,
                         REBOOTSTRAP,
                         List.of(REBOOTSTRAP, "none"),
-                        "whether bootstrap.servers are asked again when the brokers they named do not answer"));
+                        "whether to fall back to bootstrap.servers when no known broker responds"));
     }
 
     private static List<Option> batching() {
         return List.of(
-                whole(
+                range(
                         BUFFER_MEMORY,
                         32L << 20,
                         0,
                         Long.MAX_VALUE,
-                        "bytes of records not yet written that send() may gather"),
-                whole(
+                        "total bytes available for buffering unacknowledged records"),
+                range(
                         MAX_BLOCK_MS,
                         60_000,
                         0,
                         Long.MAX_VALUE,
-                        "longest wait of send() for metadata and for room in the buffer"),
-                count(BATCH_SIZE, 64 << 10, 0, "largest batch of one partition in bytes; 0: a batch for each record"),
-                whole(
+                        "maximum time send() blocks for metadata or buffer memory"),
+                count(BATCH_SIZE, 64 << 10, 0, "maximum batch size per partition in bytes; 0 disables batching"),
+                range(
                         LINGER_MS,
                         0,
                         0,
                         Long.MAX_VALUE,
-                        "wait for more records before a batch that is not full is sent; with 0 records gather while the"
-                                + " batch before them is under way"),
-                count(MAX_REQUEST_SIZE, 1 << 20, 0, "largest request, and so largest record, in bytes before packing"),
+                        "time a partial batch waits for more records; with 0, records accumulate while the "
+                                + "previous batch is in flight"),
+                count(
+                        MAX_REQUEST_SIZE,
+                        1 << 20,
+                        0,
+                        "maximum size of a request, and thus of a record, in bytes before compression"),
                 choice(
                         COMPRESSION_TYPE,
                         "none",
                         List.of("none", "gzip", "snappy", "lz4", "zstd"),
-                        "how batches are packed"),
-                whole(COMPRESSION_GZIP_LEVEL, -1, -1, 9, "effort of gzip, 1 to 9; -1 is the library's choice"),
-                whole(COMPRESSION_LZ4_LEVEL, 9, 1, 17, "effort of lz4; 9 is the fast one"),
-                whole(COMPRESSION_ZSTD_LEVEL, 3, -131_072, 22, "effort of zstd"));
+                        "compression codec for batches"),
+                range(COMPRESSION_GZIP_LEVEL, -1, -1, 9, "gzip level, 1 to 9; -1 is the library default"),
+                range(COMPRESSION_LZ4_LEVEL, 9, 1, 17, "lz4 level; 9 selects the fast compressor"),
+                range(COMPRESSION_ZSTD_LEVEL, 3, -131_072, 22, "zstd compression level"));
     }
 
     private static List<Option> failures() {
@@ -128,56 +138,54 @@ public final class ProducerOptions {
                 flag(
                         ENABLE_IDEMPOTENCE,
                         true,
-                        "brokers drop the duplicates that retries make, and order is kept; needs acks = all, retries > 0"
-                                + " and at most 5 in flight, and is never switched off by itself"),
+                        "deduplicate retries and preserve order; requires acks = all, retries > 0 and at most 5 "
+                                + "in flight, and is never disabled implicitly"),
                 count(
                         MAX_IN_FLIGHT,
                         5,
                         1,
-                        "unanswered requests of one broker, and unanswered batches of one partition; a partition that cannot"
-                                + " be written holds up the others of its broker for a moment only"),
-                count(
-                        RETRIES,
-                        Integer.MAX_VALUE,
+                        "maximum in-flight requests per broker and per partition; an unavailable partition delays"
+                                + " the others on its broker only briefly"),
+                count(RETRIES, Integer.MAX_VALUE, 0, "maximum number of retries, within delivery.timeout.ms"),
+                range(
+                        RETRY_BACKOFF_MS,
+                        100,
                         0,
-                        "tries after the first one; the time is bounded by delivery.timeout.ms"),
-                whole(RETRY_BACKOFF_MS, 100, 0, Long.MAX_VALUE, "first pause before a retry; doubles, 20 % by chance"),
-                whole(RETRY_BACKOFF_MAX_MS, 1_000, 0, Long.MAX_VALUE, "longest pause before a retry"),
-                whole(
+                        Long.MAX_VALUE,
+                        "initial retry backoff; doubles per failure, with 20 % jitter"),
+                range(RETRY_BACKOFF_MAX_MS, 1_000, 0, Long.MAX_VALUE, "maximum retry backoff"),
+                range(
                         RECONNECT_BACKOFF_MS,
                         50,
                         0,
                         Long.MAX_VALUE,
-                        "first pause before connecting to a broker again; doubles, 20 % by chance"),
-                whole(
+                        "initial reconnect backoff; doubles per failure, with 20 % jitter"),
+                range(
                         RECONNECT_BACKOFF_MAX_MS,
                         1_000,
                         0,
                         Long.MAX_VALUE,
-                        "longest pause before connecting again; if only the first one is given, that is every pause"),
+                        "maximum reconnect backoff; if only reconnect.backoff.ms is set, the backoff is constant"),
                 count(DELIVERY_TIMEOUT_MS, 120_000, 0, "time from send() to success or failure, all retries included"),
-                count(REQUEST_TIMEOUT_MS, 30_000, 0, "wait for a broker's answer before the request counts as failed"),
-                text(TRANSACTIONAL_ID, "name of a transactional producer, which this client cannot be"));
+                count(REQUEST_TIMEOUT_MS, 30_000, 0, "maximum time to wait for a response"),
+                text(TRANSACTIONAL_ID, "not supported: this client has no transactions"));
     }
 
     private static List<Option> records() {
         return List.of(
-                instance(KEY_SERIALIZER, Serializer.class, "turns keys into bytes"),
-                instance(VALUE_SERIALIZER, Serializer.class, "turns values into bytes"),
+                instance(KEY_SERIALIZER, Serializer.class, "serializer for keys"),
+                instance(VALUE_SERIALIZER, Serializer.class, "serializer for values"),
                 instance(
                         PARTITIONER_CLASS,
                         Partitioner.class,
-                        "chooses partitions; without one: hash of the key, or sticky"),
-                flag(PARTITIONER_IGNORE_KEYS, false, "treat records with a key like those without"),
-                flag(
-                        PARTITIONER_ADAPTIVE,
-                        true,
-                        "records without a key go the more often to a partition the less waits for it"),
-                whole(
+                        "custom partitioner; the default hashes the key and is sticky for records without one"),
+                flag(PARTITIONER_IGNORE_KEYS, false, "ignore keys when choosing a partition"),
+                flag(PARTITIONER_ADAPTIVE, true, "send more keyless records to partitions with shorter queues"),
+                range(
                         PARTITIONER_AVAILABILITY_TIMEOUT_MS,
                         0,
                         0,
                         Long.MAX_VALUE,
-                        "records without a key avoid a partition whose records wait longer than this to be sent; 0: never"));
+                        "keyless records avoid a partition whose queue time exceeds this; 0 disables the check"));
     }
 }

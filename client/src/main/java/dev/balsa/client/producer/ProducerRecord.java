@@ -7,10 +7,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * A record to send.
  *
- * @param <K> key
- * @param <V> value
- * @param partition null lets the producer choose
- * @param timestampMs milliseconds since 1970; null means now
+ * @param <K> the key type
+ * @param <V> the value type
+ * @param partition null to use the partitioner
+ * @param timestampMs epoch milliseconds; null for the current time
  * @param key null if there is none
  * @param value null for a tombstone
  */

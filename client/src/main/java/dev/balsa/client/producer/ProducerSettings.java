@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import org.slf4j.Logger;
 
-/** Checked options of a producer, with the rules that tie them together applied. Times in milliseconds, sizes in bytes. */
+/** The validated producer configuration. Times are in milliseconds, sizes in bytes. */
 record ProducerSettings(
         List<String> bootstrap,
         String clientId,
@@ -21,8 +21,8 @@ record ProducerSettings(
         boolean idempotent,
         int maxInFlight,
         int retries,
-        Pauses retryPauses,
-        Pauses reconnectPauses,
+        BackoffRange retryBackoff,
+        BackoffRange reconnectBackoff,
         long deliveryTimeoutMs,
         long requestTimeoutMs,
         int batchBytes,
@@ -34,24 +34,24 @@ record ProducerSettings(
         long metadataMaxAgeMs,
         long metadataMaxIdleMs,
         boolean rebootstrap) {
-    /** Brokers remember twice as many batches of a producer, two for each request; more in flight could not be told from duplicates. */
+    /** More in-flight requests would exceed the broker's deduplication window. */
     private static final int MAX_IDEMPOTENT_IN_FLIGHT = 5;
 
-    /** No broker takes a larger batch. */
+    /** The largest batch that brokers accept. */
     private static final int MAX_BATCH_BYTES = 8 << 20;
 
-    /** Longer times, 24 days and more, mean the same: so no sum of times overflows. */
+    /** Durations are capped at about 24 days so that deadline arithmetic cannot overflow. */
     private static final long FOREVER_MS = Integer.MAX_VALUE;
 
-    /** First and longest pause before trying again. */
-    record Pauses(long firstMs, long maxMs) {}
+    /** Initial and maximum backoff. */
+    record BackoffRange(long initialMs, long maxMs) {}
 
     static ProducerSettings of(OptionValues values, Logger log) {
         checkNames(values);
         Acks acks = Acks.ofOption(values.text(ProducerOptions.ACKS));
         int maxRequestBytes = atMost(values, ProducerOptions.MAX_REQUEST_SIZE, MAX_BATCH_BYTES, log);
         return new ProducerSettings(
-                Endpoint.checkAll(ProducerOptions.BOOTSTRAP_SERVERS, values.texts(ProducerOptions.BOOTSTRAP_SERVERS)),
+                Endpoint.checkAll(ProducerOptions.BOOTSTRAP_SERVERS, values.list(ProducerOptions.BOOTSTRAP_SERVERS)),
                 values.text(ProducerOptions.CLIENT_ID),
                 acks,
                 values.longValue(ProducerOptions.BUFFER_MEMORY),
@@ -62,8 +62,8 @@ record ProducerSettings(
                 idempotence(values, acks),
                 values.intValue(ProducerOptions.MAX_IN_FLIGHT),
                 values.intValue(ProducerOptions.RETRIES),
-                retryPauses(values, log),
-                reconnectPauses(values, log),
+                retryBackoff(values, log),
+                reconnectBackoff(values, log),
                 deliveryTimeout(values, log),
                 Math.max(1, values.longValue(ProducerOptions.REQUEST_TIMEOUT_MS)),
                 Math.max(1, atMost(values, ProducerOptions.BATCH_SIZE, maxRequestBytes, log)),
@@ -84,7 +84,7 @@ record ProducerSettings(
     private static int atMost(OptionValues values, String name, int limit, Logger log) {
         int given = values.intValue(name);
         if (given > limit && values.isSet(name)) {
-            log.warn("{} = {} is more than can be sent at once and counts as {}", name, given, limit);
+            log.warn("{} = {} exceeds the request size limit; using {}", name, given, limit);
         }
         return Math.min(limit, given);
     }
@@ -98,7 +98,7 @@ record ProducerSettings(
         String lookup = values.text(ProducerOptions.CLIENT_DNS_LOOKUP);
         if (lookup.equals(ProducerOptions.CANONICAL_BOOTSTRAP)) {
             throw new ConfigException("option " + ProducerOptions.CLIENT_DNS_LOOKUP + " = " + lookup
-                    + ": canonical names are needed for Kerberos only, which is not spoken here; leave it out");
+                    + ": canonical names are only needed for Kerberos, which is not supported; remove the option");
         }
     }
 
@@ -114,23 +114,23 @@ record ProducerSettings(
                 values.intValue(ProducerOptions.COMPRESSION_ZSTD_LEVEL));
     }
 
-    /** Never switched off by another option: who gives up exactly-once has to say so. */
+    /** Conflicting options are errors: idempotence must be disabled explicitly. */
     private static boolean idempotence(OptionValues values, Acks acks) {
         if (!values.flag(ProducerOptions.ENABLE_IDEMPOTENCE)) {
             return false;
         }
         int inFlight = values.intValue(ProducerOptions.MAX_IN_FLIGHT);
         if (inFlight > MAX_IDEMPOTENT_IN_FLIGHT) {
-            throw contradiction(ProducerOptions.MAX_IN_FLIGHT, inFlight, "must be at most " + MAX_IDEMPOTENT_IN_FLIGHT);
+            throw conflict(ProducerOptions.MAX_IN_FLIGHT, inFlight, "must be at most " + MAX_IDEMPOTENT_IN_FLIGHT);
         } else if (acks != Acks.QUORUM) {
-            throw contradiction(ProducerOptions.ACKS, values.text(ProducerOptions.ACKS), "must be all");
+            throw conflict(ProducerOptions.ACKS, values.text(ProducerOptions.ACKS), "must be all");
         } else if (values.intValue(ProducerOptions.RETRIES) == 0) {
-            throw contradiction(ProducerOptions.RETRIES, 0, "must be more than 0");
+            throw conflict(ProducerOptions.RETRIES, 0, "must be more than 0");
         }
         return true;
     }
 
-    private static ConfigException contradiction(String option, Object value, String rule) {
+    private static ConfigException conflict(String option, Object value, String rule) {
         return new ConfigException("option " + option + " = " + value + ": " + rule + " with "
                 + ProducerOptions.ENABLE_IDEMPOTENCE + " = true, which is the default; set "
                 + ProducerOptions.ENABLE_IDEMPOTENCE + " = false if retries may write records twice and out of order");
@@ -138,44 +138,44 @@ record ProducerSettings(
 
     private static long deliveryTimeout(OptionValues values, Logger log) {
         long givenMs = values.longValue(ProducerOptions.DELIVERY_TIMEOUT_MS);
-        long leastMs = timeMs(values, ProducerOptions.LINGER_MS) + values.longValue(ProducerOptions.REQUEST_TIMEOUT_MS);
-        if (givenMs >= leastMs) {
+        long minMs = timeMs(values, ProducerOptions.LINGER_MS) + values.longValue(ProducerOptions.REQUEST_TIMEOUT_MS);
+        if (givenMs >= minMs) {
             return givenMs;
         }
         if (values.isSet(ProducerOptions.DELIVERY_TIMEOUT_MS)) {
             throw new ConfigException("option " + ProducerOptions.DELIVERY_TIMEOUT_MS + " = " + givenMs
                     + ": must be at least " + ProducerOptions.LINGER_MS + " + " + ProducerOptions.REQUEST_TIMEOUT_MS
-                    + " = " + leastMs);
+                    + " = " + minMs);
         }
-        log.warn("{} is raised to {} = linger.ms + request.timeout.ms", ProducerOptions.DELIVERY_TIMEOUT_MS, leastMs);
-        return leastMs;
+        log.warn("{} is raised to {} = linger.ms + request.timeout.ms", ProducerOptions.DELIVERY_TIMEOUT_MS, minMs);
+        return minMs;
     }
 
-    private static Pauses retryPauses(OptionValues values, Logger log) {
-        long firstMs = timeMs(values, ProducerOptions.RETRY_BACKOFF_MS);
+    private static BackoffRange retryBackoff(OptionValues values, Logger log) {
+        long initialMs = timeMs(values, ProducerOptions.RETRY_BACKOFF_MS);
         long maxMs = timeMs(values, ProducerOptions.RETRY_BACKOFF_MAX_MS);
-        if (firstMs > maxMs) {
+        if (initialMs > maxMs) {
             log.warn(
-                    "{} is larger than {}: every pause is {} ms",
+                    "{} is larger than {}; using a constant backoff of {} ms",
                     ProducerOptions.RETRY_BACKOFF_MS,
                     ProducerOptions.RETRY_BACKOFF_MAX_MS,
                     maxMs);
         }
-        return new Pauses(firstMs, maxMs);
+        return new BackoffRange(initialMs, maxMs);
     }
 
-    private static Pauses reconnectPauses(OptionValues values, Logger log) {
-        long firstMs = timeMs(values, ProducerOptions.RECONNECT_BACKOFF_MS);
+    private static BackoffRange reconnectBackoff(OptionValues values, Logger log) {
+        long initialMs = timeMs(values, ProducerOptions.RECONNECT_BACKOFF_MS);
         long maxMs = timeMs(values, ProducerOptions.RECONNECT_BACKOFF_MAX_MS);
-        boolean alone = values.isSet(ProducerOptions.RECONNECT_BACKOFF_MS)
+        boolean constant = values.isSet(ProducerOptions.RECONNECT_BACKOFF_MS)
                 && !values.isSet(ProducerOptions.RECONNECT_BACKOFF_MAX_MS);
-        if (alone) {
+        if (constant) {
             log.warn(
-                    "{} is given without {}: every pause is {} ms",
+                    "{} is set without {}; using a constant backoff of {} ms",
                     ProducerOptions.RECONNECT_BACKOFF_MS,
                     ProducerOptions.RECONNECT_BACKOFF_MAX_MS,
-                    firstMs);
+                    initialMs);
         }
-        return new Pauses(firstMs, alone ? firstMs : maxMs);
+        return new BackoffRange(initialMs, constant ? initialMs : maxMs);
     }
 }

@@ -1,15 +1,15 @@
 package dev.balsa.client.producer;
 
 /**
- * Where a record was written.
+ * The acknowledgement of a record.
  *
- * @param offset -1 with acks 0
- * @param timestampMs the record's time, milliseconds since 1970
+ * @param offset -1 with acks=0
+ * @param timestampMs the record's timestamp in epoch milliseconds
  * @param serializedKeySize bytes, -1 without a key
  * @param serializedValueSize bytes, -1 without a value
  * @param leaderEpoch term of the leader that wrote it
- * @param reached what was true when the broker answered; with acks 1 it may be more than was asked for
- * @param duplicate true if an earlier try had written it already; the offset is that of the first time
+ * @param reached the durability at acknowledgement; with acks=1 it may exceed the requested level
+ * @param duplicate whether an earlier attempt wrote the record; the offset is the original one
  */
 public record RecordMetadata(
         String topic,

@@ -2,7 +2,7 @@ package dev.balsa.client.producer;
 
 import dev.balsa.client.BalsaException;
 
-/** A record is larger than {@code max.request.size}, {@code buffer.memory} or the largest batch allow. */
+/** A record exceeds {@code max.request.size}, {@code buffer.memory} or the maximum batch size. */
 public final class RecordTooLargeException extends BalsaException {
     private static final long serialVersionUID = 1L;
 

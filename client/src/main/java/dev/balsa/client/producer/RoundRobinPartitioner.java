@@ -5,7 +5,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** Spreads records one by one over all partitions, whatever their keys. Makes small batches. */
+/** Distributes records over all partitions in turn, ignoring keys. Produces small batches. */
 public final class RoundRobinPartitioner implements Partitioner {
     private final Map<String, AtomicInteger> turns = new ConcurrentHashMap<>();
 

@@ -26,13 +26,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The sender: takes batches out of lanes, keeps each partition's order, talks to brokers. All of it runs on one thread, by calls
- * of {@link #runOnce}; other threads leave tasks in the inbox.
+ * The producer's event loop: drains batches and sends them in partition order. One thread calls {@link #runOnce}; other
+ * threads post tasks to the inbox.
  */
 final class Sender implements SenderContext.Coordination {
     private static final Logger LOG = LoggerFactory.getLogger(Sender.class);
     private static final long SWEEP_MS = 100;
-    private static final long HURRY_MS = 5;
+    private static final long RESCAN_MS = 5;
 
     private final Inbox inbox;
     private final ClientClock clock;
@@ -42,23 +42,23 @@ final class Sender implements SenderContext.Coordination {
     private final MetadataRefresher refresher;
     private final ProducerIdentities identities;
     private final SenderTimers timers = new SenderTimers();
-    private final Patience patience;
+    private final AdaptiveLinger adaptiveLinger;
     private final SenderContext context;
 
     private final Map<TopicPartition, PartitionSender> partitions = new HashMap<>();
     private final Map<String, BrokerSender> brokers = new HashMap<>();
     private final Set<PartitionSender> active = new LinkedHashSet<>();
     private final Set<PartitionSender> leaderless = new LinkedHashSet<>();
-    private final Set<PartitionSender> nameless = new LinkedHashSet<>();
-    /** Topics whose leaders are asked for, and when each was first asked for. */
+    private final Set<PartitionSender> awaitingProducerId = new LinkedHashSet<>();
+    /** Topics included in metadata requests, with the time each was added. */
     private final Map<String, Long> topics = new ConcurrentHashMap<>();
 
     private final Map<String, Integer> awaitedTopics = new ConcurrentHashMap<>();
-    private final AtomicReference<@Nullable BrokerFailure> end = new AtomicReference<>();
+    private final AtomicReference<@Nullable BrokerFailure> fatalError = new AtomicReference<>();
     private volatile @Nullable BrokerFailure lastFailure;
     private long sweepAtMs;
-    private long forgetAtMs;
-    private long hurryAtMs;
+    private long evictAtMs;
+    private long rescanAtMs;
     private boolean closing;
 
     Sender(
@@ -71,15 +71,15 @@ final class Sender implements SenderContext.Coordination {
             MetadataCache metadata,
             BatchAccumulator accumulator,
             MemoryBudget budget,
-            ProducerMeter meter,
+            ProducerMetrics metrics,
             String name) {
         this.inbox = inbox;
         this.clock = clock;
         this.dataChannels = dataChannels;
         this.accumulator = accumulator;
         this.budget = budget;
-        this.patience = new Patience(budget);
-        Backoff backoff = backoff(settings.retryPauses(), random);
+        this.adaptiveLinger = new AdaptiveLinger(budget);
+        Backoff backoff = backoff(settings.retryBackoff(), random);
         UnaryCalls calls = new UnaryCalls(controlChannels, inbox);
         this.refresher = new MetadataRefresher(
                 calls,
@@ -89,8 +89,8 @@ final class Sender implements SenderContext.Coordination {
                 settings.metadataMaxAgeMs(),
                 backoff,
                 random,
-                this::metadataCame);
-        this.identities = new ProducerIdentities(calls, refresher, backoff, this::identityCame);
+                this::onMetadata);
+        this.identities = new ProducerIdentities(calls, refresher, backoff, this::onIdentity);
         Optional<PayloadCompressor> compressor = Compressors.of(settings.compression(), settings.levels());
         this.context = new SenderContext(
                 settings,
@@ -101,54 +101,55 @@ final class Sender implements SenderContext.Coordination {
                 budget,
                 identities,
                 backoff,
-                backoff(settings.reconnectPauses(), random),
+                backoff(settings.reconnectBackoff(), random),
                 timers,
                 compressor,
-                compressor.map(packer -> new PackingThreads(name, packer, inbox)),
-                meter,
+                compressor.map(codec -> new CompressionPool(name, codec, inbox)),
+                metrics,
                 this);
     }
 
-    private static Backoff backoff(ProducerSettings.Pauses pauses, RandomGenerator random) {
-        return new Backoff(pauses.firstMs(), pauses.maxMs(), random);
+    private static Backoff backoff(ProducerSettings.BackoffRange range, RandomGenerator random) {
+        return new Backoff(range.initialMs(), range.maxMs(), random);
     }
 
-    /** Does all there is to do now and returns when there will be more, unless the inbox is woken before. */
+    /** Runs one iteration. Returns the next wakeup time. */
     long runOnce() {
-        // Answers that come while a slow callback runs are still in their sockets, and must not be taken for missing.
-        long heardUntilMs = clock.nowMs();
+        // Check timeouts against the time before the callbacks: responses that arrive during a slow one are still
+        // unread.
+        long lastIoMs = clock.nowMs();
         inbox.drain();
         long nowMs = clock.nowMs();
-        for (PartitionLane lane = accumulator.nextAnnounced(); lane != null; lane = accumulator.nextAnnounced()) {
-            partition(lane).evaluate(nowMs);
+        for (PartitionBuffer buffer = accumulator.pollDirty(); buffer != null; buffer = accumulator.pollDirty()) {
+            partition(buffer).evaluate(nowMs);
         }
         timers.due(nowMs).forEach(partition -> partition.evaluate(nowMs));
-        boolean isPressing = isHurrying() || budget.isCrowded();
-        if (isPressing && nowMs >= hurryAtMs) {
-            // Not at every turn: with many partitions looking at all of them costs more than it brings.
-            patience.look(active, nowMs);
-            hurryAtMs = nowMs + Math.max(HURRY_MS, patience.ms() / 4);
+        boolean underPressure = isUrgent() || budget.isLow();
+        if (underPressure && nowMs >= rescanAtMs) {
+            // Rate-limited, because scanning many partitions on every iteration is too expensive.
+            adaptiveLinger.update(active, nowMs);
+            rescanAtMs = nowMs + Math.max(RESCAN_MS, adaptiveLinger.lingerMs() / 4);
             List.copyOf(active).forEach(partition -> partition.evaluate(nowMs));
         }
-        if (heardUntilMs >= sweepAtMs) {
-            sweep(heardUntilMs);
+        if (lastIoMs >= sweepAtMs) {
+            sweep(lastIoMs);
         }
-        long nextMs = active.isEmpty() ? Long.MAX_VALUE : isPressing ? hurryAtMs : sweepAtMs;
+        long nextMs = active.isEmpty() ? Long.MAX_VALUE : underPressure ? rescanAtMs : sweepAtMs;
         for (BrokerSender broker : List.copyOf(brokers.values())) {
-            nextMs = Math.min(nextMs, broker.pump(nowMs));
+            nextMs = Math.min(nextMs, broker.sendPending(nowMs));
         }
-        forgetIdleTopics(nowMs);
+        evictIdleTopics(nowMs);
         nextMs = Math.min(nextMs, refresher.poll(nowMs, topics.keySet()));
         nextMs = Math.min(nextMs, identities.poll(nowMs));
-        BrokerFailure failure = end.get();
+        BrokerFailure failure = fatalError.get();
         if (failure != null) {
             abort(failure);
         }
         return Math.min(nextMs, timers.nextMs());
     }
 
-    private PartitionSender partition(PartitionLane lane) {
-        return partitions.computeIfAbsent(lane.partition(), key -> new PartitionSender(lane, context));
+    private PartitionSender partition(PartitionBuffer buffer) {
+        return partitions.computeIfAbsent(buffer.partition(), key -> new PartitionSender(buffer, context));
     }
 
     private void sweep(long nowMs) {
@@ -160,20 +161,20 @@ final class Sender implements SenderContext.Coordination {
                 .filter(Objects::nonNull)
                 .findFirst()
                 .orElse(null);
-        // A copy: giving up a stream may lead to a broker not met before.
-        List.copyOf(brokers.values()).forEach(broker -> broker.sweep(nowMs));
+        // Iterate over a copy: aborting a stream may add a broker.
+        List.copyOf(brokers.values()).forEach(broker -> broker.checkTimeouts(nowMs));
     }
 
-    /** Nobody asks for the leaders of a topic that nothing was sent to for {@code metadata.max.idle.ms}. */
-    private void forgetIdleTopics(long nowMs) {
+    /** Evicts the metadata of topics unused for {@code metadata.max.idle.ms}. */
+    private void evictIdleTopics(long nowMs) {
         long maxIdleMs = context.settings().metadataMaxIdleMs();
-        if (nowMs < forgetAtMs) {
+        if (nowMs < evictAtMs) {
             return;
         }
-        forgetAtMs = nowMs + maxIdleMs / 4;
+        evictAtMs = nowMs + maxIdleMs / 4;
         Map<String, Long> usedAtMs = new HashMap<>(topics);
-        for (PartitionLane lane : accumulator.lanes()) {
-            usedAtMs.merge(lane.partition().topic(), lane.lastBatchAtMs(), Math::max);
+        for (PartitionBuffer buffer : accumulator.buffers()) {
+            usedAtMs.merge(buffer.partition().topic(), buffer.lastBatchAtMs(), Math::max);
         }
         active.stream()
                 .filter(PartitionSender::hasWork)
@@ -181,12 +182,12 @@ final class Sender implements SenderContext.Coordination {
         awaitedTopics.keySet().forEach(topic -> usedAtMs.put(topic, nowMs));
         usedAtMs.forEach((topic, lastMs) -> {
             if (nowMs - lastMs >= maxIdleMs && topics.remove(topic) != null) {
-                context.metadata().forget(topic);
+                context.metadata().evict(topic);
             }
         });
     }
 
-    private void metadataCame(Set<TopicPartition> changed) {
+    private void onMetadata(Set<TopicPartition> changed) {
         long nowMs = clock.nowMs();
         for (TopicPartition partition : changed) {
             LOG.debug("leader of {}: {}", partition, context.metadata().leader(partition));
@@ -199,68 +200,68 @@ final class Sender implements SenderContext.Coordination {
         leaderless.clear();
         waiting.forEach(partition -> partition.evaluate(nowMs));
         if (!awaitedTopics.isEmpty()) {
-            refresher.want(nowMs);
+            refresher.requestUpdate(nowMs);
         }
     }
 
-    private void identityCame() {
+    private void onIdentity() {
         long nowMs = clock.nowMs();
-        List<PartitionSender> waiting = List.copyOf(nameless);
-        nameless.clear();
+        List<PartitionSender> waiting = List.copyOf(awaitingProducerId);
+        awaitingProducerId.clear();
         waiting.forEach(partition -> partition.evaluate(nowMs));
     }
 
-    /** Any thread: asks for this topic's metadata until {@link #topicCame}. */
+    /** Requests this topic's metadata until {@link #stopAwaitingTopic}. Thread-safe. */
     void awaitTopic(String topic) {
         topics.put(topic, clock.nowMs());
         awaitedTopics.merge(topic, 1, Integer::sum);
-        inbox.execute(() -> refresher.want(clock.nowMs()));
+        inbox.execute(() -> refresher.requestUpdate(clock.nowMs()));
     }
 
-    /** Any thread: one less waits for this topic. With the last one an unknown topic is forgotten. */
-    void topicCame(String topic, boolean known) {
+    /** Removes one waiter. An unknown topic is dropped with its last waiter. Thread-safe. */
+    void stopAwaitingTopic(String topic, boolean known) {
         boolean last = awaitedTopics.computeIfPresent(topic, (key, count) -> count > 1 ? count - 1 : null) == null;
         if (last && !known) {
             topics.remove(topic);
         }
     }
 
-    /** Asks for a producer id before the first record needs it. */
+    /** Prefetches a producer id. */
     void warmUp() {
         if (context.settings().idempotent()) {
             inbox.execute(() -> {
                 if (identities.get(null) != null) {
-                    identityCame();
+                    onIdentity();
                 }
             });
         }
     }
 
-    /** How old the newest answer about leaders is. Any thread. */
+    /** Thread-safe. */
     long metadataAgeMs() {
-        return clock.nowMs() - refresher.answeredAtMs();
+        return clock.nowMs() - refresher.refreshedAtMs();
     }
 
-    /** Why the last question for metadata failed; null if it did not. Any thread may ask: the answer is for a message only. */
+    /** Returns the last metadata failure for error messages, or null. Thread-safe. */
     @Nullable
     BrokerFailure lastMetadataFailure() {
         return refresher.lastFailure();
     }
 
-    /** Why something that still waits was not written, or is not sent; null if nobody knows of a reason. Any thread. */
+    /** Returns the last error that affects a buffered batch, or null. Thread-safe. */
     @Nullable
     BrokerFailure lastFailure() {
         BrokerFailure failure = lastFailure;
         return failure != null ? failure : refresher.lastFailure();
     }
 
-    /** Why nothing can be sent any more; null if that is not so. Any thread. */
+    /** Returns the error that stopped the producer, or null. Thread-safe. */
     @Nullable
-    BrokerFailure endOfProducer() {
-        return end.get();
+    BrokerFailure fatalError() {
+        return fatalError.get();
     }
 
-    /** Sends everything at once from now on, also what is not full. */
+    /** Disables lingering, so that partial batches are sent. */
     void beginClosing() {
         closing = true;
     }
@@ -270,14 +271,14 @@ final class Sender implements SenderContext.Coordination {
                 && accumulator.unfinished().isEmpty();
     }
 
-    /** Ends all batches with this failure, now and for good, and closes the streams. */
+    /** Fails all current and future batches and closes the streams. */
     void abort(BrokerFailure failure) {
         brokers.values().forEach(BrokerSender::close);
-        for (PartitionLane lane : accumulator.lanes()) {
-            partition(lane).abort(failure);
+        for (PartitionBuffer buffer : accumulator.buffers()) {
+            partition(buffer).abort(failure);
         }
         active.clear();
-        context.packing().ifPresent(PackingThreads::close);
+        context.compressionPool().ifPresent(CompressionPool::close);
         accumulator.close(failure.toException(true));
     }
 
@@ -288,14 +289,14 @@ final class Sender implements SenderContext.Coordination {
 
     @Override
     public void awaitLeader(PartitionSender partition) {
-        // A record may have come for a topic that was just being forgotten.
+        // The topic may have been evicted concurrently with the append.
         topics.putIfAbsent(partition.partition().topic(), clock.nowMs());
         leaderless.add(partition);
     }
 
     @Override
     public void awaitIdentity(PartitionSender partition) {
-        nameless.add(partition);
+        awaitingProducerId.add(partition);
     }
 
     @Override
@@ -304,22 +305,21 @@ final class Sender implements SenderContext.Coordination {
     }
 
     @Override
-    public void endProducer(BrokerFailure failure) {
-        end.compareAndSet(null, failure);
+    public void onFatalError(BrokerFailure failure) {
+        fatalError.compareAndSet(null, failure);
     }
 
     @Override
-    public boolean isHurrying() {
-        return isEnding() || budget.isPressed();
+    public boolean isUrgent() {
+        return isFlushingOrClosing() || budget.hasWaiters();
     }
 
     @Override
-    public long patienceMs() {
-        return isEnding() ? 0 : patience.ms();
+    public long minLingerMs() {
+        return isFlushingOrClosing() ? 0 : adaptiveLinger.lingerMs();
     }
 
-    /** Whether somebody waits until everything is sent. */
-    private boolean isEnding() {
+    private boolean isFlushingOrClosing() {
         return closing || accumulator.isFlushing();
     }
 }

@@ -8,7 +8,7 @@ import dev.balsa.client.net.MetadataRefresher;
 import dev.balsa.wire.record.PayloadCompressor;
 import java.util.Optional;
 
-/** What the sender's parts need of each other. */
+/** Dependencies shared by the sender's components. */
 record SenderContext(
         ProducerSettings settings,
         ClientClock clock,
@@ -21,29 +21,29 @@ record SenderContext(
         Backoff reconnectBackoff,
         SenderTimers timers,
         Optional<PayloadCompressor> compressor,
-        Optional<PackingThreads> packing,
-        ProducerMeter meter,
+        Optional<CompressionPool> compressionPool,
+        ProducerMetrics metrics,
         Coordination coordination) {
-    /** What only the sender itself can do. */
+    /** Callbacks into the {@link Sender}. */
     interface Coordination {
         BrokerSender broker(String endpoint);
 
-        /** The partition has something to send and no leader to send it to: look again after the next metadata. */
+        /** Evaluates the partition again after the next metadata response. */
         void awaitLeader(PartitionSender partition);
 
-        /** The partition waits for a producer id. */
+        /** Evaluates the partition again when a producer id arrives. */
         void awaitIdentity(PartitionSender partition);
 
-        /** The partition has batches that have not ended. */
+        /** Registers a partition that has incomplete batches. */
         void activate(PartitionSender partition);
 
-        /** Nothing can be sent any more. */
-        void endProducer(BrokerFailure failure);
+        /** Fails the producer permanently. */
+        void onFatalError(BrokerFailure failure);
 
-        /** Whether batches are to be sent although they are not full. */
-        boolean isHurrying();
+        /** Returns whether partial batches should be sent early: on flush, close or a full buffer. */
+        boolean isUrgent();
 
-        /** How old a batch that is not full has to be at least to be sent. */
-        long patienceMs();
+        /** Returns the minimum age at which a partial batch may be sent. */
+        long minLingerMs();
     }
 }

@@ -8,7 +8,7 @@ import io.grpc.Status;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs a {@link Sender} until it is closed, and between its turns the sockets that carry records. */
+/** Runs a {@link Sender} until it is closed, doing socket I/O between iterations. */
 final class SenderThread {
     private static final Logger LOG = LoggerFactory.getLogger(SenderThread.class);
     private static final long MAX_WAIT_MS = 10_000;
@@ -16,18 +16,18 @@ final class SenderThread {
     private final Sender sender;
     private final Inbox inbox;
     private final ClientClock clock;
-    private final Runnable afterwards;
+    private final Runnable onDone;
     private final Thread thread;
     private volatile long closeByMs = Long.MAX_VALUE;
 
-    /** @param afterwards what to close when the sender has ended */
-    SenderThread(String name, Sender sender, Inbox inbox, SocketLoop sockets, ClientClock clock, Runnable afterwards) {
+    /** @param onDone releases resources after the sender stops */
+    SenderThread(String name, Sender sender, Inbox inbox, SocketLoop sockets, ClientClock clock, Runnable onDone) {
         this.sender = sender;
         this.inbox = inbox;
         this.clock = clock;
-        this.afterwards = afterwards;
+        this.onDone = onDone;
         this.thread = sockets.newOwner(name, this::run);
-        // A producer that nobody closed must not keep its process alive.
+        // An unclosed producer must not keep the JVM alive.
         thread.setDaemon(true);
     }
 
@@ -39,13 +39,13 @@ final class SenderThread {
         return thread.equals(Thread.currentThread());
     }
 
-    /** Sends what is queued and ends; what is not done by {@code closeByMs} on the clock for deadlines is given up. */
+    /** Starts a graceful shutdown. Batches still incomplete at the monotonic deadline fail. */
     void close(long byMs) {
         closeByMs = byMs;
         inbox.wake();
     }
 
-    /** Returns false if the thread still runs after that time. */
+    /** Returns false on timeout. */
     boolean join(long timeoutMs) throws InterruptedException {
         thread.join(Math.max(1, timeoutMs));
         return !thread.isAlive();
@@ -54,27 +54,27 @@ final class SenderThread {
     private void run() {
         BrokerFailure reason;
         try {
-            while (!isOver()) {
+            while (!shouldStop()) {
                 long waitMs = sender.runOnce() - clock.nowMs();
-                if (!isOver()) {
+                if (!shouldStop()) {
                     await(Math.min(waitMs, MAX_WAIT_MS));
                 }
             }
-            // Records whose answers came during the last callback are written, and must not be given up.
+            // Process responses that arrived during the last callback, so that written records are not failed.
             inbox.await(0);
             inbox.drain();
             reason = BrokerFailure.ofClient(
                     Status.Code.CANCELLED, "the producer was closed before the record was written");
         } catch (RuntimeException | Error e) {
-            LOG.error("the sender failed; this producer can send nothing any more", e);
+            LOG.error("Sender thread failed; this producer is no longer usable", e);
             reason = BrokerFailure.ofClient(Status.Code.INTERNAL, "the producer's sender failed: " + e);
         }
-        sender.endProducer(reason);
+        sender.onFatalError(reason);
         sender.abort(reason);
-        afterwards.run();
+        onDone.run();
     }
 
-    private boolean isOver() {
+    private boolean shouldStop() {
         if (closeByMs == Long.MAX_VALUE) {
             return false;
         }
@@ -83,11 +83,11 @@ final class SenderThread {
     }
 
     private void await(long waitMs) {
-        long restMs = closeByMs == Long.MAX_VALUE ? waitMs : Math.min(waitMs, closeByMs - clock.nowMs());
-        inbox.await(restMs);
-        // Nobody has business interrupting this thread, but a callback may have left the flag set.
+        long remainingMs = closeByMs == Long.MAX_VALUE ? waitMs : Math.min(waitMs, closeByMs - clock.nowMs());
+        inbox.await(remainingMs);
+        // A callback may have left the interrupt flag set.
         if (Thread.interrupted()) {
-            LOG.debug("the sender was interrupted and goes on");
+            LOG.debug("Ignoring an interrupt of the sender thread");
         }
     }
 }

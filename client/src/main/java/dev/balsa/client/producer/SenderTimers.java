@@ -5,23 +5,23 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
 
-/** When to look at which partition again. Owned by the sender. */
+/** Linger and backoff timers of partitions. Confined to the sender thread. */
 final class SenderTimers {
     private record Timer(long atMs, PartitionSender partition) {}
 
     private final PriorityQueue<Timer> timers = new PriorityQueue<>(Comparator.comparingLong(Timer::atMs));
 
-    /** A partition sets at most one timer ahead of the one it has, so that the queue stays small. */
+    /** Partitions only add a timer that precedes their current one, which keeps the queue small. */
     void set(PartitionSender partition, long atMs) {
         timers.add(new Timer(atMs, partition));
     }
 
-    /** Takes out the partitions whose time has come. */
+    /** Removes the expired timers and returns their partitions. */
     List<PartitionSender> due(long nowMs) {
         List<PartitionSender> due = new ArrayList<>();
         for (Timer first = timers.peek(); first != null && first.atMs() <= nowMs; first = timers.peek()) {
             timers.poll();
-            first.partition().timerFired(first.atMs());
+            first.partition().onTimer(first.atMs());
             due.add(first.partition());
         }
         return due;

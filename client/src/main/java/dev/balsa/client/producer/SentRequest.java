@@ -3,7 +3,7 @@ package dev.balsa.client.producer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A request under way on a stream, and which of its batches still wait for their answer. Owned by the sender. */
+/** An in-flight produce request and its batches that still await a result. Confined to the sender thread. */
 final class SentRequest {
     /** A batch and the partition that sent it. */
     record Slot(PartitionSender owner, ProducerBatch batch) {}
@@ -20,7 +20,7 @@ final class SentRequest {
         this.waiting = slots.size();
     }
 
-    /** How many requests hold the batches that a partition has under way. Those of one request stand next to each other. */
+    /** Counts the requests that carry a partition's in-flight batches. Batches of one request are adjacent. */
     static int count(Iterable<ProducerBatch> inFlight) {
         int count = 0;
         SentRequest last = null;
@@ -50,7 +50,7 @@ final class SentRequest {
         return waiting == 0;
     }
 
-    /** Takes out the slot that an answer names; null if there is none, or its batch was taken back meanwhile. */
+    /** Removes the slot for a result; null if the index is invalid or the batch was requeued. */
     @Nullable
     Slot take(int index) {
         if (index < 0 || index >= slots.length) {
@@ -64,8 +64,8 @@ final class SentRequest {
         return slot;
     }
 
-    /** Takes a batch back: its answer, should it still come, means nothing any more. */
-    void forget(ProducerBatch batch) {
+    /** Detaches a batch, so that a late result is ignored. */
+    void detach(ProducerBatch batch) {
         for (int i = 0; i < slots.length; i++) {
             Slot slot = slots[i];
             if (slot != null && slot.batch() == batch) {

@@ -1,15 +1,15 @@
 /**
- * The producer. Callers' threads serialise, choose a partition and append to the batch being filled; one sender thread owns
- * everything behind that: sequences, streams to brokers, retries, timeouts, callbacks.
+ * The producer. Application threads serialize, partition and append records. One sender thread handles sequence
+ * numbers, streams, retries, timeouts and callbacks.
  *
  * <ul>
- *   <li>{@code BalsaProducer}: what callers see
- *   <li>{@code BatchAccumulator}, {@code PartitionLane}, {@code MemoryBudget}: where callers' threads and the sender meet
- *   <li>{@code Sender}: the sender's loop; {@code PartitionSender}: one partition's batches, in order, through retries; {@code
- *       BrokerSender}, {@code ProduceStream}: one broker's stream
+ *   <li>{@code BalsaProducer}: public API
+ *   <li>{@code BatchAccumulator}, {@code PartitionBuffer}, {@code MemoryBudget}: state shared between threads
+ *   <li>{@code Sender}: the event loop; {@code PartitionSender}: ordering and retries; {@code BrokerSender}, {@code
+ *       ProduceStream}: one broker's stream
  * </ul>
  *
- * <p>Nothing here blocks the sender: a broker that is dead or slow holds up its own partitions only.
+ * <p>The sender never blocks on a broker, so a dead or slow one delays only its own partitions.
  */
 @NullMarked
 package dev.balsa.client.producer;

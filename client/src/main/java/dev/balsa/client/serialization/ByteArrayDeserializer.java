@@ -1,6 +1,6 @@
 package dev.balsa.client.serialization;
 
-/** Takes bytes as they are. */
+/** Passes byte arrays through unchanged. */
 public final class ByteArrayDeserializer implements Deserializer<byte[]> {
     @Override
     public byte[] deserialize(String topic, byte[] data) {

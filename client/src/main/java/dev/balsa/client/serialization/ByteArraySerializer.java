@@ -1,6 +1,6 @@
 package dev.balsa.client.serialization;
 
-/** Takes bytes as they are. */
+/** Passes byte arrays through unchanged. */
 public final class ByteArraySerializer implements Serializer<byte[]> {
     @Override
     public byte[] serialize(String topic, byte[] data) {

@@ -2,7 +2,7 @@ package dev.balsa.client.serialization;
 
 import java.nio.ByteBuffer;
 
-/** The bytes as a buffer. */
+/** Wraps the bytes in a buffer without copying. */
 public final class ByteBufferDeserializer implements Deserializer<ByteBuffer> {
     @Override
     public ByteBuffer deserialize(String topic, byte[] data) {

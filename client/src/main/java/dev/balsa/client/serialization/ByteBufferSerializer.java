@@ -2,7 +2,7 @@ package dev.balsa.client.serialization;
 
 import java.nio.ByteBuffer;
 
-/** The bytes of a buffer from position to limit, copied; the buffer stays as it is. */
+/** Copies a buffer's remaining bytes without changing its position. */
 public final class ByteBufferSerializer implements Serializer<ByteBuffer> {
     @Override
     public byte[] serialize(String topic, ByteBuffer data) {

@@ -1,9 +1,9 @@
 package dev.balsa.client.serialization;
 
 /**
- * Turns bytes into keys or values. Null keys and values never come here.
+ * Deserializes keys or values. Never called with null.
  *
- * @param <T> what it makes
+ * @param <T> the deserialized type
  */
 @FunctionalInterface
 public interface Deserializer<T> {

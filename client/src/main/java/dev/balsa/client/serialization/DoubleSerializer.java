@@ -2,7 +2,7 @@ package dev.balsa.client.serialization;
 
 import java.nio.ByteBuffer;
 
-/** An IEEE 754 number of 64 bits, most significant byte first. */
+/** Encoding: big-endian 64-bit IEEE 754. */
 public final class DoubleSerializer implements Serializer<Double> {
     @Override
     public byte[] serialize(String topic, Double data) {

@@ -2,7 +2,7 @@ package dev.balsa.client.serialization;
 
 import java.nio.ByteBuffer;
 
-/** An IEEE 754 number of 32 bits, most significant byte first. */
+/** Encoding: big-endian 32-bit IEEE 754. */
 public final class FloatSerializer implements Serializer<Float> {
     @Override
     public byte[] serialize(String topic, Float data) {

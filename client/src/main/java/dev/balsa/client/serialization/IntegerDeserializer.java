@@ -2,9 +2,9 @@ package dev.balsa.client.serialization;
 
 import dev.balsa.client.SerializationException;
 
-/** A 32-bit number, most significant byte first. */
+/** Encoding: big-endian 32-bit integer. */
 public final class IntegerDeserializer implements Deserializer<Integer> {
-    /** @throws SerializationException if there are more or fewer bytes than the number has */
+    /** @throws SerializationException if the data has the wrong length */
     @Override
     public Integer deserialize(String topic, byte[] data) {
         return FixedSize.check(data, Integer.BYTES, "Integer").getInt();

@@ -2,7 +2,7 @@ package dev.balsa.client.serialization;
 
 import java.nio.ByteBuffer;
 
-/** A 32-bit number, most significant byte first. */
+/** Encoding: big-endian 32-bit integer. */
 public final class IntegerSerializer implements Serializer<Integer> {
     @Override
     public byte[] serialize(String topic, Integer data) {

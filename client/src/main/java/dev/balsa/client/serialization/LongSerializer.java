@@ -2,7 +2,7 @@ package dev.balsa.client.serialization;
 
 import java.nio.ByteBuffer;
 
-/** A 64-bit number, most significant byte first. */
+/** Encoding: big-endian 64-bit integer. */
 public final class LongSerializer implements Serializer<Long> {
     @Override
     public byte[] serialize(String topic, Long data) {

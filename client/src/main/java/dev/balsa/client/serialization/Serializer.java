@@ -1,9 +1,9 @@
 package dev.balsa.client.serialization;
 
 /**
- * Turns keys or values into bytes. Called by any thread that sends; null keys and values never come here.
+ * Serializes keys or values. Must be thread-safe. Never called with null.
  *
- * @param <T> what it takes
+ * @param <T> the type to serialize
  */
 @FunctionalInterface
 public interface Serializer<T> {

@@ -2,9 +2,9 @@ package dev.balsa.client.serialization;
 
 import dev.balsa.client.SerializationException;
 
-/** A 16-bit number, most significant byte first. */
+/** Encoding: big-endian 16-bit integer. */
 public final class ShortDeserializer implements Deserializer<Short> {
-    /** @throws SerializationException if there are more or fewer bytes than the number has */
+    /** @throws SerializationException if the data has the wrong length */
     @Override
     public Short deserialize(String topic, byte[] data) {
         return FixedSize.check(data, Short.BYTES, "Short").getShort();

@@ -2,7 +2,7 @@ package dev.balsa.client.serialization;
 
 import java.nio.ByteBuffer;
 
-/** A 16-bit number, most significant byte first. */
+/** Encoding: big-endian 16-bit integer. */
 public final class ShortSerializer implements Serializer<Short> {
     @Override
     public byte[] serialize(String topic, Short data) {

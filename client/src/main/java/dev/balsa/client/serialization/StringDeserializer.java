@@ -2,7 +2,7 @@ package dev.balsa.client.serialization;
 
 import java.nio.charset.StandardCharsets;
 
-/** Text as UTF-8. */
+/** Encoding: UTF-8. */
 public final class StringDeserializer implements Deserializer<String> {
     @Override
     public String deserialize(String topic, byte[] data) {

@@ -4,9 +4,9 @@ import dev.balsa.client.SerializationException;
 import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 
-/** A UUID in its usual spelling, as UTF-8. */
+/** Encoding: the canonical UUID string in UTF-8. */
 public final class UUIDDeserializer implements Deserializer<UUID> {
-    /** @throws SerializationException if the text is none */
+    /** @throws SerializationException if the data is not a valid UUID */
     @Override
     public UUID deserialize(String topic, byte[] data) {
         String text = new String(data, StandardCharsets.UTF_8);

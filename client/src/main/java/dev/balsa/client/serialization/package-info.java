@@ -1,4 +1,4 @@
-/** Turns keys and values into bytes and back. Runs in the caller's thread and knows nothing of records or brokers. */
+/** Key and value serializers and deserializers. They run on the application thread. */
 @NullMarked
 package dev.balsa.client.serialization;
 

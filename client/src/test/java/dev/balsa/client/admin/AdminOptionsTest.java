@@ -7,9 +7,9 @@ import org.junit.jupiter.api.Test;
 
 class AdminOptionsTest {
     @Test
-    void whatOnlyAProducerKnowsIsLeftToIt() {
+    void dropsProducerOnlyOptions() {
         assertEquals(
                 Map.of("bootstrap.servers", "a:1", "client.id", "me"),
-                AdminOptions.among(Map.of("bootstrap.servers", "a:1", "client.id", "me", "linger.ms", "5")));
+                AdminOptions.selectFrom(Map.of("bootstrap.servers", "a:1", "client.id", "me", "linger.ms", "5")));
     }
 }

@@ -28,7 +28,7 @@ class BalsaAdminTest {
     }
 
     @Test
-    void topicsLiveAndDie() {
+    void createsListsAndDeletesTopics() {
         try (FakeCluster cluster = new FakeCluster(3);
                 BalsaAdmin admin = admin(cluster)) {
             TopicDescription created = admin.createTopic(new NewTopic("a", 2, 3));
@@ -48,7 +48,7 @@ class BalsaAdminTest {
     }
 
     @Test
-    void optionsAreSetAndGivenBack() {
+    void setsAndResetsTopicConfigs() {
         try (FakeCluster cluster = new FakeCluster(2);
                 BalsaAdmin admin = admin(cluster)) {
             TopicDescription created = admin.createTopic(new NewTopic("a", 1, 2, Map.of("retention.ms", "5")));
@@ -57,14 +57,14 @@ class BalsaAdminTest {
                     admin.alterTopic("a", Map.of("segment.bytes", "2097152"), List.of("retention.ms"));
             assertEquals(Map.of("segment.bytes", "2097152"), altered.configs());
             assertEquals(Map.of("segment.ms", "604800000"), altered.defaultConfigs());
-            BalsaException refused =
+            BalsaException rejected =
                     assertThrows(BalsaException.class, () -> admin.alterTopic("a", Map.of("unknown", "1"), List.of()));
-            assertEquals("INVALID_CONFIG", refused.reason());
+            assertEquals("INVALID_CONFIG", rejected.reason());
         }
     }
 
     @Test
-    void offsetsAreFoundAndRecordsGivenUp() {
+    void listsOffsetsAndDeletesRecords() {
         try (FakeCluster cluster = new FakeCluster(1);
                 BalsaAdmin admin = admin(cluster)) {
             admin.createTopic(new NewTopic("a", 1, 1));
@@ -77,10 +77,10 @@ class BalsaAdminTest {
             }
             cluster.append(partition, batch.build(ProducerStamp.NONE));
             assertEquals(5, admin.listOffset(partition, new OffsetSpec.Latest()));
-            assertEquals(0, admin.listOffset(partition, new OffsetSpec.Timestamp(1_003)), "of the batch");
+            assertEquals(0, admin.listOffset(partition, new OffsetSpec.Timestamp(1_003)), "base offset of the batch");
             assertEquals(2, admin.deleteRecords(partition, 2));
             assertEquals(2, admin.listOffset(partition, new OffsetSpec.Earliest()));
-            // The client says which end it means: tried again, the call must not take more.
+            // The client resolves the end offset, so that a retry cannot delete more.
             assertEquals(5, admin.deleteRecords(partition, -1));
             BalsaException unknown = assertThrows(
                     BalsaException.class,
@@ -90,7 +90,7 @@ class BalsaAdminTest {
     }
 
     @Test
-    void refusalsCarryTheBrokersReasonAtOnce() {
+    void failsFastWithBrokerReason() {
         try (FakeCluster cluster = new FakeCluster(1);
                 BalsaAdmin admin = admin(cluster)) {
             admin.createTopic(new NewTopic("a", 1, 1));
@@ -100,20 +100,20 @@ class BalsaAdminTest {
             long startNanos = System.nanoTime();
             BalsaException unknown = assertThrows(BalsaException.class, () -> admin.describeTopic("nowhere"));
             assertEquals("UNKNOWN_TOPIC", unknown.reason());
-            assertTrue(System.nanoTime() - startNanos < 5_000_000_000L, "an answer is an answer");
+            assertTrue(System.nanoTime() - startNanos < 5_000_000_000L, "must fail without retrying");
         }
     }
 
     @Test
-    void anotherBrokerIsAskedWhenOneIsGone() {
+    void failsOverToAnotherBroker() {
         try (FakeCluster cluster = new FakeCluster(3);
                 BalsaAdmin admin = admin(cluster)) {
             cluster.kill(1, null);
             cluster.kill(2, null);
             assertEquals("fake", admin.describeCluster().clusterId());
             cluster.kill(3, null);
-            BalsaException nobody = assertThrows(BalsaException.class, admin::describeCluster);
-            assertEquals("UNREACHABLE", nobody.reason());
+            BalsaException unreachable = assertThrows(BalsaException.class, admin::describeCluster);
+            assertEquals("UNREACHABLE", unreachable.reason());
         }
     }
 }

@@ -31,7 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.xerial.snappy.Snappy;
 
-/** Every codec, against itself and against Kafka's client library in both directions, and against hostile payloads. */
+/** Tests round trips, Kafka interoperability and malicious payloads for every codec. */
 class CodecTest {
     private static final int LIMIT_BYTES = RecordBatch.MAX_PAYLOAD_BYTES;
 
@@ -39,7 +39,7 @@ class CodecTest {
         return Compressors.of(type, CompressionLevels.DEFAULT).orElseThrow();
     }
 
-    private static ByteBuffer pack(CompressionType type, byte[] bytes) throws IOException {
+    private static ByteBuffer compress(CompressionType type, byte[] bytes) throws IOException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         compressor(type).compress(bytes, 0, bytes.length, out);
         return ByteBuffer.wrap(out.toByteArray());
@@ -64,12 +64,12 @@ class CodecTest {
             value = CompressionType.class,
             mode = EnumSource.Mode.EXCLUDE,
             names = {"NONE"})
-    void packedBytesComeBack(CompressionType type) throws Exception {
+    void roundTrips(CompressionType type) throws Exception {
         Random random = new Random(1);
         for (int lengthBytes : new int[] {0, 1, 100, 70_000, 300_000}) {
             byte[] bytes = text(random, lengthBytes);
-            ByteBuffer unpacked = new Decompressor().decompress(type, pack(type, bytes), LIMIT_BYTES);
-            assertArrayEquals(bytes, array(unpacked), type + " " + lengthBytes);
+            ByteBuffer uncompressed = new Decompressor().decompress(type, compress(type, bytes), LIMIT_BYTES);
+            assertArrayEquals(bytes, array(uncompressed), type + " " + lengthBytes);
         }
     }
 
@@ -78,7 +78,7 @@ class CodecTest {
             value = CompressionType.class,
             mode = EnumSource.Mode.EXCLUDE,
             names = {"NONE"})
-    void kafkaReadsOursAndWeReadKafkas(CompressionType type) throws Exception {
+    void interoperatesWithKafka(CompressionType type) throws Exception {
         Random random = new Random(2);
         for (int count : new int[] {5, 400}) {
             RecordBatchBuilder builder = new RecordBatchBuilder(0);
@@ -117,39 +117,39 @@ class CodecTest {
             mode = EnumSource.Mode.EXCLUDE,
             names = {"NONE"})
     void bombsStopAtTheLimit(CompressionType type) throws Exception {
-        ByteBuffer bomb = pack(type, new byte[3 << 20]);
-        InvalidBatchException refused = assertThrows(
+        ByteBuffer bomb = compress(type, new byte[3 << 20]);
+        InvalidBatchException rejected = assertThrows(
                 InvalidBatchException.class, () -> new Decompressor().decompress(type, bomb.duplicate(), 1 << 20));
-        assertEquals(Problem.PAYLOAD_TOO_LARGE, refused.problem());
+        assertEquals(Problem.PAYLOAD_TOO_LARGE, rejected.problem());
         assertEquals(3 << 20, new Decompressor().decompress(type, bomb, 3 << 20).remaining());
     }
 
     @Test
-    void smallPayloadsMayNotBecomeHuge() throws Exception {
+    void limitsExpansionRatio() throws Exception {
         assertEquals(8 << 20, Decompressor.maxPayloadBytes(100));
         assertEquals(20_000 * 1024, Decompressor.maxPayloadBytes(20_000));
         assertEquals(64 << 20, Decompressor.maxPayloadBytes(1 << 20));
-        ByteBuffer bomb = pack(CompressionType.ZSTD, new byte[20 << 20]);
+        ByteBuffer bomb = compress(CompressionType.ZSTD, new byte[20 << 20]);
         assertTrue(bomb.remaining() < 8_000);
-        InvalidBatchException refused = assertThrows(
+        InvalidBatchException rejected = assertThrows(
                 InvalidBatchException.class,
                 () -> new Decompressor().decompress(CompressionType.ZSTD, bomb, LIMIT_BYTES));
-        assertEquals(Problem.PAYLOAD_TOO_LARGE, refused.problem());
+        assertEquals(Problem.PAYLOAD_TOO_LARGE, rejected.problem());
     }
 
-    /** A block that says it is large costs nothing until it proves it. */
+    /** A block's declared size must be validated before allocating. */
     @Test
-    void snappyClaimsAreHeldAgainstTheBytes() throws Exception {
+    void validatesDeclaredSnappySize() throws Exception {
         byte[] tiny = Snappy.compress(new byte[4]);
-        // The length of a raw block stands in its first bytes: 2^27, and then nothing like that.
-        byte[] lying = new byte[tiny.length + 3];
-        lying[0] = lying[1] = lying[2] = (byte) 0x80;
-        lying[3] = 0x40;
-        System.arraycopy(tiny, 1, lying, 4, tiny.length - 1);
-        InvalidBatchException refused = assertThrows(
+        // A raw block starts with its length. Declare 2^27 bytes for a tiny payload.
+        byte[] forged = new byte[tiny.length + 3];
+        forged[0] = forged[1] = forged[2] = (byte) 0x80;
+        forged[3] = 0x40;
+        System.arraycopy(tiny, 1, forged, 4, tiny.length - 1);
+        InvalidBatchException rejected = assertThrows(
                 InvalidBatchException.class,
-                () -> new Decompressor().decompress(CompressionType.SNAPPY, ByteBuffer.wrap(lying), LIMIT_BYTES));
-        assertEquals(Problem.COMPRESSION, refused.problem());
+                () -> new Decompressor().decompress(CompressionType.SNAPPY, ByteBuffer.wrap(forged), LIMIT_BYTES));
+        assertEquals(Problem.COMPRESSION, rejected.problem());
         assertEquals(
                 ByteBuffer.allocate(4),
                 new Decompressor().decompress(CompressionType.SNAPPY, ByteBuffer.wrap(tiny), LIMIT_BYTES));
@@ -160,21 +160,22 @@ class CodecTest {
             value = CompressionType.class,
             mode = EnumSource.Mode.EXCLUDE,
             names = {"NONE"})
-    void damagedPayloadsEndInTheDeclaredException(CompressionType type) throws Exception {
+    void corruptPayloadsThrowOnlyInvalidBatchException(CompressionType type) throws Exception {
         Random random = new Random(3);
-        byte[] packed = array(pack(type, text(random, 2_000)));
-        int refused = 0;
+        byte[] compressed = array(compress(type, text(random, 2_000)));
+        int rejected = 0;
         for (int round = 0; round < 150; round++) {
-            byte[] damaged = round % 3 == 0 ? Arrays.copyOf(packed, random.nextInt(packed.length)) : packed.clone();
-            for (int i = 0; i < 3 && damaged.length > 0; i++) {
-                damaged[random.nextInt(damaged.length)] = (byte) random.nextInt();
+            byte[] corrupt =
+                    round % 3 == 0 ? Arrays.copyOf(compressed, random.nextInt(compressed.length)) : compressed.clone();
+            for (int i = 0; i < 3 && corrupt.length > 0; i++) {
+                corrupt[random.nextInt(corrupt.length)] = (byte) random.nextInt();
             }
             try {
-                new Decompressor().decompress(type, ByteBuffer.wrap(damaged), LIMIT_BYTES);
+                new Decompressor().decompress(type, ByteBuffer.wrap(corrupt), LIMIT_BYTES);
             } catch (InvalidBatchException e) {
-                refused++;
+                rejected++;
             }
         }
-        assertTrue(refused > 30, type + ": " + refused);
+        assertTrue(rejected > 30, type + ": " + rejected);
     }
 }

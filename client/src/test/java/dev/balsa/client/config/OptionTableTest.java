@@ -17,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Every option of every table: its default is legal, values outside its range are refused by name. */
+/** Tests the defaults and validation of every option. */
 class OptionTableTest {
     private static Map<String, Object> given(String name, Object value) {
         Map<String, Object> given = new HashMap<>();
@@ -33,16 +33,16 @@ class OptionTableTest {
 
     @ParameterizedTest
     @MethodSource("options")
-    void badValuesAreRefusedByName(OptionTable table, Option option) {
+    void errorNamesInvalidOption(OptionTable table, Option option) {
         for (Object bad : bad(option)) {
-            ConfigException refused =
+            ConfigException rejected =
                     assertThrows(ConfigException.class, () -> table.read(given(option.name(), bad)), "value " + bad);
-            assertTrue(String.valueOf(refused.getMessage()).contains(option.name()), refused.getMessage());
+            assertTrue(String.valueOf(rejected.getMessage()).contains(option.name()), rejected.getMessage());
         }
     }
 
     private static List<Object> bad(Option option) {
-        if (option.type() instanceof Option.Type.Whole range) {
+        if (option.type() instanceof Option.Type.Range range) {
             return range.max() == Long.MAX_VALUE
                     ? List.of(range.min() - 1, "x", "1.5", "")
                     : List.of(range.min() - 1, range.max() + 1, "x", "1.5", "");
@@ -50,7 +50,7 @@ class OptionTableTest {
             return List.of("yes", "1", "");
         } else if (option.type() instanceof Option.Type.Choice) {
             return List.of("neither", "");
-        } else if (option.type() instanceof Option.Type.Texts) {
+        } else if (option.type() instanceof Option.Type.TextList) {
             return List.of("", " , ");
         } else if (option.type() instanceof Option.Type.Instance) {
             return List.of("no.such.Class", "java.lang.String", 7);
@@ -60,8 +60,8 @@ class OptionTableTest {
 
     @ParameterizedTest
     @MethodSource("options")
-    void edgesAreAllowed(OptionTable table, Option option) {
-        if (option.type() instanceof Option.Type.Whole range) {
+    void acceptsBoundaryValues(OptionTable table, Option option) {
+        if (option.type() instanceof Option.Type.Range range) {
             assertDoesNotThrow(() -> table.read(given(option.name(), range.min())));
             assertDoesNotThrow(() -> table.read(given(option.name(), Long.toString(range.max()))));
         }
@@ -69,7 +69,7 @@ class OptionTableTest {
     }
 
     @Test
-    void defaultsAreFilledInAndTold() {
+    void appliesDefaults() {
         OptionValues values = ProducerOptions.TABLE.read(given("acks", " ALL "));
         assertEquals("all", values.text("acks"));
         assertTrue(values.isSet("acks"));
@@ -95,7 +95,7 @@ class OptionTableTest {
         properties.setProperty("batch", "5");
         properties.setProperty("something.else.entirely", "1");
         OptionValues values = ProducerOptions.TABLE.read(properties);
-        assertEquals(List.of("a:1", "b:2"), values.texts("bootstrap.servers"));
+        assertEquals(List.of("a:1", "b:2"), values.list("bootstrap.servers"));
         assertEquals(4, values.warnings().size());
         assertTrue(values.warnings().stream().anyMatch(w -> w.contains("a:1 twice")));
         assertTrue(values.warnings().stream().anyMatch(w -> w.contains("did you mean batch.size?")));
@@ -106,7 +106,7 @@ class OptionTableTest {
     }
 
     @Test
-    void kafkasClassNamesStandForOurs() {
+    void mapsKafkaClassNames() {
         OptionValues values = ProducerOptions.TABLE.read(
                 given("key.serializer", "org.apache.kafka.common.serialization.StringSerializer"));
         assertEquals(

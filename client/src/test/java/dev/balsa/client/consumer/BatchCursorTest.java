@@ -9,34 +9,34 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** When the memory of fetched batches may be used again. */
+/** Tests when the buffers of fetched batches are released. */
 class BatchCursorTest {
     private final List<String> read = new ArrayList<>();
     private final BatchCursor cursor = new BatchCursor(true);
 
     @Test
-    void whatLiesInMemoryIsReadBeforeItIsGivenBack() throws Exception {
+    void releasesBufferOnlyAfterConsumption() throws Exception {
         cursor.whenRead(() -> read.add("nothing"));
         assertEquals(List.of("nothing"), read);
         cursor.add(batch(0));
         cursor.add(batch(3));
-        cursor.whenRead(() -> read.add("first answer"));
+        cursor.whenRead(() -> read.add("first response"));
         cursor.whenRead(() -> read.add("without batches"));
         cursor.add(batch(6));
-        cursor.whenRead(() -> read.add("second answer"));
+        cursor.whenRead(() -> read.add("second response"));
         for (int offset = 0; offset < 6; offset++) {
             assertEquals(offset, offsetAt(offset));
-            assertEquals(List.of("nothing"), read, "with record " + offset + " in hand");
+            assertEquals(List.of("nothing"), read, "with record " + offset + " peeked");
             cursor.consume();
         }
         assertEquals(6, offsetAt(6));
-        assertEquals(List.of("nothing", "first answer", "without batches"), read);
+        assertEquals(List.of("nothing", "first response", "without batches"), read);
         assertNull(cursor.peek(9));
-        assertEquals(List.of("nothing", "first answer", "without batches", "second answer"), read);
+        assertEquals(List.of("nothing", "first response", "without batches", "second response"), read);
     }
 
     @Test
-    void whatIsClearedIsLeftToTheCollector() throws Exception {
+    void clearDoesNotReleaseBuffers() throws Exception {
         cursor.add(batch(0));
         cursor.whenRead(() -> read.add("cleared"));
         assertEquals(0, offsetAt(0));
@@ -45,7 +45,7 @@ class BatchCursorTest {
         assertEquals(List.of(), read);
     }
 
-    /** Offset of the next record at or behind a position, -1 if there is none. */
+    /** Returns the offset of the first record at or after the position, or -1. */
     private long offsetAt(long position) throws Exception {
         BatchRecord record = cursor.peek(position);
         return record == null ? -1 : record.offset();

@@ -24,9 +24,9 @@ import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Commits of consumers that choose their partitions themselves. */
+/** Tests offset commits with manual assignment. */
 class CommitTest {
-    private final List<String> ended = new ArrayList<>();
+    private final List<String> completed = new ArrayList<>();
     private final List<@Nullable BalsaException> failures = new ArrayList<>();
 
     private static BalsaConsumer<String, String> consumer(FakeCluster cluster, Object... options) {
@@ -39,9 +39,9 @@ class CommitTest {
         return ConsumerFixture.consumer(cluster, all);
     }
 
-    private OffsetCommitCallback noting(String name) {
+    private OffsetCommitCallback recording(String name) {
         return (offsets, failure) -> {
-            ended.add(name);
+            completed.add(name);
             failures.add(failure);
         };
     }
@@ -51,7 +51,7 @@ class CommitTest {
     }
 
     @Test
-    void whatIsCommittedComesBack() {
+    void returnsCommittedOffsets() {
         try (FakeCluster cluster = ConsumerFixture.cluster(2, 2);
                 BalsaConsumer<String, String> consumer = consumer(cluster)) {
             ConsumerFixture.write(cluster, P0, 0, 2);
@@ -77,28 +77,28 @@ class CommitTest {
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 1);
                 BalsaConsumer<String, String> consumer = consumer(cluster)) {
             for (int i = 1; i <= 5; i++) {
-                consumer.commitAsync(at(i), noting("" + i));
+                consumer.commitAsync(at(i), recording("" + i));
             }
-            assertTrue(ended.isEmpty(), "callbacks run in later calls only");
+            assertTrue(completed.isEmpty(), "callbacks run in later calls only");
             consumer.commitSync(at(6));
-            assertEquals(ConsumerFixture.numbers(1, 5), ended);
+            assertEquals(ConsumerFixture.numbers(1, 5), completed);
             assertEquals(Map.of(P0, 6L), cluster.group().committed());
-            consumer.commitAsync(at(7), noting("7"));
+            consumer.commitAsync(at(7), recording("7"));
             consumer.close(ConsumerFixture.LONG);
-            assertEquals("7", ended.get(5));
+            assertEquals("7", completed.get(5));
         }
     }
 
     @Test
-    void asynchronousCommitsAreNotTriedAgainSynchronousOnesAre() {
+    void retriesOnlySynchronousCommits() {
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 1);
                 BalsaConsumer<String, String> consumer = consumer(cluster)) {
             consumer.assign(List.of(P0));
             cluster.group().failCommits(Reason.REASON_NO_LEADER);
-            consumer.commitAsync(at(1), noting("1"));
+            consumer.commitAsync(at(1), recording("1"));
             Awaitility.await().pollInSameThread().until(() -> {
                 consumer.poll(SHORT);
-                return ended.size() == 1;
+                return completed.size() == 1;
             });
             assertInstanceOf(RetriableCommitFailedException.class, failures.get(0));
             assertTrue(cluster.group().committed().isEmpty());
@@ -109,7 +109,7 @@ class CommitTest {
     }
 
     @Test
-    void refusalsAreNamed() {
+    void mapsErrorsToExceptions() {
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 1);
                 BalsaConsumer<String, String> consumer = consumer(cluster)) {
             cluster.group()
@@ -126,7 +126,7 @@ class CommitTest {
     }
 
     @Test
-    void withoutAGroupNothingIsCommitted() {
+    void commitRequiresGroupId() {
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 1);
                 BalsaConsumer<String, String> consumer = ConsumerFixture.consumer(cluster, Map.of())) {
             consumer.assign(List.of(P0));
@@ -137,9 +137,9 @@ class CommitTest {
         }
     }
 
-    /** What this poll returns is not committed before the next one says that it was worked on. */
+    /** A poll's records are not committed until the next poll implies that they were processed. */
     @Test
-    void automaticCommitsCoverWhatEarlierPollsReturned() {
+    void autoCommitCoversOnlyEarlierPolls() {
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 1);
                 BalsaConsumer<String, String> consumer = consumer(
                         cluster,
@@ -163,12 +163,12 @@ class CommitTest {
             int commits = cluster.group().commits();
             consumer.poll(SHORT);
             consumer.poll(SHORT);
-            assertEquals(commits, cluster.group().commits(), "nothing has moved");
+            assertEquals(commits, cluster.group().commits(), "the position is unchanged");
         }
     }
 
     @Test
-    void noneWithoutACommittedOffsetIsAnErrorAndWithOneIsNot() {
+    void resetNoneRequiresCommittedOffset() {
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 2);
                 BalsaConsumer<String, String> consumer = consumer(cluster, ConsumerOptions.AUTO_OFFSET_RESET, "none")) {
             ConsumerFixture.write(cluster, P1, 0, 2);

@@ -68,7 +68,7 @@ final class ConsumerFixture {
         return builder.build(ProducerStamp.NONE);
     }
 
-    /** Polls until so many records have come, and fails if they do not. */
+    /** Polls until {@code count} records have arrived; fails on timeout. */
     static List<ConsumerRecord<String, String>> read(BalsaConsumer<String, String> consumer, int count) {
         List<ConsumerRecord<String, String>> records = new ArrayList<>();
         while (records.size() < count) {

@@ -22,11 +22,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a consumer returns, and from where. */
+/** Tests fetching, seeking and the prefetch budget. */
 class ConsumerReadTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 200, 50 << 20})
-    void everythingComesOnceAndInOrder(int fetchMaxBytes) {
+    void returnsEachRecordOnceInOrder(int fetchMaxBytes) {
         Map<String, Object> options = Map.of(
                 ConsumerOptions.FETCH_MAX_BYTES,
                 fetchMaxBytes,
@@ -55,7 +55,7 @@ class ConsumerReadTest {
     }
 
     @Test
-    void aBudgetForOneFetchIsSharedWithABrokerThatHasNothing() {
+    void idleBrokerDoesNotMonopolizeBudget() {
         try (FakeCluster cluster = ConsumerFixture.cluster(2, 2);
                 BalsaConsumer<String, String> consumer =
                         ConsumerFixture.consumer(cluster, Map.of(ConsumerOptions.FETCH_MAX_BYTES, 1))) {
@@ -65,9 +65,9 @@ class ConsumerReadTest {
         }
     }
 
-    /** Calls under way count as much as what has come: a second one that does not fit beside the first is not sent. */
+    /** A second fetch is not sent if the in-flight one has used up the budget. */
     @Test
-    void requestsUnderWayTakeOfTheBudget() {
+    void inFlightFetchesCountAgainstBudget() {
         Map<String, Object> options = Map.of(
                 ConsumerOptions.FETCH_MAX_BYTES, 500,
                 ConsumerOptions.FETCH_MAX_WAIT_MS, 25_000);
@@ -76,20 +76,20 @@ class ConsumerReadTest {
             consumer.assign(List.of(P0));
             Awaitility.await().pollInSameThread().until(() -> {
                 consumer.poll(SHORT);
-                return cluster.fetchesUnderWay() == 1;
+                return cluster.fetchesInFlight() == 1;
             });
             consumer.assign(List.of(P0, P1));
             assertEquals(0, consumer.position(P1));
             for (int i = 0; i < 5; i++) {
                 consumer.poll(SHORT);
-                assertEquals(1, cluster.fetchesUnderWay());
+                assertEquals(1, cluster.fetchesInFlight());
             }
         }
     }
 
-    /** The idle one is asked first and waits for longer than the test reads. */
+    /** The idle broker gets the first fetch, and its long poll outlasts the test. */
     @Test
-    void aBrokerThatHasNothingHoldsUpNobody() {
+    void idleBrokerDoesNotBlockOthers() {
         Map<String, Object> options = Map.of(
                 ConsumerOptions.FETCH_MAX_BYTES, 500,
                 ConsumerOptions.FETCH_MAX_WAIT_MS, 25_000);
@@ -100,16 +100,16 @@ class ConsumerReadTest {
             consumer.pause(List.of(P0));
             Awaitility.await().pollInSameThread().until(() -> {
                 consumer.poll(SHORT);
-                return cluster.fetchesUnderWay() == 1;
+                return cluster.fetchesInFlight() == 1;
             });
             consumer.resume(List.of(P0));
             assertEquals(ConsumerFixture.numbers(0, 60), ConsumerFixture.values(ConsumerFixture.read(consumer, 60)));
         }
     }
 
-    /** Everything the application has no room for stays at the broker, as bytes of the log and not as a request. */
+    /** With a full budget no fetch is in flight, so the broker holds no resources for the consumer. */
     @Test
-    void aSlowConsumerHoldsNoRequestAtItsBrokers() {
+    void slowConsumerStopsFetching() {
         Map<String, Object> options = Map.of(
                 ConsumerOptions.FETCH_MAX_BYTES, 500,
                 ConsumerOptions.MAX_POLL_RECORDS, 1,
@@ -119,16 +119,16 @@ class ConsumerReadTest {
             ConsumerFixture.write(cluster, P0, 0, 100);
             consumer.assign(List.of(P0));
             ConsumerFixture.read(consumer, 5);
-            Awaitility.await().until(() -> cluster.fetchesUnderWay() == 0);
+            Awaitility.await().until(() -> cluster.fetchesInFlight() == 0);
             assertEquals(ConsumerFixture.numbers(5, 295), ConsumerFixture.values(ConsumerFixture.read(consumer, 295)));
-            // With room again one waits for what comes next.
+            // Fetching resumes once the buffer is drained.
             consumer.poll(SHORT);
-            Awaitility.await().until(() -> cluster.fetchesUnderWay() == 1);
+            Awaitility.await().until(() -> cluster.fetchesInFlight() == 1);
         }
     }
 
     @Test
-    void onePollReturnsNoMoreThanAskedFor() {
+    void honorsMaxPollRecords() {
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 2);
                 BalsaConsumer<String, String> consumer =
                         ConsumerFixture.consumer(cluster, Map.of(ConsumerOptions.MAX_POLL_RECORDS, 4))) {
@@ -143,7 +143,7 @@ class ConsumerReadTest {
     }
 
     @Test
-    void seekingBeginsAnywhereEvenInsideABatch() {
+    void seeksWithinBatch() {
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 1);
                 BalsaConsumer<String, String> consumer = ConsumerFixture.consumer(cluster, Map.of())) {
             ConsumerFixture.write(cluster, P0, 0, 4);
@@ -175,7 +175,7 @@ class ConsumerReadTest {
     }
 
     @Test
-    void recordsAreFoundByTheirTime() {
+    void findsOffsetsByTimestamp() {
         try (FakeCluster cluster = ConsumerFixture.cluster(2, 3);
                 BalsaConsumer<String, String> consumer = ConsumerFixture.consumer(cluster, Map.of())) {
             ConsumerFixture.write(cluster, P0, 0, 4);
@@ -198,7 +198,7 @@ class ConsumerReadTest {
     }
 
     @Test
-    void pausedPartitionsAreSilentAndLoseNothing() {
+    void pauseAndResumeLoseNoRecords() {
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 2);
                 BalsaConsumer<String, String> consumer = ConsumerFixture.consumer(cluster, Map.of())) {
             ConsumerFixture.write(cluster, P0, 0, 2);
@@ -214,7 +214,7 @@ class ConsumerReadTest {
     }
 
     @Test
-    void whatIsFetchedOfAPausedPartitionKeepsNoOtherWaiting() {
+    void pausedBuffersDoNotCountAgainstBudget() {
         Map<String, Object> options = Map.of(ConsumerOptions.FETCH_MAX_BYTES, 500, ConsumerOptions.MAX_POLL_RECORDS, 1);
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 2);
                 BalsaConsumer<String, String> consumer = ConsumerFixture.consumer(cluster, options)) {
@@ -230,7 +230,7 @@ class ConsumerReadTest {
     }
 
     @Test
-    void recordsWrittenWhileWaitingAreReturnedAtOnce() throws Exception {
+    void longPollReturnsNewRecordsImmediately() throws Exception {
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 1);
                 BalsaConsumer<String, String> consumer =
                         ConsumerFixture.consumer(cluster, Map.of(ConsumerOptions.FETCH_MAX_WAIT_MS, 10_000))) {
@@ -244,7 +244,7 @@ class ConsumerReadTest {
     }
 
     @Test
-    void keysHeadersAndTombstonesComeBack() {
+    void preservesKeysHeadersAndTombstones() {
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 1);
                 BalsaConsumer<String, String> consumer = ConsumerFixture.consumer(cluster, Map.of())) {
             cluster.append(P0, RoundTrips.batchOfEveryShape());
@@ -258,12 +258,12 @@ class ConsumerReadTest {
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 1);
                 BalsaConsumer<String, String> consumer = ConsumerFixture.consumer(cluster, Map.of())) {
             consumer.assign(List.of(P0));
-            AtomicReference<@Nullable RuntimeException> ended = new AtomicReference<>();
+            AtomicReference<@Nullable RuntimeException> thrown = new AtomicReference<>();
             Thread reader = new Thread(() -> {
                 try {
                     consumer.poll(LONG);
                 } catch (RuntimeException e) {
-                    ended.set(e);
+                    thrown.set(e);
                 }
             });
             reader.start();
@@ -271,13 +271,13 @@ class ConsumerReadTest {
             assertThrows(ConcurrentModificationException.class, consumer::paused);
             consumer.wakeup();
             reader.join(5_000);
-            assertTrue(ended.get() instanceof WakeupException, String.valueOf(ended.get()));
+            assertTrue(thrown.get() instanceof WakeupException, String.valueOf(thrown.get()));
             assertTrue(consumer.poll(SHORT).isEmpty());
         }
     }
 
     @Test
-    void aNewAssignmentKeepsPositionsOfWhatStays() {
+    void retainedPartitionsKeepPositions() {
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 2);
                 BalsaConsumer<String, String> consumer = ConsumerFixture.consumer(cluster, Map.of())) {
             ConsumerFixture.write(cluster, P0, 0, 2);
@@ -298,7 +298,7 @@ class ConsumerReadTest {
     }
 
     @Test
-    void aClosedConsumerSaysSo() {
+    void throwsAfterClose() {
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 1)) {
             BalsaConsumer<String, String> consumer = ConsumerFixture.consumer(cluster, Map.of());
             assertThrows(IllegalStateException.class, () -> consumer.poll(SHORT));

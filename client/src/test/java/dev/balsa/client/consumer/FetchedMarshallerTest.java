@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** What it reads is what the generated parser reads; it knows every field there is. */
+/** Checks the hand-written parser against the generated one. */
 class FetchedMarshallerTest {
     private static final long SEED = 20_261_221;
     private static final int ROUNDS = 1_000;
@@ -32,17 +32,17 @@ class FetchedMarshallerTest {
             FetchedMarshaller.fetch().getResponseMarshaller();
 
     @Test
-    void readsWhatTheGeneratedParserReads() {
+    void matchesGeneratedParser() {
         Random random = new Random(SEED);
         for (int round = 0; round < ROUNDS; round++) {
             FetchResponse response = response(random);
             assertEquals(response, read(response.toByteArray()), "round " + round + " of seed " + SEED);
-            List<FetchedBatches> answer = marshaller.parse(stream(response));
-            assertEquals(response, whole(marshaller.parse(marshaller.stream(answer))));
+            List<FetchedBatches> parsed = marshaller.parse(stream(response));
+            assertEquals(response, toResponse(marshaller.parse(marshaller.stream(parsed))));
         }
     }
 
-    /** A field of a later version would be lost without a word. */
+    /** Fails when a field is added, which the marshaller would drop silently. */
     @Test
     void everyFieldIsKnown() {
         assertEquals(1, FetchResponse.getDescriptor().getFields().size());
@@ -51,9 +51,9 @@ class FetchedMarshallerTest {
     }
 
     @Test
-    void fieldsOfALaterVersionArePassedOver() {
+    void skipsUnknownFields() {
         FetchResponse response = response(new Random(SEED));
-        // Number 15: a varint, and four bytes.
+        // Field 15, once as a varint and once as four length-delimited bytes.
         byte[] later = {15 << 3, 7, 15 << 3 | 2, 4, 1, 2, 3, 4};
         byte[] bytes = response.toByteArray();
         byte[] longer = Arrays.copyOf(bytes, bytes.length + later.length);
@@ -62,9 +62,9 @@ class FetchedMarshallerTest {
     }
 
     @Test
-    void damageIsRefusedOrReadAsTheGeneratedParserReadsIt() throws Exception {
+    void matchesGeneratedParserOnTruncatedInput() throws Exception {
         Random random = new Random(SEED);
-        int refused = 0;
+        int rejected = 0;
         for (int round = 0; round < ROUNDS; round++) {
             byte[] bytes = response(random).toByteArray();
             byte[] cut = Arrays.copyOf(bytes, random.nextInt(bytes.length + 1));
@@ -72,7 +72,7 @@ class FetchedMarshallerTest {
             try {
                 expected = FetchResponse.parseFrom(cut);
             } catch (com.google.protobuf.InvalidProtocolBufferException e) {
-                refused++;
+                rejected++;
             }
             if (expected == null) {
                 assertThrows(StatusRuntimeException.class, () -> read(cut), "round " + round + " of seed " + SEED);
@@ -80,24 +80,24 @@ class FetchedMarshallerTest {
                 assertEquals(expected, read(cut), "round " + round + " of seed " + SEED);
             }
         }
-        assertTrue(refused > ROUNDS / 10, refused + " refused");
+        assertTrue(rejected > ROUNDS / 10, rejected + " rejected");
     }
 
     @Test
-    void batchesStayUntilTheirMemoryIsGivenBack() {
+    void batchesStayValidUntilReleased() {
         Random random = new Random(SEED);
         FetchResponse first = large(random);
         List<FetchedBatches> kept = marshaller.parse(stream(first));
         FetchResponse second = large(random);
         List<FetchedBatches> done = marshaller.parse(stream(second));
-        assertEquals(first, whole(kept));
-        assertEquals(second, whole(done));
+        assertEquals(first, toResponse(kept));
+        assertEquals(second, toResponse(done));
 
-        done.forEach(each -> each.giveBack().run());
+        done.forEach(each -> each.release().run());
         FetchResponse third = large(random);
-        assertEquals(third, whole(marshaller.parse(stream(third))));
-        assertEquals(first, whole(kept));
-        assertNotEquals(second, whole(done), "its memory was to be used again");
+        assertEquals(third, toResponse(marshaller.parse(stream(third))));
+        assertEquals(first, toResponse(kept));
+        assertNotEquals(second, toResponse(done), "the released buffer should have been reused");
     }
 
     private static FetchResponse large(Random random) {
@@ -110,17 +110,17 @@ class FetchedMarshallerTest {
     }
 
     private FetchResponse read(byte[] bytes) {
-        return whole(marshaller.parse(new ByteArrayInputStream(bytes)));
+        return toResponse(marshaller.parse(new ByteArrayInputStream(bytes)));
     }
 
-    /** Knows its length, as those of gRPC do unless they unpack. */
+    /** Returns a KnownLength stream, as gRPC does for uncompressed messages. */
     private static InputStream stream(FetchResponse response) {
         return FetchServiceGrpc.getFetchMethod().getResponseMarshaller().stream(response);
     }
 
-    private static FetchResponse whole(List<FetchedBatches> answer) {
+    private static FetchResponse toResponse(List<FetchedBatches> parsed) {
         FetchResponse.Builder response = FetchResponse.newBuilder();
-        answer.forEach(each -> response.addPartitions(each.partition()));
+        parsed.forEach(each -> response.addPartitions(each.partition()));
         return response.build();
     }
 
@@ -151,7 +151,7 @@ class FetchedMarshallerTest {
                     RecordList.newBuilder().addRecords(Record.newBuilder().setValue(bytes(random, 50))));
         }
         for (int i = random.nextInt(4); i > 0; i--) {
-            // Beyond the parser's buffer of 4 KiB as well.
+            // Include sizes above the parser's 4 KiB buffer.
             data.addEncodedBatches(bytes(random, 20_000));
         }
         return data.build();

@@ -29,11 +29,11 @@ import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
-/** Members: what they are assigned, what they give up, how they are lost. */
+/** Tests group membership: assignment, revocation and loss of partitions. */
 class GroupTest {
-    private final List<String> heard = new ArrayList<>();
+    private final List<String> events = new ArrayList<>();
 
-    /** A session that does not end by itself within a test. */
+    /** A session timeout that does not expire during a test. */
     private static final Map<String, Object> TEN_SECONDS = Map.of(
             ConsumerOptions.GROUP_ID,
             "readers",
@@ -49,17 +49,17 @@ class GroupTest {
     private final ConsumerRebalanceListener listener = new ConsumerRebalanceListener() {
         @Override
         public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
-            heard.add("revoked " + new TreeSet<>(partitions));
+            events.add("revoked " + new TreeSet<>(partitions));
         }
 
         @Override
         public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
-            heard.add("assigned " + new TreeSet<>(partitions));
+            events.add("assigned " + new TreeSet<>(partitions));
         }
 
         @Override
         public void onPartitionsLost(Collection<TopicPartition> partitions) {
-            heard.add("lost " + new TreeSet<>(partitions));
+            events.add("lost " + new TreeSet<>(partitions));
         }
     };
 
@@ -81,7 +81,7 @@ class GroupTest {
     }
 
     @Test
-    void aMemberReadsWhatItIsAssignedAndLeavesWhenItIsClosed() {
+    void consumesAssignmentAndLeavesOnClose() {
         try (FakeCluster cluster = ConsumerFixture.cluster(3, 2)) {
             ConsumerFixture.write(cluster, P0, 0, 2);
             ConsumerFixture.write(cluster, P1, 0, 2);
@@ -96,14 +96,14 @@ class GroupTest {
                 assertThrows(IllegalStateException.class, () -> consumer.assign(List.of(P0)));
                 assertThrows(IllegalStateException.class, () -> consumer.subscribe(Pattern.compile("l.*")));
             }
-            assertEquals(List.of("assigned [logs-0, logs-1]", "revoked [logs-0, logs-1]"), heard);
+            assertEquals(List.of("assigned [logs-0, logs-1]", "revoked [logs-0, logs-1]"), events);
             assertEquals(0, cluster.group().memberCount());
             assertEquals(Map.of(P0, 6L, P1, 6L), cluster.group().committed());
         }
     }
 
     @Test
-    void theNextMemberGoesOnWhereTheLastOneStopped() {
+    void nextMemberResumesFromCommittedOffset() {
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 1)) {
             ConsumerFixture.write(cluster, P0, 0, 4);
             for (int i = 0; i < 2; i++) {
@@ -118,7 +118,7 @@ class GroupTest {
     }
 
     @Test
-    void onlyWhatMovesIsGivenUp() {
+    void revokesOnlyReassignedPartitions() {
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 2);
                 BalsaConsumer<String, String> first = member(cluster);
                 BalsaConsumer<String, String> second = member(cluster)) {
@@ -128,22 +128,21 @@ class GroupTest {
             ConsumerFixture.read(first, 6);
             second.subscribe(List.of(TOPIC));
             second.poll(SHORT);
-            assertTrue(second.assignment().isEmpty(), "nobody has given anything up yet");
+            assertTrue(second.assignment().isEmpty(), "no partition has been revoked yet");
             pollUntil(first, () -> first.assignment().equals(Set.of(P0)));
-            assertEquals(List.of("assigned [logs-0, logs-1]", "revoked [logs-1]"), heard);
-            assertEquals(3, first.position(P0), "what stays keeps its position without a question");
+            assertEquals(List.of("assigned [logs-0, logs-1]", "revoked [logs-1]"), events);
+            assertEquals(3, first.position(P0), "a retained partition keeps its position");
             pollUntil(second, () -> second.assignment().equals(Set.of(P1)));
             ConsumerFixture.write(cluster, P1, 3, 1);
             assertEquals(ConsumerFixture.numbers(3, 3), ConsumerFixture.values(ConsumerFixture.read(second, 3)));
             second.close(LONG);
             pollUntil(first, () -> first.assignment().equals(Set.of(P0, P1)));
-            assertEquals(3, heard.size());
+            assertEquals(3, events.size());
         }
     }
 
-    /** While the commit of what is given up waits for its answer, the others are read on. */
     @Test
-    void whatStaysIsReadWhileWhatMovesIsCommitted() {
+    void keepsConsumingDuringRevocationCommit() {
         try (FakeCluster cluster = ConsumerFixture.cluster(2, 2);
                 BalsaConsumer<String, String> first =
                         member(cluster, ConsumerOptions.AUTO_COMMIT_INTERVAL_MS, 600_000);
@@ -157,38 +156,38 @@ class GroupTest {
             cluster.group().failCommits(slow);
             second.subscribe(List.of(TOPIC));
             second.poll(SHORT);
-            // Only what is given up is committed here: it has heard of it.
+            // A commit attempt shows that the revocation has started.
             pollUntil(first, () -> cluster.group().failuresLeft() < slow.length);
             ConsumerFixture.write(cluster, P0, 3, 1);
             ConsumerFixture.write(cluster, P1, 3, 1);
             List<ConsumerRecord<String, String>> records = ConsumerFixture.read(first, 3);
             assertEquals(0, records.get(0).partition());
             assertEquals(Set.of(P0, P1), first.assignment());
-            assertEquals(List.of("assigned [logs-0, logs-1]"), heard);
-            cluster.group().takeCommits();
-            pollUntil(first, () -> heard.size() == 2);
+            assertEquals(List.of("assigned [logs-0, logs-1]"), events);
+            cluster.group().clearCommitFailures();
+            pollUntil(first, () -> events.size() == 2);
             assertEquals(3, cluster.group().committed().get(P1));
         }
     }
 
     @Test
-    void aMemberThatWasRemovedLosesEverythingAndComesBack() {
+    void removedMemberLosesPartitionsAndRejoins() {
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 1);
                 BalsaConsumer<String, String> consumer = member(cluster, ConsumerOptions.ENABLE_AUTO_COMMIT, false)) {
             ConsumerFixture.write(cluster, P0, 0, 1);
             consumer.subscribe(List.of(TOPIC), listener);
             ConsumerFixture.read(consumer, 3);
             cluster.group().expireAll();
-            CommitFailedException refused = assertThrows(CommitFailedException.class, consumer::commitSync);
-            assertEquals("UNKNOWN_MEMBER", refused.reason());
-            // Nothing was committed: everything comes again.
+            CommitFailedException rejected = assertThrows(CommitFailedException.class, consumer::commitSync);
+            assertEquals("UNKNOWN_MEMBER", rejected.reason());
+            // Nothing was committed, so all records are redelivered.
             assertEquals(ConsumerFixture.numbers(0, 3), ConsumerFixture.values(ConsumerFixture.read(consumer, 3)));
-            assertEquals(List.of("assigned [logs-0]", "lost [logs-0]", "assigned [logs-0]"), heard);
+            assertEquals(List.of("assigned [logs-0]", "lost [logs-0]", "assigned [logs-0]"), events);
         }
     }
 
     @Test
-    void whoDoesNotPollLeavesAndComesBackWithTheNextPoll() {
+    void leavesOnPollTimeoutAndRejoinsOnNextPoll() {
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 1);
                 BalsaConsumer<String, String> consumer = member(cluster, ConsumerOptions.MAX_POLL_INTERVAL_MS, 300)) {
             ConsumerFixture.write(cluster, P0, 0, 1);
@@ -198,16 +197,16 @@ class GroupTest {
             assertEquals(
                     List.of("max.poll.interval.ms was exceeded"),
                     cluster.group().leaveCauses());
-            CommitFailedException refused = assertThrows(CommitFailedException.class, consumer::commitSync);
-            assertTrue(String.valueOf(refused.getMessage()).contains("max.poll.interval.ms"), refused.getMessage());
-            pollUntil(consumer, () -> heard.size() == 3);
-            assertEquals("lost [logs-0]", heard.get(1));
+            CommitFailedException rejected = assertThrows(CommitFailedException.class, consumer::commitSync);
+            assertTrue(String.valueOf(rejected.getMessage()).contains("max.poll.interval.ms"), rejected.getMessage());
+            pollUntil(consumer, () -> events.size() == 3);
+            assertEquals("lost [logs-0]", events.get(1));
         }
     }
 
-    /** As when the coordinator was away for longer than a session: the next one gives everybody a whole new one. */
+    /** Simulates a coordinator outage longer than the session timeout, after which all sessions are renewed. */
     @Test
-    void whoHearsNothingForASessionStopsReadingAndGoesOnWhereItWasOnceItHears() {
+    void pausesWhileSessionIsStale() {
         AtomicLong aheadMs = new AtomicLong();
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 1);
                 BalsaConsumer<String, String> consumer =
@@ -219,16 +218,16 @@ class GroupTest {
             cluster.group().silent(true);
             aheadMs.set(30_000);
             ConsumerFixture.write(cluster, P0, 3, 1);
-            assertTrue(consumer.poll(SHORT).isEmpty(), "somebody else may read these");
+            assertTrue(consumer.poll(SHORT).isEmpty(), "another member may own the partition");
             cluster.group().silent(false);
             assertEquals(ConsumerFixture.numbers(3, 3), ConsumerFixture.values(ConsumerFixture.read(consumer, 3)));
-            assertEquals(List.of("assigned [logs-0]"), heard, "nobody has removed it");
+            assertEquals(List.of("assigned [logs-0]"), events, "the member was not removed");
             assertEquals(epoch, consumer.groupMetadata().memberEpoch());
         }
     }
 
     @Test
-    void whoWasRemovedWhileItHeardNothingIsToldSoAndJoinsAgain() {
+    void rejoinsIfRemovedDuringOutage() {
         AtomicLong aheadMs = new AtomicLong();
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 1);
                 BalsaConsumer<String, String> consumer =
@@ -242,7 +241,7 @@ class GroupTest {
             assertTrue(consumer.poll(SHORT).isEmpty());
             cluster.group().silent(false);
             assertEquals(ConsumerFixture.numbers(0, 3), ConsumerFixture.values(ConsumerFixture.read(consumer, 3)));
-            assertEquals(List.of("assigned [logs-0]", "lost [logs-0]", "assigned [logs-0]"), heard);
+            assertEquals(List.of("assigned [logs-0]", "lost [logs-0]", "assigned [logs-0]"), events);
         }
     }
 
@@ -260,9 +259,9 @@ class GroupTest {
         };
     }
 
-    /** As after a freeze of the process: the thread that notices the loss has not run yet, and the application's has. */
+    /** Simulates a process pause after which the application thread runs before the heartbeat thread. */
     @Test
-    void nothingIsReturnedOnceASessionHasPassedUnheardEvenIfNobodyHasNoticed() {
+    void pollDetectsStaleSessionBeforeHeartbeatThread() {
         AtomicLong aheadMs = new AtomicLong();
         ClientClock clock = new ClientClock() {
             @Override
@@ -282,14 +281,14 @@ class GroupTest {
             consumer.subscribe(List.of(TOPIC));
             assertEquals(3, ConsumerFixture.read(consumer, 3).size());
             aheadMs.set(11_000);
-            assertTrue(consumer.poll(SHORT).isEmpty(), "somebody else may have read these");
+            assertTrue(consumer.poll(SHORT).isEmpty(), "another member may have consumed these");
             aheadMs.set(0);
             assertEquals(ConsumerFixture.numbers(3, 3), ConsumerFixture.values(ConsumerFixture.read(consumer, 3)));
         }
     }
 
     @Test
-    void anotherCoordinatorChangesNothing() {
+    void coordinatorFailoverKeepsAssignment() {
         try (FakeCluster cluster = ConsumerFixture.cluster(3, 1);
                 BalsaConsumer<String, String> consumer = member(cluster)) {
             consumer.subscribe(List.of(TOPIC), listener);
@@ -299,13 +298,13 @@ class GroupTest {
             cluster.group().moveCoordinator(3);
             cluster.kill(2, 3);
             consumer.commitSync(Map.of(P0, new OffsetAndMetadata(8)));
-            // Without an answer; the next one is found before any timeout.
+            // The coordinator is frozen; its successor must be found before any timeout.
             cluster.freeze(3);
             cluster.group().moveCoordinator(1);
             consumer.commitSync(Map.of(P0, new OffsetAndMetadata(9)));
             consumer.poll(SHORT);
             assertEquals(Map.of(P0, 9L), cluster.group().committed());
-            assertEquals(List.of("assigned [logs-0]"), heard);
+            assertEquals(List.of("assigned [logs-0]"), events);
         }
     }
 
@@ -327,15 +326,15 @@ class GroupTest {
                     .pollInSameThread()
                     .untilAsserted(() -> assertThrows(FencedInstanceIdException.class, () -> old.poll(SHORT)));
             assertThrows(FencedInstanceIdException.class, () -> old.commitSync(Map.of(P0, new OffsetAndMetadata(1))));
-            assertEquals("lost [logs-0]", heard.get(1));
+            assertEquals("lost [logs-0]", events.get(1));
             successor.close(LONG);
-            assertEquals(1, cluster.group().memberCount(), "it left for a while only");
+            assertEquals(1, cluster.group().memberCount(), "a static member stays registered");
         }
     }
 
-    /** It cannot tell whether somebody has taken its place while it heard nothing; the coordinator can. */
+    /** Only the coordinator can detect that another process replaced the member in the meantime. */
     @Test
-    void aStaticMemberThatJoinsAgainSaysWhichEpochItHad() {
+    void rejoiningStaticMemberSendsLastEpoch() {
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 1);
                 BalsaConsumer<String, String> consumer = member(cluster, ConsumerOptions.GROUP_INSTANCE_ID, "one")) {
             consumer.subscribe(List.of(TOPIC), listener);
@@ -343,7 +342,7 @@ class GroupTest {
             assertEquals(0, cluster.group().firstJoin().getLastEpoch());
             long epoch = consumer.groupMetadata().memberEpoch();
             cluster.group().expireAll();
-            pollUntil(consumer, () -> heard.contains("lost [logs-0]"));
+            pollUntil(consumer, () -> events.contains("lost [logs-0]"));
             pollUntil(consumer, () -> !consumer.assignment().isEmpty());
             assertEquals(epoch, cluster.group().firstJoin().getLastEpoch());
             assertEquals("one", cluster.group().firstJoin().getInstanceId());
@@ -351,14 +350,14 @@ class GroupTest {
     }
 
     @Test
-    void whatTheCoordinatorRefusesIsNamed() {
+    void reportsJoinRejectionReason() {
         for (Reason reason : List.of(Reason.REASON_INVALID_SESSION_TIMEOUT, Reason.REASON_UNSUPPORTED_ASSIGNOR)) {
             try (FakeCluster cluster = ConsumerFixture.cluster(1, 1);
                     BalsaConsumer<String, String> consumer = member(cluster)) {
-                cluster.group().refuseJoin(reason);
+                cluster.group().rejectJoins(reason);
                 consumer.subscribe(List.of(TOPIC));
-                BalsaException refused = assertThrows(BalsaException.class, () -> consumer.poll(LONG));
-                assertEquals(reason.name(), "REASON_" + refused.reason());
+                BalsaException rejected = assertThrows(BalsaException.class, () -> consumer.poll(LONG));
+                assertEquals(reason.name(), "REASON_" + rejected.reason());
                 assertThrows(BalsaException.class, () -> consumer.poll(SHORT));
             }
         }
@@ -374,7 +373,7 @@ class GroupTest {
             pollUntil(consumer, () -> consumer.assignment().equals(Set.of(P0)));
             consumer.subscribe(List.of("other"), listener);
             pollUntil(consumer, () -> consumer.assignment().equals(Set.of(other)));
-            assertEquals(List.of("revoked [logs-0]", "assigned [other-0]"), heard);
+            assertEquals(List.of("revoked [logs-0]", "assigned [other-0]"), events);
             consumer.unsubscribe();
             assertTrue(consumer.assignment().isEmpty());
             assertThrows(IllegalStateException.class, () -> consumer.poll(SHORT));
@@ -424,14 +423,14 @@ class GroupTest {
                 @Override
                 public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
                     consumer.seek(P0, 4);
-                    heard.add(String.valueOf(assertThrows(IllegalStateException.class, () -> consumer.poll(SHORT))
+                    events.add(String.valueOf(assertThrows(IllegalStateException.class, () -> consumer.poll(SHORT))
                             .getMessage()));
                 }
             });
             assertEquals(ConsumerFixture.numbers(4, 2), ConsumerFixture.values(ConsumerFixture.read(consumer, 2)));
             consumer.unsubscribe();
             assertEquals(Map.of(P0, 6L), cluster.group().committed());
-            assertEquals(List.of("a rebalance listener may not poll"), heard);
+            assertEquals(List.of("a rebalance listener may not poll"), events);
         }
     }
 }

@@ -24,15 +24,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.slf4j.LoggerFactory;
 
-/** Names, defaults and limits of every option, held against those of Kafka's own client. */
+/** Compares every option's name, default and limits with Kafka's client. */
 class KafkaOptionsTest {
     /**
-     * One option.
+     * The test case for one option.
      *
-     * @param otherDefault ours where it differs from Kafka's on purpose, else empty
-     * @param good values both take
-     * @param bad values both refuse
-     * @param stricter values that Kafka takes, or refuses later than where it reads its configuration, and we refuse
+     * @param otherDefault Balsa's default if it intentionally differs, otherwise empty
+     * @param good values that both accept
+     * @param bad values that both reject
+     * @param stricter values that Kafka's config parser accepts but Balsa rejects
      */
     private record Row(String name, String otherDefault, List<?> good, List<?> bad, List<?> stricter) {
         @Override
@@ -72,7 +72,7 @@ class KafkaOptionsTest {
                         List.of(""),
                         List.of("a b", ".", "..", "x".repeat(250), "a/b")),
                 new Row("group.protocol", "consumer", List.of("classic", "CLASSIC"), List.of("other", ""), List.of()),
-                // Kafka takes it with its newer protocol only.
+                // Kafka accepts it only with the new group protocol.
                 new Row("group.remote.assignor", "", List.of(), List.of("uniform"), List.of()),
                 new Row(
                         "partition.assignment.strategy",
@@ -144,43 +144,43 @@ class KafkaOptionsTest {
         return member;
     }
 
-    /** The whole of Kafka's checks of a configuration, without its connections. */
-    private static final class Theirs extends ConsumerConfig {
-        Theirs(Map<String, Object> given) {
+    /** Runs Kafka's config validation without connecting. */
+    private static final class KafkaConfig extends ConsumerConfig {
+        KafkaConfig(Map<String, Object> given) {
             super(new HashMap<>(given));
         }
     }
 
     @ParameterizedTest
     @MethodSource("rows")
-    void limitsAreKafkas(Row row) {
+    void limitsMatchKafka(Row row) {
         for (Object good : row.good()) {
-            assertDoesNotThrow(() -> new Theirs(given(row.name(), good)), "Kafka refuses " + good);
-            assertDoesNotThrow(() -> ours(given(row.name(), good)), "we refuse " + good);
+            assertDoesNotThrow(() -> new KafkaConfig(given(row.name(), good)), "Kafka rejects " + good);
+            assertDoesNotThrow(() -> ours(given(row.name(), good)), "Balsa rejects " + good);
         }
         for (Object bad : row.bad()) {
             assertThrows(
                     org.apache.kafka.common.config.ConfigException.class,
-                    () -> new Theirs(given(row.name(), bad)),
-                    "Kafka takes " + bad);
+                    () -> new KafkaConfig(given(row.name(), bad)),
+                    "Kafka accepts " + bad);
             if (!row.name().equals("group.remote.assignor")) {
-                refused(row.name(), bad);
+                assertRejected(row.name(), bad);
             }
         }
         for (Object stricter : row.stricter()) {
-            refused(row.name(), stricter);
+            assertRejected(row.name(), stricter);
         }
     }
 
-    private static void refused(String name, Object value) {
-        ConfigException refused =
-                assertThrows(ConfigException.class, () -> ours(given(name, value)), "we take " + value);
-        assertTrue(String.valueOf(refused.getMessage()).contains(name), refused.getMessage());
+    private static void assertRejected(String name, Object value) {
+        ConfigException rejected =
+                assertThrows(ConfigException.class, () -> ours(given(name, value)), "Balsa accepts " + value);
+        assertTrue(String.valueOf(rejected.getMessage()).contains(name), rejected.getMessage());
     }
 
     @ParameterizedTest
     @MethodSource("rows")
-    void defaultsAreKafkasOrDifferOnPurpose(Row row) {
+    void defaultsMatchKafkaUnlessListed(Row row) {
         Option ours = ConsumerOptions.TABLE.options().stream()
                 .filter(option -> option.name().equals(row.name()))
                 .findAny()
@@ -204,9 +204,9 @@ class KafkaOptionsTest {
         assertEquals(options, rows);
     }
 
-    /** No name of Kafka's is met with "unknown"; either it works here, or it is said what holds instead. */
+    /** Every Kafka option is either supported or has a specific explanation. */
     @Test
-    void everyNameOfKafkasIsKnown() {
+    void recognizesEveryKafkaOption() {
         for (String name : ConsumerConfig.configNames()) {
             OptionValues values;
             try {
@@ -222,7 +222,7 @@ class KafkaOptionsTest {
     }
 
     @Test
-    void aFileForKafkasConsumerWorksAsItIs() {
+    void acceptsKafkaConfigFile() {
         Properties file = new Properties();
         Map.of(
                         "bootstrap.servers", "localhost:9092",
@@ -246,7 +246,7 @@ class KafkaOptionsTest {
     }
 
     @Test
-    void whatWouldChangeRecordsOrTheirSecrecyIsRefused() {
+    void rejectsUnsupportedDataAndSecurityOptions() {
         for (Map.Entry<String, String> option : Map.of(
                         "security.protocol", "SSL",
                         "interceptor.classes", "org.example.Masking",
@@ -254,7 +254,7 @@ class KafkaOptionsTest {
                         "key.deserializer.encoding", "UTF-16",
                         "exclude.internal.topics", "false")
                 .entrySet()) {
-            refused(option.getKey(), option.getValue());
+            assertRejected(option.getKey(), option.getValue());
         }
     }
 
@@ -262,12 +262,12 @@ class KafkaOptionsTest {
     void automaticCommitsNeedAGroup() {
         assertEquals(false, ours(given("check.crcs", true)).autoCommit());
         assertEquals(true, ours(given("group.id", "readers")).autoCommit());
-        refused("enable.auto.commit", true);
+        assertRejected("enable.auto.commit", true);
     }
 
     @Test
     void strategiesNameAssignorsOfTheCoordinator() {
-        assertEquals("", member().assignor(), "without an opinion the group decides");
+        assertEquals("", member().assignor(), "without a preference the group decides");
         assertEquals(
                 "roundrobin",
                 member("partition.assignment.strategy", "roundrobin, sticky").assignor());

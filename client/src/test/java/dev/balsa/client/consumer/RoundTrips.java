@@ -11,7 +11,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/** A batch with records of every shape, and what a consumer must make of it. */
+/** A batch that covers headers, null keys and tombstones, with the expected consumer records. */
 final class RoundTrips {
     static final int COUNT = 3;
 

@@ -41,7 +41,7 @@ final class FakeBroker {
 
     synchronized void start() {
         frozen = false;
-        // Never shut down: its threads end when they have nothing to do, and late closing events still need one.
+        // Never shut down: idle threads exit on their own, and late close events still need one.
         ExecutorService executor = Executors.newCachedThreadPool(task -> {
             Thread thread = new Thread(task, "fake-broker-" + id);
             thread.setDaemon(true);
@@ -98,7 +98,7 @@ final class FakeBroker {
         return frozen;
     }
 
-    <T> void answer(StreamObserver<T> observer, T value) {
+    <T> void respond(StreamObserver<T> observer, T value) {
         if (!frozen) {
             observer.onNext(value);
             observer.onCompleted();
@@ -108,19 +108,19 @@ final class FakeBroker {
     private final class Metadata extends MetadataServiceGrpc.MetadataServiceImplBase {
         @Override
         public void getMetadata(GetMetadataRequest request, StreamObserver<GetMetadataResponse> observer) {
-            answer(observer, cluster.metadata(request));
+            respond(observer, cluster.metadata(request));
         }
     }
 
     private final class Produce extends ProduceServiceGrpc.ProduceServiceImplBase {
         @Override
         public void initProducer(InitProducerRequest request, StreamObserver<InitProducerResponse> observer) {
-            answer(observer, cluster.initProducer());
+            respond(observer, cluster.initProducer());
         }
 
         @Override
-        public StreamObserver<ProduceStreamRequest> produceStream(StreamObserver<ProduceStreamResponse> answers) {
-            return new FakeProduceStream(FakeBroker.this, cluster, answers);
+        public StreamObserver<ProduceStreamRequest> produceStream(StreamObserver<ProduceStreamResponse> responses) {
+            return new FakeProduceStream(FakeBroker.this, cluster, responses);
         }
     }
 }

@@ -21,7 +21,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** Brokers in this process, reached without a network. Every method may be called by any thread. */
+/** An in-process cluster of fake brokers. Thread-safe. */
 public final class FakeCluster implements AutoCloseable {
     private static final AtomicInteger COUNTER = new AtomicInteger();
 
@@ -35,7 +35,7 @@ public final class FakeCluster implements AutoCloseable {
     private int firstEpoch;
     private boolean losesWrites;
     private int metadataCalls;
-    private int fetchesUnderWay;
+    private int fetchesInFlight;
     private int maxBatchBytes = 1 << 20;
 
     private final boolean tcp;
@@ -120,7 +120,7 @@ public final class FakeCluster implements AutoCloseable {
         return partition(partition).leaderId;
     }
 
-    /** Ends the broker at once; its connections break. It leads no more if {@code successor} is a broker id. */
+    /** Stops a broker abruptly. Its leaderships move to {@code successor} unless that is null. */
     public void kill(int brokerId, @Nullable Integer successor) {
         FakeBroker broker;
         synchronized (this) {
@@ -142,7 +142,7 @@ public final class FakeCluster implements AutoCloseable {
         broker(brokerId).start();
     }
 
-    /** The broker takes everything and answers nothing, like a stopped process. */
+    /** Makes a broker accept requests without responding, like a stopped process. */
     public void freeze(int brokerId) {
         broker(brokerId).freeze();
     }
@@ -185,8 +185,8 @@ public final class FakeCluster implements AutoCloseable {
         partition(partition).appendUnchecked(batch);
     }
 
-    /** A batch comes late, when nobody waits for its answer any more; returns why it is refused, null if it is written. */
-    public synchronized @Nullable Reason arrives(TopicPartition partition, ByteBuffer batch) {
+    /** Delivers a delayed batch. Returns the rejection reason, or null if it was written. */
+    public synchronized @Nullable Reason deliverLate(TopicPartition partition, ByteBuffer batch) {
         return partition(partition).append(batch).error();
     }
 
@@ -202,20 +202,19 @@ public final class FakeCluster implements AutoCloseable {
         return metadataCalls;
     }
 
-    /** Fetches that brokers hold right now. */
-    public synchronized int fetchesUnderWay() {
-        return fetchesUnderWay;
+    public synchronized int fetchesInFlight() {
+        return fetchesInFlight;
     }
 
-    synchronized void fetchBegan() {
-        fetchesUnderWay++;
+    synchronized void onFetchStart() {
+        fetchesInFlight++;
     }
 
-    synchronized void fetchEnded() {
-        fetchesUnderWay--;
+    synchronized void onFetchEnd() {
+        fetchesInFlight--;
     }
 
-    /** A stream on which something is written while this is so is dead from then on, and nobody is told. */
+    /** While enabled, any stream that receives a write silently becomes a black hole. */
     public synchronized void loseWrites(boolean lost) {
         losesWrites = lost;
     }
@@ -224,7 +223,7 @@ public final class FakeCluster implements AutoCloseable {
         return losesWrites;
     }
 
-    /** Producers that ask for an id from now on begin in this epoch. */
+    /** Sets the epoch for new producer ids. */
     public synchronized void firstEpoch(int epoch) {
         firstEpoch = epoch;
     }
@@ -241,7 +240,7 @@ public final class FakeCluster implements AutoCloseable {
         configs.remove(topic);
     }
 
-    /** Options of a topic, live. */
+    /** Returns a topic's mutable configuration. */
     synchronized Map<String, String> configs(String topic) {
         return configs.computeIfAbsent(topic, key -> new ConcurrentSkipListMap<>());
     }

@@ -22,7 +22,7 @@ final class FakeClusterStatus extends ClusterServiceGrpc.ClusterServiceImplBase 
 
     @Override
     public void getCluster(GetClusterRequest request, StreamObserver<GetClusterResponse> observer) {
-        broker.answer(
+        broker.respond(
                 observer,
                 GetClusterResponse.newBuilder()
                         .setClusterId("fake")
@@ -35,7 +35,7 @@ final class FakeClusterStatus extends ClusterServiceGrpc.ClusterServiceImplBase 
 
     @Override
     public void listReplicas(ListReplicasRequest request, StreamObserver<ListReplicasResponse> observer) {
-        broker.answer(
+        broker.respond(
                 observer,
                 ListReplicasResponse.newBuilder()
                         .addReplicas(ReplicaStatus.newBuilder()

@@ -18,9 +18,9 @@ import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import org.jspecify.annotations.Nullable;
 
-/** A broker's fetches: long polls that look again every few milliseconds. */
+/** A fake fetch service. Long polls recheck the log every few milliseconds. */
 final class FakeFetch extends FetchServiceGrpc.FetchServiceImplBase {
-    private static final long LOOK_MS = 2;
+    private static final long POLL_INTERVAL_MS = 2;
 
     private final FakeBroker broker;
     private final FakeCluster cluster;
@@ -33,11 +33,11 @@ final class FakeFetch extends FetchServiceGrpc.FetchServiceImplBase {
     @Override
     public void fetch(FetchRequest request, StreamObserver<FetchResponse> observer) {
         long deadlineNanos = System.nanoTime() + request.getMaxWaitMs() * 1_000_000L;
-        cluster.fetchBegan();
+        cluster.onFetchStart();
         try {
             fetch(request, deadlineNanos, observer);
         } finally {
-            cluster.fetchEnded();
+            cluster.onFetchEnd();
         }
     }
 
@@ -49,14 +49,14 @@ final class FakeFetch extends FetchServiceGrpc.FetchServiceImplBase {
                     && System.nanoTime() < deadlineNanos
                     && broker.isRunning()) {
                 try {
-                    cluster.wait(LOOK_MS);
+                    cluster.wait(POLL_INTERVAL_MS);
                 } catch (InterruptedException e) {
                     observer.onError(Status.CANCELLED.asRuntimeException());
                     return;
                 }
                 response = read(request);
             }
-            broker.answer(observer, response);
+            broker.respond(observer, response);
         }
     }
 
@@ -73,16 +73,16 @@ final class FakeFetch extends FetchServiceGrpc.FetchServiceImplBase {
 
     private FetchResponse read(FetchRequest request) {
         FetchResponse.Builder response = FetchResponse.newBuilder();
-        int leftBytes = request.getMaxBytes();
+        int remainingBytes = request.getMaxBytes();
         for (FetchPartition wanted : request.getPartitionsList()) {
-            FetchedPartition fetched = read(wanted, leftBytes);
-            leftBytes -= fetched.getSerializedSize();
+            FetchedPartition fetched = read(wanted, remainingBytes);
+            remainingBytes -= fetched.getSerializedSize();
             response.addPartitions(fetched);
         }
         return response.build();
     }
 
-    private FetchedPartition read(FetchPartition wanted, int leftBytes) {
+    private FetchedPartition read(FetchPartition wanted, int remainingBytes) {
         FetchedPartition.Builder fetched = FetchedPartition.newBuilder().setTarget(wanted.getTarget());
         FakePartition partition =
                 cluster.find(wanted.getTarget().getTopic(), wanted.getTarget().getPartition());
@@ -96,8 +96,8 @@ final class FakeFetch extends FetchServiceGrpc.FetchServiceImplBase {
                 .setLeaderEpoch(partition.epoch);
         int bytes = 0;
         for (RecordBatch batch : partition.log()) {
-            boolean fits = bytes == 0 || bytes + batch.sizeBytes() <= Math.min(wanted.getMaxBytes(), leftBytes);
-            if (batch.nextOffset() > wanted.getOffset() && fits && leftBytes > 0) {
+            boolean fits = bytes == 0 || bytes + batch.sizeBytes() <= Math.min(wanted.getMaxBytes(), remainingBytes);
+            if (batch.nextOffset() > wanted.getOffset() && fits && remainingBytes > 0) {
                 data.addEncodedBatches(UnsafeByteOperations.unsafeWrap(batch.bytes()));
                 bytes += batch.sizeBytes();
             }
@@ -144,7 +144,7 @@ final class FakeFetch extends FetchServiceGrpc.FetchServiceImplBase {
                 }
                 response.addOffsets(listed);
             }
-            broker.answer(observer, response.build());
+            broker.respond(observer, response.build());
         }
     }
 

@@ -18,8 +18,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one group of a fake cluster: deals partitions out in turns, hands one over only when its owner has confirmed, and takes
- * commits of owners only. Guarded by the cluster's lock.
+ * The fake cluster's only group. Assigns round-robin, moves a partition only after its revocation is acknowledged, and
+ * accepts commits only from owners. Guarded by the cluster's lock.
  */
 public final class FakeGroup {
     static final class Member {
@@ -50,7 +50,7 @@ public final class FakeGroup {
     boolean silent;
 
     @Nullable
-    Reason refuseJoin;
+    Reason joinError;
 
     final List<Reason> commitFailures = new ArrayList<>();
     private long lastEpoch = 1;
@@ -100,45 +100,45 @@ public final class FakeGroup {
                 .filter(topic -> !pattern.isEmpty() && topic.matches(pattern))
                 .forEach(topics::add);
         member.topics = topics;
-        deal();
+        rebalance();
     }
 
     void confirm(Member member, long epoch) {
         if (epoch == member.epoch && !member.revoking.isEmpty()) {
             member.revoking.clear();
-            deal();
+            rebalance();
         }
     }
 
     void leave(String memberId, String cause, boolean keep) {
         causes.add(cause);
         if (!keep && members.remove(memberId) != null) {
-            deal();
+            rebalance();
         }
     }
 
-    /** Gives every partition to the next member that wants it, in turns; what somebody still has is not given yet. */
-    void deal() {
-        Map<TopicPartition, Member> wanted = new TreeMap<>();
+    /** Computes a round-robin target assignment and assigns the partitions that have no owner. */
+    void rebalance() {
+        Map<TopicPartition, Member> target = new TreeMap<>();
         int turn = 0;
         for (String topic : cluster.topicNames()) {
             List<Member> readers = members.values().stream()
                     .filter(m -> m.topics.contains(topic))
                     .toList();
             for (int i = 0; !readers.isEmpty() && cluster.find(topic, i) != null; i++) {
-                wanted.put(new TopicPartition(topic, i), readers.get(turn++ % readers.size()));
+                target.put(new TopicPartition(topic, i), readers.get(turn++ % readers.size()));
             }
         }
         for (Member member : members.values()) {
-            Set<TopicPartition> gone = new TreeSet<>(member.assigned);
-            gone.removeIf(partition -> member.equals(wanted.get(partition)));
-            if (!gone.isEmpty()) {
-                member.assigned.removeAll(gone);
-                member.revoking.addAll(gone);
+            Set<TopicPartition> revoked = new TreeSet<>(member.assigned);
+            revoked.removeIf(partition -> member.equals(target.get(partition)));
+            if (!revoked.isEmpty()) {
+                member.assigned.removeAll(revoked);
+                member.revoking.addAll(revoked);
                 member.epoch = ++lastEpoch;
             }
         }
-        wanted.forEach((partition, member) -> {
+        target.forEach((partition, member) -> {
             boolean free = members.values().stream()
                     .noneMatch(other -> other.assigned.contains(partition) || other.revoking.contains(partition));
             if (free) {
@@ -149,7 +149,7 @@ public final class FakeGroup {
         cluster.notifyAll();
     }
 
-    GroupHeartbeatResponse answer(Member member) {
+    GroupHeartbeatResponse response(Member member) {
         Map<String, GroupPartitions.Builder> byTopic = new TreeMap<>();
         member.assigned.forEach(partition -> byTopic.computeIfAbsent(
                         partition.topic(),
@@ -183,7 +183,7 @@ public final class FakeGroup {
         return metadata.getOrDefault(partition, "");
     }
 
-    /** What tests do and see. */
+    /** Controls and accessors for tests. */
     public Map<TopicPartition, Long> committed() {
         synchronized (cluster) {
             return Map.copyOf(committed);
@@ -214,7 +214,7 @@ public final class FakeGroup {
         }
     }
 
-    /** How the first member joined. */
+    /** Returns the first member's join request. */
     public GroupHeartbeatRequest firstJoin() {
         synchronized (cluster) {
             return members.values().iterator().next().joined;
@@ -228,24 +228,23 @@ public final class FakeGroup {
         }
     }
 
-    /** Failures that no commit has met yet. */
+    /** Returns the number of injected failures not yet triggered. */
     public int failuresLeft() {
         synchronized (cluster) {
             return commitFailures.size();
         }
     }
 
-    /** No more failures from now on. */
-    public void takeCommits() {
+    public void clearCommitFailures() {
         synchronized (cluster) {
             commitFailures.clear();
         }
     }
 
-    /** Joining is refused with this reason. */
-    public void refuseJoin(Reason reason) {
+    /** Rejects all joins with this reason. */
+    public void rejectJoins(Reason reason) {
         synchronized (cluster) {
-            refuseJoin = reason;
+            joinError = reason;
         }
     }
 
@@ -257,7 +256,7 @@ public final class FakeGroup {
         }
     }
 
-    /** Heartbeats get no answer from now on, or get some again. */
+    /** Enables or disables the dropping of heartbeat responses. */
     public void silent(boolean now) {
         synchronized (cluster) {
             silent = now;

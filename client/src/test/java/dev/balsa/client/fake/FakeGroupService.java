@@ -15,9 +15,9 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import org.jspecify.annotations.Nullable;
 
-/** A broker's group service: heartbeats are held by looking again every few milliseconds. */
+/** A fake group service. Long-polled heartbeats recheck the state every few milliseconds. */
 final class FakeGroupService extends GroupServiceGrpc.GroupServiceImplBase {
-    private static final long LOOK_MS = 2;
+    private static final long POLL_INTERVAL_MS = 2;
 
     private final FakeBroker broker;
     private final FakeCluster cluster;
@@ -27,7 +27,7 @@ final class FakeGroupService extends GroupServiceGrpc.GroupServiceImplBase {
         this.cluster = cluster;
     }
 
-    static StatusRuntimeException refusal(Reason reason, @Nullable String leader) {
+    static StatusRuntimeException rejection(Reason reason, @Nullable String leader) {
         Metadata trailers = new Metadata();
         trailers.put(
                 Metadata.Key.of("balsa-reason", Metadata.ASCII_STRING_MARSHALLER),
@@ -39,11 +39,11 @@ final class FakeGroupService extends GroupServiceGrpc.GroupServiceImplBase {
     }
 
     /** Null if this broker coordinates the group. */
-    static @Nullable StatusRuntimeException elsewhere(FakeBroker broker, FakeCluster cluster) {
+    static @Nullable StatusRuntimeException notCoordinator(FakeBroker broker, FakeCluster cluster) {
         FakeGroup group = cluster.group();
         return broker.id() == group.coordinatorId
                 ? null
-                : refusal(
+                : rejection(
                         Reason.REASON_NOT_COORDINATOR,
                         group.coordinatorId + "@" + cluster.endpoint(group.coordinatorId) + ";epoch="
                                 + group.coordinatorEpoch);
@@ -53,7 +53,7 @@ final class FakeGroupService extends GroupServiceGrpc.GroupServiceImplBase {
     public void findCoordinator(FindCoordinatorRequest request, StreamObserver<FindCoordinatorResponse> observer) {
         synchronized (cluster) {
             FakeGroup group = cluster.group();
-            broker.answer(
+            broker.respond(
                     observer,
                     FindCoordinatorResponse.newBuilder()
                             .setCoordinator(LeaderHint.newBuilder()
@@ -73,11 +73,11 @@ final class FakeGroupService extends GroupServiceGrpc.GroupServiceImplBase {
                 while (response.getMemberEpoch() == request.getMemberEpoch()
                         && System.nanoTime() < deadlineNanos
                         && broker.isRunning()) {
-                    cluster.wait(LOOK_MS);
+                    cluster.wait(POLL_INTERVAL_MS);
                     response = state(request);
                 }
                 if (!cluster.group().silent) {
-                    broker.answer(observer, response);
+                    broker.respond(observer, response);
                 }
             } catch (StatusRuntimeException e) {
                 if (!broker.isFrozen()) {
@@ -91,16 +91,16 @@ final class FakeGroupService extends GroupServiceGrpc.GroupServiceImplBase {
 
     private GroupHeartbeatResponse heartbeat(GroupHeartbeatRequest request) {
         FakeGroup group = cluster.group();
-        Reason refused = group.refuseJoin;
-        if (request.getMemberEpoch() == 0 && refused != null) {
-            throw refusal(refused, null);
+        Reason rejected = group.joinError;
+        if (request.getMemberEpoch() == 0 && rejected != null) {
+            throw rejection(rejected, null);
         }
         if (request.getMemberEpoch() == 0) {
-            StatusRuntimeException elsewhere = elsewhere(broker, cluster);
-            if (elsewhere != null) {
-                throw elsewhere;
+            StatusRuntimeException notCoordinator = notCoordinator(broker, cluster);
+            if (notCoordinator != null) {
+                throw notCoordinator;
             }
-            return group.answer(group.join(request));
+            return group.response(group.join(request));
         }
         GroupHeartbeatResponse state = state(request);
         FakeGroup.Member member = group.member(request.getMemberId());
@@ -110,35 +110,35 @@ final class FakeGroupService extends GroupServiceGrpc.GroupServiceImplBase {
         if (member != null && request.hasOwned()) {
             group.confirm(member, request.getMemberEpoch());
         }
-        return member == null ? state : group.answer(member);
+        return member == null ? state : group.response(member);
     }
 
     private GroupHeartbeatResponse state(GroupHeartbeatRequest request) {
-        StatusRuntimeException elsewhere = elsewhere(broker, cluster);
-        if (elsewhere != null) {
-            throw elsewhere;
+        StatusRuntimeException notCoordinator = notCoordinator(broker, cluster);
+        if (notCoordinator != null) {
+            throw notCoordinator;
         }
         FakeGroup.Member member = cluster.group().member(request.getMemberId());
         if (member == null) {
-            throw refusal(
+            throw rejection(
                     cluster.group().isFenced(request.getMemberId())
                             ? Reason.REASON_FENCED_INSTANCE_ID
                             : Reason.REASON_UNKNOWN_MEMBER,
                     null);
         }
-        return cluster.group().answer(member);
+        return cluster.group().response(member);
     }
 
     @Override
     public void leaveGroup(LeaveGroupRequest request, StreamObserver<LeaveGroupResponse> observer) {
         synchronized (cluster) {
-            StatusRuntimeException elsewhere = elsewhere(broker, cluster);
-            if (elsewhere != null) {
-                observer.onError(elsewhere);
+            StatusRuntimeException notCoordinator = notCoordinator(broker, cluster);
+            if (notCoordinator != null) {
+                observer.onError(notCoordinator);
                 return;
             }
             cluster.group().leave(request.getMemberId(), request.getCause(), request.getKeepPartitions());
-            broker.answer(observer, LeaveGroupResponse.getDefaultInstance());
+            broker.respond(observer, LeaveGroupResponse.getDefaultInstance());
         }
     }
 }

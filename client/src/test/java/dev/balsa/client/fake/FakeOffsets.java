@@ -29,9 +29,9 @@ final class FakeOffsets extends OffsetServiceGrpc.OffsetServiceImplBase {
     @Override
     public void commitOffsets(CommitOffsetsRequest request, StreamObserver<CommitOffsetsResponse> observer) {
         synchronized (cluster) {
-            StatusRuntimeException refusal = refusal(request);
-            if (refusal != null) {
-                observer.onError(refusal);
+            StatusRuntimeException rejection = rejection(request);
+            if (rejection != null) {
+                observer.onError(rejection);
                 return;
             }
             FakeGroup group = cluster.group();
@@ -52,31 +52,31 @@ final class FakeOffsets extends OffsetServiceGrpc.OffsetServiceImplBase {
                 }
                 response.addOffsets(committed);
             }
-            broker.answer(observer, response.build());
+            broker.respond(observer, response.build());
         }
     }
 
-    private @Nullable StatusRuntimeException refusal(CommitOffsetsRequest request) {
-        StatusRuntimeException elsewhere = FakeGroupService.elsewhere(broker, cluster);
-        if (elsewhere != null) {
-            return elsewhere;
+    private @Nullable StatusRuntimeException rejection(CommitOffsetsRequest request) {
+        StatusRuntimeException notCoordinator = FakeGroupService.notCoordinator(broker, cluster);
+        if (notCoordinator != null) {
+            return notCoordinator;
         }
         FakeGroup group = cluster.group();
         if (!group.commitFailures.isEmpty()) {
-            return FakeGroupService.refusal(group.commitFailures.remove(0), null);
+            return FakeGroupService.rejection(group.commitFailures.remove(0), null);
         }
         boolean member = group.member(request.getMemberId()) != null;
         return member || (request.getMemberId().isEmpty() && !group.hasMembers())
                 ? null
-                : FakeGroupService.refusal(Reason.REASON_UNKNOWN_MEMBER, null);
+                : FakeGroupService.rejection(Reason.REASON_UNKNOWN_MEMBER, null);
     }
 
     @Override
     public void fetchOffsets(FetchOffsetsRequest request, StreamObserver<FetchOffsetsResponse> observer) {
         synchronized (cluster) {
-            StatusRuntimeException elsewhere = FakeGroupService.elsewhere(broker, cluster);
-            if (elsewhere != null) {
-                observer.onError(elsewhere);
+            StatusRuntimeException notCoordinator = FakeGroupService.notCoordinator(broker, cluster);
+            if (notCoordinator != null) {
+                observer.onError(notCoordinator);
                 return;
             }
             FetchOffsetsResponse.Builder response = FetchOffsetsResponse.newBuilder();
@@ -91,7 +91,7 @@ final class FakeOffsets extends OffsetServiceGrpc.OffsetServiceImplBase {
                 }
                 response.addOffsets(fetched);
             }
-            broker.answer(observer, response.build());
+            broker.respond(observer, response.build());
         }
     }
 }

@@ -20,21 +20,21 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** One partition of the fake cluster: its leader, its log, and what it knows of producers. Guarded by the cluster's lock. */
+/** A fake partition: its leader, log and producer state. Guarded by the cluster's lock. */
 public final class FakePartition {
-    private static final int REMEMBERED_BATCHES = 10;
+    private static final int DEDUPLICATION_WINDOW = 10;
 
-    private record Remembered(int epoch, int baseSequence, int lastSequence, long baseOffset) {}
+    private record BatchMetadata(int epoch, int baseSequence, int lastSequence, long baseOffset) {}
 
     private final List<RecordBatch> log = new ArrayList<>();
-    private final Map<Long, Deque<Remembered>> producers = new HashMap<>();
+    private final Map<Long, Deque<BatchMetadata>> producers = new HashMap<>();
     int leaderId;
     int epoch = 1;
     long nextOffset;
     long logStartOffset;
     int duplicates;
 
-    /** What a write came to: one of the two is set. */
+    /** The result of an append; exactly one component is set. */
     record Result(@Nullable Appended appended, @Nullable Reason error) {}
 
     FakePartition(int leaderId) {
@@ -47,15 +47,15 @@ public final class FakePartition {
             batch = RecordBatch.of(bytes);
             batch.verify();
         } catch (InvalidBatchException e) {
-            return new Result(null, e.isDamage() ? Reason.REASON_CORRUPT_BATCH : Reason.REASON_INVALID_RECORD);
+            return new Result(null, e.isCorruption() ? Reason.REASON_CORRUPT_BATCH : Reason.REASON_INVALID_RECORD);
         }
         if (batch.hasProducerId()) {
-            Deque<Remembered> known = producers.computeIfAbsent(batch.producerId(), id -> new ArrayDeque<>());
-            Remembered last = known.peekLast();
+            Deque<BatchMetadata> known = producers.computeIfAbsent(batch.producerId(), id -> new ArrayDeque<>());
+            BatchMetadata last = known.peekLast();
             if (last != null && batch.producerEpoch() < last.epoch()) {
                 return new Result(null, Reason.REASON_PRODUCER_FENCED);
             }
-            for (Remembered one : known) {
+            for (BatchMetadata one : known) {
                 if (one.epoch() == batch.producerEpoch()
                         && one.baseSequence() == batch.baseSequence()
                         && one.lastSequence() == batch.lastSequence()) {
@@ -63,14 +63,14 @@ public final class FakePartition {
                     return new Result(appended(one.baseOffset(), batch.recordCount(), true), null);
                 }
             }
-            boolean begins = last == null || batch.producerEpoch() > last.epoch();
-            int expected = begins ? 0 : ProducerStamp.sequenceAfter(last.lastSequence(), 1);
+            boolean isNewEpoch = last == null || batch.producerEpoch() > last.epoch();
+            int expected = isNewEpoch ? 0 : ProducerStamp.sequenceAfter(last.lastSequence(), 1);
             if (batch.baseSequence() != expected) {
                 return new Result(null, Reason.REASON_OUT_OF_ORDER_SEQUENCE);
             }
             known.addLast(
-                    new Remembered(batch.producerEpoch(), batch.baseSequence(), batch.lastSequence(), nextOffset));
-            if (known.size() > REMEMBERED_BATCHES) {
+                    new BatchMetadata(batch.producerEpoch(), batch.baseSequence(), batch.lastSequence(), nextOffset));
+            if (known.size() > DEDUPLICATION_WINDOW) {
                 known.removeFirst();
             }
         }

@@ -6,7 +6,7 @@ import dev.balsa.proto.v1.DeleteRecordsResponse;
 import dev.balsa.proto.v1.PartitionServiceGrpc;
 import io.grpc.stub.StreamObserver;
 
-/** A broker's partition service: only what gives up records, anywhere at once. */
+/** A fake partition service that supports only DeleteRecords, on any broker. */
 final class FakePartitions extends PartitionServiceGrpc.PartitionServiceImplBase {
     private final FakeCluster cluster;
 

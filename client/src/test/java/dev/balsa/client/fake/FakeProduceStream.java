@@ -19,22 +19,25 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** A broker's side of a produce stream: refuses a partition after a failed batch until it is resumed, as the contract says. */
+/**
+ * The broker side of a produce stream. As the protocol requires, it rejects a partition after a failure until it is
+ * resumed.
+ */
 final class FakeProduceStream implements StreamObserver<ProduceStreamRequest> {
     private final FakeBroker broker;
     private final FakeCluster cluster;
-    private final StreamObserver<ProduceStreamResponse> answers;
+    private final StreamObserver<ProduceStreamResponse> responses;
     private final Set<TopicPartition> failed = new HashSet<>();
     private boolean broken;
     private boolean dead;
 
-    FakeProduceStream(FakeBroker broker, FakeCluster cluster, StreamObserver<ProduceStreamResponse> answers) {
+    FakeProduceStream(FakeBroker broker, FakeCluster cluster, StreamObserver<ProduceStreamResponse> responses) {
         this.broker = broker;
         this.cluster = cluster;
-        this.answers = answers;
+        this.responses = responses;
     }
 
-    /** Answers every other request in one part, and the rest write by write: the contract allows for both. */
+    /** Alternates between one response per request and one per write; the protocol allows both. */
     @Override
     public void onNext(ProduceStreamRequest request) {
         dead |= cluster.losesWrites();
@@ -49,15 +52,15 @@ final class FakeProduceStream implements StreamObserver<ProduceStreamRequest> {
                         .build());
             }
             if (!isTogether) {
-                answer(request, results);
+                respond(request, results);
             }
         }
-        answer(request, results);
+        respond(request, results);
     }
 
-    private void answer(ProduceStreamRequest request, List<IndexedWriteResult> results) {
+    private void respond(ProduceStreamRequest request, List<IndexedWriteResult> results) {
         if (!broken && !results.isEmpty()) {
-            answers.onNext(ProduceStreamResponse.newBuilder()
+            responses.onNext(ProduceStreamResponse.newBuilder()
                     .setCorrelationId(request.getCorrelationId())
                     .addAllResults(results)
                     .build());
@@ -97,17 +100,17 @@ final class FakeProduceStream implements StreamObserver<ProduceStreamRequest> {
             return error(target, Reason.REASON_INVALID_RECORD, true);
         }
         WriteFault fault = cluster.plan().next(broker.id(), target, batch);
-        if (fault instanceof WriteFault.Refuse refuse) {
-            return error(target, refuse.reason(), true);
+        if (fault instanceof WriteFault.Reject reject) {
+            return error(target, reject.reason(), true);
         } else if (fault instanceof WriteFault.Reset) {
             return reset();
-        } else if (fault instanceof WriteFault.BeSilent) {
+        } else if (fault instanceof WriteFault.DropRequest) {
             return null;
         }
         FakePartition.Result result = partition.append(bytes);
         if (fault instanceof WriteFault.WriteAndReset) {
             return reset();
-        } else if (fault instanceof WriteFault.WriteAndBeSilent) {
+        } else if (fault instanceof WriteFault.DropResponse) {
             return null;
         }
         if (result.error() != null) {
@@ -116,16 +119,16 @@ final class FakeProduceStream implements StreamObserver<ProduceStreamRequest> {
         if (fault instanceof WriteFault.WriteAndFail fail) {
             return error(target, fail.reason(), false);
         }
-        PartitionWriteResult.Builder answer = PartitionWriteResult.newBuilder();
+        PartitionWriteResult.Builder response = PartitionWriteResult.newBuilder();
         if (result.appended() != null) {
-            answer.setAppended(result.appended());
+            response.setAppended(result.appended());
         }
-        return answer.build();
+        return response.build();
     }
 
     private @Nullable PartitionWriteResult reset() {
         broken = true;
-        answers.onError(Status.UNAVAILABLE.withDescription("injected reset").asRuntimeException());
+        responses.onError(Status.UNAVAILABLE.withDescription("injected reset").asRuntimeException());
         return null;
     }
 
@@ -152,7 +155,7 @@ final class FakeProduceStream implements StreamObserver<ProduceStreamRequest> {
     public void onCompleted() {
         if (!broken) {
             broken = true;
-            answers.onCompleted();
+            responses.onCompleted();
         }
     }
 }

@@ -4,36 +4,35 @@ import dev.balsa.client.TopicPartition;
 import dev.balsa.proto.v1.Reason;
 import dev.balsa.wire.record.RecordBatch;
 
-/** What a fake broker does with one write. */
+/** A fault that a fake broker injects into one write. */
 public sealed interface WriteFault {
-    /** Writes and answers. */
+    /** Writes and acknowledges. */
     record None() implements WriteFault {}
 
-    /** Refuses; nothing is written. */
-    record Refuse(Reason reason) implements WriteFault {}
+    /** Rejects without writing. */
+    record Reject(Reason reason) implements WriteFault {}
 
-    /** Writes, and answers with an error whose outcome is unknown. */
+    /** Writes, then returns an error with an unknown outcome. */
     record WriteAndFail(Reason reason) implements WriteFault {}
 
-    /** Writes and breaks the stream before the answer. */
+    /** Writes, then resets the stream before responding. */
     record WriteAndReset() implements WriteFault {}
 
     /** Breaks the stream without writing. */
     record Reset() implements WriteFault {}
 
-    /** Writes and never answers; the stream stays. */
-    record WriteAndBeSilent() implements WriteFault {}
+    /** Writes but never responds; the stream stays open. */
+    record DropResponse() implements WriteFault {}
 
-    /** Never answers and writes nothing; the stream stays. */
-    record BeSilent() implements WriteFault {}
+    /** Neither writes nor responds; the stream stays open. */
+    record DropRequest() implements WriteFault {}
 
-    /** Chooses for each write that reaches the partition's leader. Called under the cluster's lock. */
+    /** Chooses the fault for each write that reaches the leader. Called under the cluster's lock. */
     @FunctionalInterface
     interface Plan {
         WriteFault next(int brokerId, TopicPartition partition, RecordBatch batch);
     }
 
-    /** No fault at all. */
     static WriteFault none() {
         return new None();
     }

@@ -1,4 +1,4 @@
-/** Brokers for tests: they keep logs in memory, check sequences like real ones, and fail as they are told to. */
+/** Fake brokers with in-memory logs, sequence validation and fault injection. */
 @NullMarked
 package dev.balsa.client.fake;
 

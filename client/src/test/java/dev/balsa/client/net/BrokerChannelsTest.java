@@ -13,20 +13,20 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class BrokerChannelsTest {
-    private final List<String> ended = new ArrayList<>();
-    private final BrokerChannels channels = new BrokerChannels(Ending::new);
+    private final List<String> closed = new ArrayList<>();
+    private final BrokerChannels channels = new BrokerChannels(SelfDiscardingChannel::new);
 
-    /** Whose last call fails while it ends, and discards it. */
-    private final class Ending extends ManagedChannel {
+    /** A channel that discards itself during shutdown, as a failing call would. */
+    private final class SelfDiscardingChannel extends ManagedChannel {
         private final String endpoint;
 
-        Ending(String endpoint) {
+        SelfDiscardingChannel(String endpoint) {
             this.endpoint = endpoint;
         }
 
         @Override
         public ManagedChannel shutdownNow() {
-            ended.add(endpoint);
+            closed.add(endpoint);
             channels.discard(endpoint, this);
             return this;
         }
@@ -63,12 +63,12 @@ class BrokerChannelsTest {
     }
 
     @Test
-    void callsThatEndWithTheirChannelsMayDiscardThem() {
+    void allowsDiscardDuringClose() {
         for (String endpoint : List.of("a:1", "b:1", "c:1")) {
             assertEquals(endpoint, channels.get(endpoint).authority());
         }
         channels.close();
-        assertEquals(3, ended.size());
+        assertEquals(3, closed.size());
         assertThrows(IllegalStateException.class, () -> channels.get("a:1"));
     }
 }

@@ -25,7 +25,7 @@ class SocketLoopTest {
     void aWakeUpBeforeTheWaitIsNotLost() throws Exception {
         SocketLoop sockets = new SocketLoop();
         asOwner(sockets, () -> {
-            // Often: netty looks up by itself once a second.
+            // Repeat, because Netty's once-a-second wakeup would mask a single lost one.
             for (int i = 0; i < 100; i++) {
                 sockets.wake(Thread.currentThread());
                 sockets.await(TimeUnit.MILLISECONDS.toNanos(HOUR_MS));
@@ -35,21 +35,21 @@ class SocketLoopTest {
     }
 
     @Test
-    void anOwnerThatNeverRestsHearsItsAnswers() throws Exception {
+    void busyOwnerReceivesResponses() throws Exception {
         try (FakeCluster cluster = FakeCluster.overTcp(1)) {
             SocketLoop sockets = new SocketLoop();
-            GetMetadataResponse answer = asOwner(sockets, () -> askWithoutRest(sockets, open(cluster, sockets)));
-            assertEquals(1, answer.getBrokersCount());
+            GetMetadataResponse response = asOwner(sockets, () -> callWhileBusy(sockets, open(cluster, sockets)));
+            assertEquals(1, response.getBrokersCount());
         }
     }
 
     @Test
-    void channelsEndWithTheOwner() throws Exception {
+    void closesChannelsOnOwnerExit() throws Exception {
         try (FakeCluster cluster = FakeCluster.overTcp(1)) {
             SocketLoop sockets = new SocketLoop();
             ManagedChannel used = asOwner(sockets, () -> {
                 ManagedChannel channel = open(cluster, sockets);
-                askWithoutRest(sockets, channel);
+                callWhileBusy(sockets, channel);
                 return channel;
             });
             assertTrue(used.isTerminated());
@@ -57,7 +57,7 @@ class SocketLoopTest {
     }
 
     @Test
-    void fileDescriptorsGoWithTheOwner() throws Exception {
+    void releasesFileDescriptorsOnOwnerExit() throws Exception {
         var system = (UnixOperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
         int loops = 100;
         long before = system.getOpenFileDescriptorCount();
@@ -72,18 +72,18 @@ class SocketLoopTest {
         return cluster.channels().servedBy(sockets).open(cluster.bootstrap());
     }
 
-    private static GetMetadataResponse askWithoutRest(SocketLoop sockets, ManagedChannel channel) throws Exception {
+    private static GetMetadataResponse callWhileBusy(SocketLoop sockets, ManagedChannel channel) throws Exception {
         Inbox inbox = new Inbox(sockets);
         inbox.wake();
-        Future<GetMetadataResponse> answer =
+        Future<GetMetadataResponse> response =
                 MetadataServiceGrpc.newFutureStub(channel).getMetadata(GetMetadataRequest.getDefaultInstance());
-        while (!answer.isDone()) {
+        while (!response.isDone()) {
             inbox.await(HOUR_MS);
         }
-        return answer.get();
+        return response.get();
     }
 
-    /** Returns when the owner has ended. */
+    /** Runs the work on the loop's owner thread and waits for that thread to exit. */
     private static <T> T asOwner(SocketLoop sockets, Callable<T> work) throws Exception {
         FutureTask<T> task = new FutureTask<>(work);
         Thread owner = sockets.newOwner("owner", task);

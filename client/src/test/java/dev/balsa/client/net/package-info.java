@@ -1,4 +1,4 @@
-/** Tests of what reaches brokers. */
+/** Tests of client networking. */
 @NullMarked
 package dev.balsa.client.net;
 

@@ -13,9 +13,9 @@ import org.junit.jupiter.api.Test;
 class BatchAccumulatorTest {
     private static final int ROUNDS = 20_000;
 
-    /** Two threads append to one partition: whoever's record went into the other's new batch has to find it unfinished too. */
+    /** A thread that appends to another thread's new batch must see that batch as incomplete. */
     @Test
-    void whatWasAppendedIsUnfinishedForEveryThreadThatAppended() throws Exception {
+    void concurrentAppendIsVisibleToFlush() throws Exception {
         CyclicBarrier both = new CyclicBarrier(2);
         AtomicReference<BatchAccumulator> shared = new AtomicReference<>(accumulator());
         AtomicReference<@Nullable Exception> broken = new AtomicReference<>();
@@ -59,7 +59,7 @@ class BatchAccumulatorTest {
                 new BatchSize(1 << 10, 1 << 20),
                 ClientClock.SYSTEM,
                 new MemoryBudget(1 << 20, () -> {}),
-                new ProducerMeter(),
+                new ProducerMetrics(),
                 () -> {});
     }
 }

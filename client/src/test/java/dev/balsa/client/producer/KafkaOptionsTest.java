@@ -26,15 +26,15 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Names, defaults and limits of every option, held against those of Kafka's own client. */
+/** Compares every option's name, default and limits with Kafka's client. */
 class KafkaOptionsTest {
     /**
-     * One option.
+     * The test case for one option.
      *
-     * @param otherDefault ours where it differs from Kafka's on purpose, else empty
-     * @param good values both take
-     * @param bad values both refuse
-     * @param stricter values that Kafka takes and we refuse
+     * @param otherDefault Balsa's default if it intentionally differs, otherwise empty
+     * @param good values that both accept
+     * @param bad values that both reject
+     * @param stricter values that only Balsa rejects
      */
     private record Row(String name, String otherDefault, List<?> good, List<?> bad, List<?> stricter) {
         @Override
@@ -74,7 +74,7 @@ class KafkaOptionsTest {
                 row("retry.backoff.max.ms", List.of(0, LONG_MAX), List.of(-1)),
                 row("reconnect.backoff.ms", List.of(0, LONG_MAX), List.of(-1)),
                 row("reconnect.backoff.max.ms", List.of(0, LONG_MAX), List.of(-1)),
-                // Kafka refuses the last two as well, though not where it reads its configuration.
+                // Kafka also rejects the last two, but only after parsing its configuration.
                 new Row(
                         "delivery.timeout.ms",
                         "",
@@ -115,42 +115,42 @@ class KafkaOptionsTest {
         return ProducerSettings.of(ProducerOptions.TABLE.read(given), LoggerFactory.getLogger(KafkaOptionsTest.class));
     }
 
-    /** The whole of Kafka's checks of a configuration, without its connections. */
-    private static final class Theirs extends ProducerConfig {
-        Theirs(Map<String, Object> given) {
+    /** Runs Kafka's config validation without connecting. */
+    private static final class KafkaConfig extends ProducerConfig {
+        KafkaConfig(Map<String, Object> given) {
             super(new HashMap<>(given));
         }
     }
 
     @ParameterizedTest
     @MethodSource("rows")
-    void limitsAreKafkas(Row row) {
+    void limitsMatchKafka(Row row) {
         for (Object good : row.good()) {
-            assertDoesNotThrow(() -> new Theirs(given(row.name(), good)), "Kafka refuses " + good);
-            assertDoesNotThrow(() -> ours(given(row.name(), good)), "we refuse " + good);
+            assertDoesNotThrow(() -> new KafkaConfig(given(row.name(), good)), "Kafka rejects " + good);
+            assertDoesNotThrow(() -> ours(given(row.name(), good)), "Balsa rejects " + good);
         }
         for (Object bad : row.bad()) {
             assertThrows(
                     org.apache.kafka.common.config.ConfigException.class,
-                    () -> new Theirs(given(row.name(), bad)),
-                    "Kafka takes " + bad);
-            refused(row.name(), bad);
+                    () -> new KafkaConfig(given(row.name(), bad)),
+                    "Kafka accepts " + bad);
+            assertRejected(row.name(), bad);
         }
         for (Object stricter : row.stricter()) {
-            assertDoesNotThrow(() -> new Theirs(given(row.name(), stricter)), "Kafka refuses " + stricter);
-            refused(row.name(), stricter);
+            assertDoesNotThrow(() -> new KafkaConfig(given(row.name(), stricter)), "Kafka rejects " + stricter);
+            assertRejected(row.name(), stricter);
         }
     }
 
-    private static void refused(String name, Object value) {
-        ConfigException refused =
-                assertThrows(ConfigException.class, () -> ours(given(name, value)), "we take " + value);
-        assertTrue(String.valueOf(refused.getMessage()).contains(name), refused.getMessage());
+    private static void assertRejected(String name, Object value) {
+        ConfigException rejected =
+                assertThrows(ConfigException.class, () -> ours(given(name, value)), "Balsa accepts " + value);
+        assertTrue(String.valueOf(rejected.getMessage()).contains(name), rejected.getMessage());
     }
 
     @ParameterizedTest
     @MethodSource("rows")
-    void defaultsAreKafkasOrDifferOnPurpose(Row row) {
+    void defaultsMatchKafkaUnlessListed(Row row) {
         Option ours = ProducerOptions.TABLE.options().stream()
                 .filter(option -> option.name().equals(row.name()))
                 .findAny()
@@ -174,9 +174,9 @@ class KafkaOptionsTest {
         assertEquals(options, rows);
     }
 
-    /** No name of Kafka's is met with "unknown"; either it works here, or it is said what holds instead. */
+    /** Every Kafka option is either supported or has a specific explanation. */
     @Test
-    void everyNameOfKafkasIsKnown() {
+    void recognizesEveryKafkaOption() {
         for (String name : ProducerConfig.configNames()) {
             OptionValues values;
             try {
@@ -189,7 +189,7 @@ class KafkaOptionsTest {
     }
 
     @Test
-    void aFileForKafkasProducerWorksAsItIs() {
+    void acceptsKafkaConfigFile() {
         Properties file = new Properties();
         new LinkedHashMap<>(Map.of(
                         "bootstrap.servers", "localhost:9092",
@@ -215,7 +215,7 @@ class KafkaOptionsTest {
     }
 
     @Test
-    void whatWouldChangeRecordsOrTheirSecrecyIsRefused() {
+    void rejectsUnsupportedDataAndSecurityOptions() {
         for (Map.Entry<String, String> option : Map.of(
                         "security.protocol", "SSL",
                         "interceptor.classes", "org.example.Masking",
@@ -223,29 +223,29 @@ class KafkaOptionsTest {
                         "key.serializer.encoding", "UTF-16",
                         "transaction.two.phase.commit.enable", "true")
                 .entrySet()) {
-            refused(option.getKey(), option.getValue());
+            assertRejected(option.getKey(), option.getValue());
         }
     }
 
     @Test
-    void oneOfTheFirstAddressesMustBeKnownToTheNameService() {
+    void requiresOneResolvableBootstrapHost() {
         Logger log = LoggerFactory.getLogger(KafkaOptionsTest.class);
         List<String> addresses = List.of("gone:1", "here:2");
-        assertDoesNotThrow(() -> Endpoint.requireAnyKnown("bootstrap.servers", addresses, "here"::equals, log));
-        ConfigException refused = assertThrows(
+        assertDoesNotThrow(() -> Endpoint.requireAnyResolvable("bootstrap.servers", addresses, "here"::equals, log));
+        ConfigException rejected = assertThrows(
                 ConfigException.class,
-                () -> Endpoint.requireAnyKnown("bootstrap.servers", addresses, host -> false, log));
-        assertTrue(String.valueOf(refused.getMessage()).contains("gone:1"), refused.getMessage());
-        assertTrue(Endpoint.isKnown("127.0.0.1"));
+                () -> Endpoint.requireAnyResolvable("bootstrap.servers", addresses, host -> false, log));
+        assertTrue(String.valueOf(rejected.getMessage()).contains("gone:1"), rejected.getMessage());
+        assertTrue(Endpoint.isResolvable("127.0.0.1"));
     }
 
     @Test
-    void pausesOfReconnectingAreConstantIfOnlyTheFirstIsGiven() {
+    void reconnectBackoffIsConstantWithoutMaximum() {
         assertEquals(
-                new ProducerSettings.Pauses(70, 70),
-                ours(given("reconnect.backoff.ms", 70)).reconnectPauses());
+                new ProducerSettings.BackoffRange(70, 70),
+                ours(given("reconnect.backoff.ms", 70)).reconnectBackoff());
         Map<String, Object> both = given("reconnect.backoff.ms", 70);
         both.put("reconnect.backoff.max.ms", 700);
-        assertEquals(new ProducerSettings.Pauses(70, 700), ours(both).reconnectPauses());
+        assertEquals(new ProducerSettings.BackoffRange(70, 700), ours(both).reconnectBackoff());
     }
 }

@@ -29,12 +29,12 @@ class PartitionerTest {
         "a-little-bit-longer-string, -1486304829",
         "abc, 479470107"
     })
-    void hashesAreTheKnownOnes(String key, int hash) {
+    void matchesReferenceHashes(String key, int hash) {
         assertEquals(hash, Murmur2.hash(key.getBytes(StandardCharsets.UTF_8)));
     }
 
     @Test
-    void keysLandWhereKafkaPutsThem() {
+    void keyPartitioningMatchesKafka() {
         Random random = new Random(5);
         for (int i = 0; i < 5_000; i++) {
             byte[] key = new byte[random.nextInt(40)];
@@ -47,7 +47,7 @@ class PartitionerTest {
 
     @Test
     void recordsWithoutKeyStayUntilABatchIsFull() {
-        StickyChoice sticky = new StickyChoice(1_000, topic -> partition -> 0, new Random(1));
+        StickyPartitioner sticky = new StickyPartitioner(1_000, topic -> partition -> 0, new Random(1));
         Set<Integer> seen = new HashSet<>();
         for (int round = 0; round < 200; round++) {
             int first = sticky.choose("t", 100, 6);
@@ -63,7 +63,7 @@ class PartitionerTest {
     void longQueuesAndMissingLeadersAreAvoided() {
         long[] queued = {0, 9_000, -1, 0};
         int[] chosen = new int[4];
-        StickyChoice sticky = new StickyChoice(1_000, topic -> partition -> queued[partition], new Random(1));
+        StickyPartitioner sticky = new StickyPartitioner(1_000, topic -> partition -> queued[partition], new Random(1));
         for (int i = 0; i < 10_000; i++) {
             chosen[sticky.choose("t", 1_000, 4)]++;
         }
@@ -73,9 +73,9 @@ class PartitionerTest {
     }
 
     @Test
-    void withoutAnyLeaderAllAreAlike() {
+    void usesAllPartitionsIfNoneHasLeader() {
         Set<Integer> seen = new HashSet<>();
-        StickyChoice sticky = new StickyChoice(1, topic -> partition -> -1, new Random(1));
+        StickyPartitioner sticky = new StickyPartitioner(1, topic -> partition -> -1, new Random(1));
         for (int i = 0; i < 200; i++) {
             seen.add(sticky.choose("t", 1, 3));
         }
@@ -83,7 +83,7 @@ class PartitionerTest {
     }
 
     @Test
-    void roundRobinTakesTurnsWhateverTheKey() {
+    void roundRobinIgnoresKeys() {
         RoundRobinPartitioner turns = new RoundRobinPartitioner();
         for (int i = 0; i < 10; i++) {
             assertEquals(i % 3, turns.partition("t", new byte[] {1}, null, 3));
@@ -91,7 +91,7 @@ class PartitionerTest {
     }
 
     @Test
-    void withoutAdaptationEveryPartitionIsAsLikely() throws Exception {
+    void nonAdaptiveChoiceIsUniform() throws Exception {
         int[] sent = spread(Map.of(
                 ProducerOptions.PARTITIONER_ADAPTIVE,
                 false,
@@ -104,7 +104,7 @@ class PartitionerTest {
         assertTrue(sent[0] > 100 && sent[1] > 100, sent[0] + " and " + sent[1]);
     }
 
-    /** Partition 0 answers nothing, so that its queue gets old; records without a key then go to the other one. */
+    /** Partition 0 never responds, so its queue ages and keyless records go to the other partition. */
     @Test
     void partitionsThatAreNotAvailableAreAvoided() throws Exception {
         try (FakeCluster cluster = ProducerFixture.cluster(2, 2);
@@ -115,8 +115,8 @@ class PartitionerTest {
                                 ProducerOptions.MAX_IN_FLIGHT, 1,
                                 ProducerOptions.BATCH_SIZE, 1))) {
             cluster.plan((broker, partition, batch) ->
-                    partition.partition() == 0 ? new WriteFault.BeSilent() : WriteFault.none());
-            // Under way for good, and behind it one that has to wait.
+                    partition.partition() == 0 ? new WriteFault.DropRequest() : WriteFault.none());
+            // The first record stays in flight forever and blocks the second.
             var _stuck = producer.send(new ProducerRecord<>(ProducerFixture.TOPIC, 0, null, "stuck"));
             var _waiting = producer.send(new ProducerRecord<>(ProducerFixture.TOPIC, 0, null, "waiting"));
             List<Integer> used = new ArrayList<>();
@@ -133,7 +133,7 @@ class PartitionerTest {
         }
     }
 
-    /** What made the partition unavailable has expired with its delivery timeout: it is as good as the others again. */
+    /** The partition becomes available again when its stuck records reach the delivery timeout. */
     @Test
     void partitionsAreUsedAgainOnceTheirOldRecordsHaveExpired() throws Exception {
         try (FakeCluster cluster = ProducerFixture.cluster(2, 2);
@@ -146,9 +146,9 @@ class PartitionerTest {
                                 ProducerOptions.DELIVERY_TIMEOUT_MS, 200,
                                 ProducerOptions.REQUEST_TIMEOUT_MS, 200))) {
             cluster.plan((broker, partition, batch) ->
-                    partition.partition() == 0 ? new WriteFault.Refuse(Reason.REASON_THROTTLED) : WriteFault.none());
-            var refused = producer.send(new ProducerRecord<>(ProducerFixture.TOPIC, 0, null, "refused"));
-            Awaitility.await().until(refused::isDone);
+                    partition.partition() == 0 ? new WriteFault.Reject(Reason.REASON_THROTTLED) : WriteFault.none());
+            var rejected = producer.send(new ProducerRecord<>(ProducerFixture.TOPIC, 0, null, "rejected"));
+            Awaitility.await().until(rejected::isDone);
             Awaitility.await().until(() -> {
                 var sent = producer.send(new ProducerRecord<>(ProducerFixture.TOPIC, "any"));
                 return ((DeliveryFuture) sent).partition() == 0;
@@ -158,8 +158,8 @@ class PartitionerTest {
     }
 
     @Test
-    void aTopicMadeAgainWithFewerPartitionsLosesThePartitionChosenBefore() {
-        StickyChoice sticky = new StickyChoice(1_000, topic -> partition -> 0, new Random(1));
+    void handlesTopicRecreatedWithFewerPartitions() {
+        StickyPartitioner sticky = new StickyPartitioner(1_000, topic -> partition -> 0, new Random(1));
         for (int round = 0; round < 20; round++) {
             int chosen = sticky.choose("t", 999, 6);
             int later = sticky.choose("t", 1, 2);

@@ -30,19 +30,19 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A broker that dies or freezes delays its own partitions only, and these not for long. */
+/** Tests that a dead or frozen broker delays only its own partitions, and only briefly. */
 class ProducerFailoverTest {
-    private static final Map<String, Object> DEFAULT_PAUSES =
+    private static final Map<String, Object> DEFAULT_BACKOFF =
             Map.of(ProducerOptions.RETRY_BACKOFF_MS, 100, ProducerOptions.RETRY_BACKOFF_MAX_MS, 1000);
 
     /** The third partition's leader. */
     private static final int VICTIM = 3;
 
     @Test
-    void aKilledLeaderIsReplacedSoonAndOthersGoOn() throws Exception {
+    void failsOverWithoutDelayingOtherPartitions() throws Exception {
         ScheduledExecutorService election = Executors.newSingleThreadScheduledExecutor();
         try (FakeCluster cluster = ProducerFixture.cluster(3, 3);
-                BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, DEFAULT_PAUSES)) {
+                BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, DEFAULT_BACKOFF)) {
             for (int p = 0; p < 3; p++) {
                 ProducerFixture.get(producer.send(new ProducerRecord<>(TOPIC, p, null, "before")));
             }
@@ -57,22 +57,22 @@ class ProducerFailoverTest {
                 ProducerFixture.get(producer.send(new ProducerRecord<>(TOPIC, 0, null, "other")));
                 longestMs = Math.max(longestMs, TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos));
             }
-            long tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - killedNanos);
+            long elapsedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - killedNanos);
             elected.get();
             assertEquals(1, ProducerFixture.get(orphan).offset());
-            assertTrue(tookMs < 1_000, "written again after " + tookMs + " ms");
+            assertTrue(elapsedMs < 1_000, "written again after " + elapsedMs + " ms");
             assertTrue(longestMs < 250, "another partition waited " + longestMs + " ms");
         } finally {
             election.shutdownNow();
         }
     }
 
-    /** The process is stopped: connections stay, answers do not come, another leader is elected. */
+    /** Simulates SIGSTOP: connections stay open without responses while another leader is elected. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aFrozenLeaderIsLeftBeforeTheRequestTimesOut(boolean idempotent) throws Exception {
+    void failsOverFromFrozenLeaderBeforeTimeout(boolean idempotent) throws Exception {
         ScheduledExecutorService election = Executors.newSingleThreadScheduledExecutor();
-        Map<String, Object> options = new HashMap<>(DEFAULT_PAUSES);
+        Map<String, Object> options = new HashMap<>(DEFAULT_BACKOFF);
         options.put(ProducerOptions.ENABLE_IDEMPOTENCE, idempotent);
         try (FakeCluster cluster = ProducerFixture.cluster(3, 3);
                 BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, options)) {
@@ -89,48 +89,48 @@ class ProducerFailoverTest {
             for (int i = 0; i < 3; i++) {
                 assertEquals(1 + i, ProducerFixture.get(futures.get(i)).offset());
             }
-            long tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - frozenNanos);
-            assertTrue(tookMs < 3_000, "written after " + tookMs + " ms");
+            long elapsedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - frozenNanos);
+            assertTrue(elapsedMs < 3_000, "written after " + elapsedMs + " ms");
         } finally {
             election.shutdownNow();
         }
     }
 
-    /** The machine was restarted under an open connection, and its broker leads again. */
+    /** Simulates a reboot that leaves a half-open connection to the re-elected leader. */
     @Test
-    void aDeadConnectionToALeaderInANewTermIsGivenUp() throws Exception {
+    void abandonsHalfOpenConnectionOnNewEpoch() throws Exception {
         try (FakeCluster cluster = ProducerFixture.cluster(2, 1);
-                BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, DEFAULT_PAUSES)) {
+                BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, DEFAULT_BACKOFF)) {
             AtomicInteger writes = new AtomicInteger();
             cluster.plan((broker, partition, batch) ->
-                    writes.incrementAndGet() == 1 ? new WriteFault.BeSilent() : WriteFault.none());
+                    writes.incrementAndGet() == 1 ? new WriteFault.DropRequest() : WriteFault.none());
             long startNanos = System.nanoTime();
             Future<RecordMetadata> future = producer.send(new ProducerRecord<>(TOPIC, 0, null, "one"));
             Awaitility.await().until(() -> writes.get() == 1);
             cluster.moveLeader(new TopicPartition(TOPIC, 0), 1);
             assertEquals(0, ProducerFixture.get(future).offset());
-            long tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
-            assertTrue(tookMs < 5_000, "written after " + tookMs + " ms");
+            long elapsedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
+            assertTrue(elapsedMs < 5_000, "written after " + elapsedMs + " ms");
         }
     }
 
-    static List<WriteFault> writtenWithoutAnAnswer() {
+    static List<WriteFault> ambiguousWrites() {
         return List.of(new WriteFault.WriteAndReset(), new WriteFault.WriteAndFail(Reason.REASON_COMMIT_TIMEOUT));
     }
 
-    /** Nobody waits for the answer that would tell a second copy from the first, so there must be none. */
+    /** With acks=0 a retry cannot be deduplicated, so there must be none. */
     @ParameterizedTest
-    @MethodSource("writtenWithoutAnAnswer")
+    @MethodSource("ambiguousWrites")
     void withoutAcknowledgementsARecordIsWrittenAtMostOnce(WriteFault fault) throws Exception {
-        Map<String, Object> options = new HashMap<>(DEFAULT_PAUSES);
+        Map<String, Object> options = new HashMap<>(DEFAULT_BACKOFF);
         options.put(ProducerOptions.ACKS, "0");
         options.put(ProducerOptions.ENABLE_IDEMPOTENCE, false);
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
                 BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, options)) {
             AtomicInteger writes = new AtomicInteger();
             cluster.plan((broker, partition, batch) -> writes.incrementAndGet() == 1 ? fault : WriteFault.none());
-            Future<RecordMetadata> doubtful = producer.send(new ProducerRecord<>(TOPIC, 0, null, "one"));
-            ExecutionException failure = assertThrows(ExecutionException.class, () -> ProducerFixture.get(doubtful));
+            Future<RecordMetadata> ambiguous = producer.send(new ProducerRecord<>(TOPIC, 0, null, "one"));
+            ExecutionException failure = assertThrows(ExecutionException.class, () -> ProducerFixture.get(ambiguous));
             assertFalse(
                     assertInstanceOf(BalsaException.class, failure.getCause()).definitelyNotWritten());
             ProducerFixture.get(producer.send(new ProducerRecord<>(TOPIC, 0, null, "two")));
@@ -152,9 +152,9 @@ class ProducerFailoverTest {
         }
     }
 
-    /** Over real connections, with more bytes than their windows hold: nothing is sent that the connection does not take. */
+    /** Exercises flow control by sending more than the HTTP/2 windows hold. */
     @Test
-    void manyBytesGoThroughRealConnections() throws Exception {
+    void sendsLargeVolumeOverTcp() throws Exception {
         try (FakeCluster cluster = FakeCluster.overTcp(3);
                 BalsaProducer<String, String> producer =
                         ProducerFixture.producer(cluster, Map.of(ProducerOptions.COMPRESSION_TYPE, "lz4"))) {
@@ -172,9 +172,9 @@ class ProducerFailoverTest {
         }
     }
 
-    /** A partition without a quorum answers nothing; its neighbours on the same stream must not notice. */
+    /** A partition without a quorum never responds; others on the same stream must be unaffected. */
     @Test
-    void aSilentPartitionDoesNotHoldUpItsNeighbours() throws Exception {
+    void stalledPartitionDoesNotBlockOthers() throws Exception {
         try (FakeCluster cluster = ProducerFixture.cluster(1, 2);
                 BalsaProducer<String, String> producer = ProducerFixture.producer(
                         cluster, Map.of(ProducerOptions.BATCH_SIZE, 1, ProducerOptions.DELIVERY_TIMEOUT_MS, 30_000))) {
@@ -182,7 +182,7 @@ class ProducerFailoverTest {
             cluster.plan((broker, partition, batch) -> {
                 if (partition.partition() == 0) {
                     silent.incrementAndGet();
-                    return new WriteFault.BeSilent();
+                    return new WriteFault.DropRequest();
                 }
                 return WriteFault.none();
             });
@@ -194,7 +194,7 @@ class ProducerFailoverTest {
                 ProducerFixture.get(producer.send(new ProducerRecord<>(TOPIC, 1, null, "loud")));
             }
             // Five requests, with no more than four batches of a partition in each.
-            assertTrue(silent.get() >= 5 && silent.get() <= 20, silent + " batches are under way");
+            assertTrue(silent.get() >= 5 && silent.get() <= 20, silent + " batches are in flight");
             assertTrue(stuck.stream().noneMatch(Future::isDone));
             producer.close(Duration.ZERO);
         }

@@ -28,7 +28,7 @@ import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Memory, time and size have limits, and each limit a clear error. */
+/** Tests the memory, time and size limits and their errors. */
 class ProducerLimitsTest {
     private static BalsaException failure(Future<RecordMetadata> future) {
         ExecutionException failed = assertThrows(ExecutionException.class, () -> ProducerFixture.get(future));
@@ -44,28 +44,28 @@ class ProducerLimitsTest {
         Map<String, Object> options = Map.of(ProducerOptions.BUFFER_MEMORY, 2_000, ProducerOptions.MAX_BLOCK_MS, 1_000);
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
                 BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, options)) {
-            AtomicReference<WriteFault> fault = new AtomicReference<>(new WriteFault.Refuse(Reason.REASON_THROTTLED));
+            AtomicReference<WriteFault> fault = new AtomicReference<>(new WriteFault.Reject(Reason.REASON_THROTTLED));
             cluster.plan((broker, partition, batch) -> fault.get());
             List<Future<RecordMetadata>> taken = new ArrayList<>();
             for (int i = 0; i < 14; i++) {
                 taken.add(producer.send(new ProducerRecord<>(TOPIC, "x".repeat(100))));
             }
-            BalsaException refused = failure(producer.send(new ProducerRecord<>(TOPIC, "x".repeat(100))));
-            assertInstanceOf(BufferExhaustedException.class, refused);
-            assertTrue(refused.definitelyNotWritten());
-            assertTrue(message(refused).contains("THROTTLED"), refused.getMessage());
+            BalsaException rejected = failure(producer.send(new ProducerRecord<>(TOPIC, "x".repeat(100))));
+            assertInstanceOf(BufferExhaustedException.class, rejected);
+            assertTrue(rejected.definitelyNotWritten());
+            assertTrue(message(rejected).contains("THROTTLED"), rejected.getMessage());
             fault.set(WriteFault.none());
             for (Future<RecordMetadata> future : taken) {
                 ProducerFixture.get(future);
             }
-            ProducerFixture.get(producer.send(new ProducerRecord<>(TOPIC, "room again")));
+            ProducerFixture.get(producer.send(new ProducerRecord<>(TOPIC, "after recovery")));
             assertEquals(15, cluster.values(P0).size());
         }
     }
 
-    /** Small records are the worst case: most of what they take is not theirs. */
+    /** Small records are the worst case, since overhead dominates their size. */
     @Test
-    void aBrokerThatNeverAnswersMakesTheClientHoldNoMoreThanItsBuffer() throws Exception {
+    void heapStaysBoundedWithUnresponsiveBroker() throws Exception {
         long bufferBytes = 8 << 20;
         Map<String, Object> options = Map.of(
                 ProducerOptions.BUFFER_MEMORY,
@@ -76,22 +76,22 @@ class ProducerLimitsTest {
                 64 << 10);
         try (FakeCluster cluster = ProducerFixture.cluster(1, 4);
                 BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, options)) {
-            cluster.plan((broker, partition, batch) -> new WriteFault.BeSilent());
+            cluster.plan((broker, partition, batch) -> new WriteFault.DropRequest());
             assertFalse(producer.send(new ProducerRecord<>(TOPIC, "first")).isDone());
             long beforeBytes = liveHeapBytes();
-            long beganNanos = System.nanoTime();
+            long startNanos = System.nanoTime();
             Future<RecordMetadata> last = producer.send(new ProducerRecord<>(TOPIC, "0123456789"));
             int taken = 0;
             while (!last.isDone()) {
                 taken++;
                 last = producer.send(new ProducerRecord<>(TOPIC, "0123456789"));
             }
-            BalsaException refused = failure(last);
-            assertInstanceOf(BufferExhaustedException.class, refused);
-            assertTrue(message(refused).contains("buffer.memory"), message(refused));
-            assertTrue(message(refused).contains("max.block.ms"), message(refused));
-            assertTrue(refused.definitelyNotWritten());
-            assertTrue(System.nanoTime() - beganNanos >= 200_000_000L, "it did not wait");
+            BalsaException rejected = failure(last);
+            assertInstanceOf(BufferExhaustedException.class, rejected);
+            assertTrue(message(rejected).contains("buffer.memory"), message(rejected));
+            assertTrue(message(rejected).contains("max.block.ms"), message(rejected));
+            assertTrue(rejected.definitelyNotWritten());
+            assertTrue(System.nanoTime() - startNanos >= 200_000_000L, "it did not wait");
             assertTrue(taken > 100_000, "took " + taken);
             long heldBytes = liveHeapBytes() - beforeBytes;
             assertTrue(heldBytes < 3 * bufferBytes, taken + " records take " + heldBytes + " bytes");
@@ -106,29 +106,29 @@ class ProducerLimitsTest {
     }
 
     @Test
-    void sendersThatWaitForRoomGetItInTurn() throws Exception {
+    void blockedSendersAreServedInOrder() throws Exception {
         MemoryBudget budget = new MemoryBudget(100, () -> {});
         assertTrue(budget.reserve(80, 0));
         List<Integer> served = java.util.Collections.synchronizedList(new ArrayList<>());
         Thread large = waiting(budget, 90, served);
-        Awaitility.await().until(budget::isPressed);
-        // Would fit now, but somebody asked before.
+        Awaitility.await().until(budget::hasWaiters);
+        // This would fit, but an earlier thread is waiting.
         assertFalse(budget.reserve(10, 1));
         budget.release(80);
         large.join(5_000);
         assertEquals(List.of(90), served);
         assertEquals(10, budget.freeBytes());
-        assertFalse(budget.isPressed());
+        assertFalse(budget.hasWaiters());
     }
 
-    /** Giving back takes no lock unless somebody waits; whoever does must hear of it, and not by the end of its time. */
+    /** Release is lock-free without waiters, but must wake a waiter before its timeout. */
     @Test
-    void bytesGivenBackWakeWhoeverWaitsForThem() throws Exception {
+    void releaseWakesWaiter() throws Exception {
         MemoryBudget budget = new MemoryBudget(100, () -> {});
         assertTrue(budget.reserve(80, 0));
         List<Integer> served = java.util.Collections.synchronizedList(new ArrayList<>());
         Thread waiting = waiting(budget, 90, served);
-        // Asked under the lock, which the one who waits has given up by then.
+        // This takes the lock, so the waiter is known to be parked.
         Awaitility.await().until(() -> budget.waitingThreads() == 1);
         budget.release(80);
         waiting.join(5_000);
@@ -152,22 +152,22 @@ class ProducerLimitsTest {
     }
 
     @Test
-    void silenceEndsInATimeoutWithUnknownOutcome() {
+    void missingResponseTimesOutWithUnknownOutcome() {
         Map<String, Object> options = Map.of(
                 ProducerOptions.DELIVERY_TIMEOUT_MS, 1_500,
                 ProducerOptions.REQUEST_TIMEOUT_MS, 1_500);
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
                 BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, options)) {
-            cluster.plan((broker, partition, batch) -> new WriteFault.BeSilent());
+            cluster.plan((broker, partition, batch) -> new WriteFault.DropRequest());
             BalsaException failure = failure(producer.send(new ProducerRecord<>(TOPIC, "one")));
             assertInstanceOf(ClientTimeoutException.class, failure);
             assertFalse(failure.definitelyNotWritten());
         }
     }
 
-    /** The pause is longer than the time allowed, so that no second attempt can be under way when it ends. */
+    /** The backoff exceeds the delivery timeout, so no retry is in flight at expiry. */
     @Test
-    void whatWasRefusedTimesOutAsNotWritten() {
+    void rejectedBatchTimesOutAsNotWritten() {
         Map<String, Object> options = Map.of(
                 ProducerOptions.RETRY_BACKOFF_MS, 60_000,
                 ProducerOptions.RETRY_BACKOFF_MAX_MS, 60_000,
@@ -175,7 +175,7 @@ class ProducerLimitsTest {
                 ProducerOptions.REQUEST_TIMEOUT_MS, 1_500);
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
                 BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, options)) {
-            cluster.plan((broker, partition, batch) -> new WriteFault.Refuse(Reason.REASON_QUORUM_LOST));
+            cluster.plan((broker, partition, batch) -> new WriteFault.Reject(Reason.REASON_QUORUM_LOST));
             BalsaException failure = failure(producer.send(new ProducerRecord<>(TOPIC, "one")));
             assertInstanceOf(ClientTimeoutException.class, failure);
             assertTrue(failure.definitelyNotWritten());
@@ -183,10 +183,10 @@ class ProducerLimitsTest {
         }
     }
 
-    /** The given-up batch leaves a hole or not, nobody knows; what follows must get through either way. */
+    /** The expired batch may or may not leave a sequence gap; later records must succeed either way. */
     @Test
     void recordsAfterATimeoutGetThrough() throws Exception {
-        for (WriteFault lost : List.of(new WriteFault.BeSilent(), new WriteFault.WriteAndBeSilent())) {
+        for (WriteFault lost : List.of(new WriteFault.DropRequest(), new WriteFault.DropResponse())) {
             Map<String, Object> options = Map.of(
                     ProducerOptions.DELIVERY_TIMEOUT_MS, 1_500,
                     ProducerOptions.REQUEST_TIMEOUT_MS, 800);
@@ -206,9 +206,9 @@ class ProducerLimitsTest {
         }
     }
 
-    /** The connection that took the lost record is still open then. What follows must not get lost in it too. */
+    /** The connection that lost the record is still open, and must not be used for the next one. */
     @Test
-    void aRecordSentRightAfterATimeoutIsNotDoubtful() throws Exception {
+    void recordAfterTimeoutAvoidsDeadConnection() throws Exception {
         Map<String, Object> options = Map.of(
                 ProducerOptions.DELIVERY_TIMEOUT_MS, 900,
                 ProducerOptions.REQUEST_TIMEOUT_MS, 600);
@@ -240,7 +240,7 @@ class ProducerLimitsTest {
     @Test
     void noBrokerTimesOutWithAdvice() {
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1)) {
-            // Before the producer's first call: an in-process server that ends just then throws at its caller.
+            // Kill first: an in-process server that stops during a call throws in the caller's thread.
             cluster.kill(1, null);
             try (BalsaProducer<String, String> producer =
                     ProducerFixture.producer(cluster, Map.of(ProducerOptions.MAX_BLOCK_MS, 100))) {
@@ -251,7 +251,7 @@ class ProducerLimitsTest {
     }
 
     @Test
-    void aTopicThatAppearsIsSeen() throws Exception {
+    void discoversNewTopic() throws Exception {
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
                 BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, Map.of())) {
             Thread creator = new Thread(() -> {
@@ -268,7 +268,7 @@ class ProducerLimitsTest {
     }
 
     @Test
-    void aTopicNobodyWritesToIsForgottenAndFoundAgain() throws Exception {
+    void evictsAndRefetchesIdleTopic() throws Exception {
         AtomicLong aheadMs = new AtomicLong();
         ClientClock clock = new ClientClock() {
             @Override
@@ -301,16 +301,16 @@ class ProducerLimitsTest {
     }
 
     @Test
-    void largeRecordsAreRefusedAtOnce() {
+    void rejectsOversizedRecordsImmediately() {
         Map<String, Object> options =
                 Map.of(ProducerOptions.MAX_REQUEST_SIZE, 1_000, ProducerOptions.BUFFER_MEMORY, 500);
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
                 BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, options)) {
-            AtomicReference<@Nullable BalsaException> told = new AtomicReference<>();
+            AtomicReference<@Nullable BalsaException> reported = new AtomicReference<>();
             Future<RecordMetadata> future = producer.send(
-                    new ProducerRecord<>(TOPIC, "x".repeat(1_000)), (metadata, failure) -> told.set(failure));
+                    new ProducerRecord<>(TOPIC, "x".repeat(1_000)), (metadata, failure) -> reported.set(failure));
             assertInstanceOf(RecordTooLargeException.class, failure(future));
-            assertInstanceOf(RecordTooLargeException.class, told.get());
+            assertInstanceOf(RecordTooLargeException.class, reported.get());
             BalsaException buffer = failure(producer.send(new ProducerRecord<>(TOPIC, "x".repeat(600))));
             assertTrue(message(buffer).contains("buffer.memory"));
         }
@@ -324,7 +324,7 @@ class ProducerLimitsTest {
             List<Integer> tries = new ArrayList<>();
             cluster.plan((broker, partition, batch) -> {
                 tries.add(1);
-                return new WriteFault.Refuse(Reason.REASON_THROTTLED);
+                return new WriteFault.Reject(Reason.REASON_THROTTLED);
             });
             assertEquals(
                     "THROTTLED",
@@ -334,10 +334,10 @@ class ProducerLimitsTest {
     }
 
     @Test
-    void anotherClusterEndsTheProducer() {
+    void wrongClusterIsFatal() {
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
                 BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, Map.of())) {
-            cluster.plan((broker, partition, batch) -> new WriteFault.Refuse(Reason.REASON_WRONG_CLUSTER));
+            cluster.plan((broker, partition, batch) -> new WriteFault.Reject(Reason.REASON_WRONG_CLUSTER));
             assertEquals(
                     "WRONG_CLUSTER",
                     failure(producer.send(new ProducerRecord<>(TOPIC, "one"))).reason());
@@ -348,7 +348,7 @@ class ProducerLimitsTest {
     }
 
     @Test
-    void closeWritesWhatIsQueuedAndThenRefuses() throws Exception {
+    void closeFlushesThenRejectsSends() throws Exception {
         try (FakeCluster cluster = ProducerFixture.cluster(2, 2)) {
             BalsaProducer<String, String> producer =
                     ProducerFixture.producer(cluster, Map.of(ProducerOptions.LINGER_MS, 10_000));
@@ -367,10 +367,10 @@ class ProducerLimitsTest {
     }
 
     @Test
-    void closeWithoutTimeGivesUp() {
+    void closeWithZeroTimeoutFailsPendingRecords() {
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1)) {
             BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, Map.of());
-            cluster.plan((broker, partition, batch) -> new WriteFault.BeSilent());
+            cluster.plan((broker, partition, batch) -> new WriteFault.DropRequest());
             Future<RecordMetadata> future = producer.send(new ProducerRecord<>(TOPIC, "one"));
             producer.close(Duration.ZERO);
             assertTrue(future.isDone());
@@ -379,7 +379,7 @@ class ProducerLimitsTest {
     }
 
     @Test
-    void flushSendsWhatLingers() throws Exception {
+    void flushOverridesLinger() throws Exception {
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
                 BalsaProducer<String, String> producer = ProducerFixture.producer(
                         cluster,
@@ -398,16 +398,16 @@ class ProducerLimitsTest {
     void callbacksMayThrowButNotFlush() throws Exception {
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
                 BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, Map.of())) {
-            AtomicReference<RuntimeException> refused = new AtomicReference<>();
+            AtomicReference<RuntimeException> rejected = new AtomicReference<>();
             ProducerFixture.get(producer.send(new ProducerRecord<>(TOPIC, "one"), (metadata, failure) -> {
                 try {
                     producer.flush();
                 } catch (IllegalStateException e) {
-                    refused.set(e);
+                    rejected.set(e);
                     throw e;
                 }
             }));
-            assertInstanceOf(IllegalStateException.class, refused.get());
+            assertInstanceOf(IllegalStateException.class, rejected.get());
             ProducerFixture.get(producer.send(new ProducerRecord<>(TOPIC, "two")));
         }
     }

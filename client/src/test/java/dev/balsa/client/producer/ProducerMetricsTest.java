@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 class ProducerMetricsTest {
     @Test
-    void whatWasSentIsCountedOnce() throws Exception {
+    void countsEachRecordOnce() throws Exception {
         try (FakeCluster cluster = ProducerFixture.cluster(2, 2);
                 BalsaProducer<String, String> producer =
                         ProducerFixture.producer(cluster, Map.of(ProducerOptions.COMPRESSION_TYPE, "gzip"))) {
@@ -36,16 +36,16 @@ class ProducerMetricsTest {
     }
 
     @Test
-    void retriesDuplicatesAndErrorsAreToldApart() throws Exception {
+    void countsRetriesDuplicatesAndErrors() throws Exception {
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
                 BalsaProducer<String, String> producer =
                         ProducerFixture.producer(cluster, Map.of(ProducerOptions.RETRIES, 3))) {
             AtomicInteger writes = new AtomicInteger();
             cluster.plan((broker, partition, batch) -> switch (writes.incrementAndGet()) {
-                case 1 -> new WriteFault.Refuse(Reason.REASON_THROTTLED);
+                case 1 -> new WriteFault.Reject(Reason.REASON_THROTTLED);
                 case 2 -> new WriteFault.WriteAndReset();
                 case 3 -> WriteFault.none();
-                default -> new WriteFault.Refuse(Reason.REASON_INVALID_RECORD);
+                default -> new WriteFault.Reject(Reason.REASON_INVALID_RECORD);
             });
             assertTrue(ProducerFixture.get(producer.send(new ProducerRecord<>(TOPIC, "twice")))
                     .duplicate());
@@ -60,11 +60,11 @@ class ProducerMetricsTest {
     }
 
     @Test
-    void waitingForRoomIsTold() throws Exception {
+    void reportsBufferWaits() throws Exception {
         Map<String, Object> options = Map.of(ProducerOptions.BUFFER_MEMORY, 500, ProducerOptions.MAX_BLOCK_MS, 50);
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
                 BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, options)) {
-            cluster.plan((broker, partition, batch) -> new WriteFault.BeSilent());
+            cluster.plan((broker, partition, batch) -> new WriteFault.DropRequest());
             var _first = producer.send(new ProducerRecord<>(TOPIC, "x".repeat(400)));
             var _second = producer.send(new ProducerRecord<>(TOPIC, "x".repeat(400)));
             Map<String, Double> metrics = producer.metrics();

@@ -30,16 +30,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Whatever goes wrong: records of a partition are written once, in the order of sending, and told so in that order. */
+/** Tests that, under faults, a partition's records are written once and acknowledged in send order. */
 class ProducerOrderTest {
-    private static final List<Reason> REFUSALS = List.of(
+    private static final List<Reason> REJECTIONS = List.of(
             Reason.REASON_NO_LEADER,
             Reason.REASON_THROTTLED,
             Reason.REASON_QUORUM_LOST,
             Reason.REASON_CORRUPT_BATCH,
             Reason.REASON_STALE_LEADER_EPOCH);
 
-    /** Faults on every tenth write or so, for a while. */
+    /** Injects a fault into about one write in eight, up to a limit. */
     private static WriteFault.Plan faults(long seed, FakeCluster cluster, int limit, boolean definiteOnly) {
         Random random = new Random(seed);
         AtomicInteger count = new AtomicInteger();
@@ -48,10 +48,10 @@ class ProducerOrderTest {
                 return WriteFault.none();
             }
             return switch (random.nextInt(definiteOnly ? 2 : 6)) {
-                case 0 -> new WriteFault.Refuse(REFUSALS.get(random.nextInt(REFUSALS.size())));
+                case 0 -> new WriteFault.Reject(REJECTIONS.get(random.nextInt(REJECTIONS.size())));
                 case 1 -> {
                     cluster.moveLeader(partition, 1 + random.nextInt(3));
-                    yield new WriteFault.Refuse(Reason.REASON_NOT_LEADER);
+                    yield new WriteFault.Reject(Reason.REASON_NOT_LEADER);
                 }
                 case 2 -> new WriteFault.WriteAndReset();
                 case 3 -> new WriteFault.Reset();
@@ -63,7 +63,7 @@ class ProducerOrderTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
-    void randomFaultsChangeNothing(long seed) throws Exception {
+    void writesOnceInOrderUnderRandomFaults(long seed) throws Exception {
         Map<String, Object> options = new HashMap<>();
         options.put(ProducerOptions.BATCH_SIZE, 120);
         options.put(ProducerOptions.MAX_IN_FLIGHT, 1 + (int) (seed % 5));
@@ -71,10 +71,10 @@ class ProducerOrderTest {
         run(seed, options, false, "key");
     }
 
-    /** Batches are large enough for their arrays to be filled again, and several times more are sent than memory holds. */
+    /** Batches are large enough to be pooled, and the total is several times {@code buffer.memory}. */
     @ParameterizedTest
     @ValueSource(longs = {21, 22, 23, 24})
-    void arraysThatAreFilledAgainChangeNothing(long seed) throws Exception {
+    void writesOnceInOrderWithPooledArrays(long seed) throws Exception {
         Map<String, Object> options =
                 Map.of(ProducerOptions.BATCH_SIZE, 12_000, ProducerOptions.BUFFER_MEMORY, 200_000);
         run(seed, options, false, "key".repeat(200));
@@ -82,7 +82,7 @@ class ProducerOrderTest {
 
     @ParameterizedTest
     @ValueSource(longs = {11, 12, 13})
-    void definiteFaultsChangeNothingWithoutIdempotence(long seed) throws Exception {
+    void rejectionsPreserveOrderWithoutIdempotence(long seed) throws Exception {
         run(
                 seed,
                 Map.of(
@@ -99,12 +99,12 @@ class ProducerOrderTest {
         try (FakeCluster cluster = ProducerFixture.cluster(3, partitions);
                 BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, options)) {
             cluster.plan(faults(seed, cluster, 120, definiteOnly));
-            Map<Integer, List<Long>> told = new HashMap<>();
+            Map<Integer, List<Long>> acknowledged = new HashMap<>();
             List<Future<RecordMetadata>> futures = new ArrayList<>();
             for (int i = 0; i < records; i++) {
                 for (int p = 0; p < partitions; p++) {
                     List<Long> offsets =
-                            told.computeIfAbsent(p, none -> Collections.synchronizedList(new ArrayList<>()));
+                            acknowledged.computeIfAbsent(p, none -> Collections.synchronizedList(new ArrayList<>()));
                     futures.add(producer.send(
                             new ProducerRecord<>(TOPIC, p, key, Integer.toString(i)),
                             (metadata, failure) -> offsets.add(metadata == null ? -1 : metadata.offset())));
@@ -118,7 +118,7 @@ class ProducerOrderTest {
             for (int p = 0; p < partitions; p++) {
                 String where = "seed " + seed + " partition " + p;
                 assertEquals(ProducerFixture.numbers(records), cluster.values(new TopicPartition(TOPIC, p)), where);
-                List<Long> offsets = List.copyOf(told.get(p));
+                List<Long> offsets = List.copyOf(acknowledged.get(p));
                 assertEquals(offsets.stream().sorted().toList(), offsets, where);
                 assertEquals(records, offsets.size(), where);
             }
@@ -126,7 +126,7 @@ class ProducerOrderTest {
     }
 
     @Test
-    void aLostAnswerMakesADuplicateThatIsRecognised() throws Exception {
+    void retryAfterLostResponseIsDeduplicated() throws Exception {
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
                 BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, Map.of())) {
             AtomicInteger writes = new AtomicInteger();
@@ -141,15 +141,15 @@ class ProducerOrderTest {
         }
     }
 
-    /** One bad batch in the middle of a full pipeline takes nothing with it and makes no gap in the sequence. */
+    /** An invalid batch in a full pipeline fails no other batch and leaves no sequence gap. */
     @Test
-    void aBatchThatCanNeverBeWrittenFailsAlone() throws Exception {
+    void invalidBatchFailsAlone() throws Exception {
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
                 BalsaProducer<String, String> producer =
                         ProducerFixture.producer(cluster, Map.of(ProducerOptions.BATCH_SIZE, 1))) {
             AtomicInteger writes = new AtomicInteger();
             cluster.plan((broker, partition, batch) -> writes.incrementAndGet() == 5
-                    ? new WriteFault.Refuse(Reason.REASON_INVALID_RECORD)
+                    ? new WriteFault.Reject(Reason.REASON_INVALID_RECORD)
                     : WriteFault.none());
             List<Future<RecordMetadata>> futures = new ArrayList<>();
             for (int i = 0; i < 40; i++) {
@@ -174,16 +174,18 @@ class ProducerOrderTest {
         }
     }
 
-    /** What stands behind a refused batch is refused with it, often in the same answer, and that is no failure of its own. */
+    /**
+     * Batches after a rejected one are rejected too, often in the same response, which must not consume their retries.
+     */
     @Test
-    void aBatchBehindARefusedOneKeepsItsRetries() throws Exception {
+    void successorOfRejectedBatchKeepsItsRetries() throws Exception {
         Map<String, Object> options =
                 Map.of(ProducerOptions.BATCH_SIZE, 1, ProducerOptions.RETRIES, 1, ProducerOptions.RETRY_BACKOFF_MS, 1);
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
                 BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, options)) {
             Set<Integer> seen = ConcurrentHashMap.newKeySet();
             cluster.plan((broker, partition, batch) -> seen.add(batch.baseSequence())
-                    ? new WriteFault.Refuse(Reason.REASON_THROTTLED)
+                    ? new WriteFault.Reject(Reason.REASON_THROTTLED)
                     : WriteFault.none());
             List<Future<RecordMetadata>> futures = new ArrayList<>();
             for (int i = 0; i < 40; i++) {
@@ -195,19 +197,19 @@ class ProducerOrderTest {
         }
     }
 
-    /** It was given up, and is still on its way in some connection when the next one is written. */
+    /** The expired batch is still in the network when the next one is written. */
     @Test
-    void aBatchThatComesLateIsNotWrittenBehindTheNextOne() throws Exception {
+    void delayedBatchIsFenced() throws Exception {
         Map<String, Object> options =
                 Map.of(ProducerOptions.DELIVERY_TIMEOUT_MS, 500, ProducerOptions.REQUEST_TIMEOUT_MS, 500);
         try (FakeCluster cluster = ProducerFixture.cluster(1, 2);
                 BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, options)) {
             ProducerFixture.get(producer.send(new ProducerRecord<>(TOPIC, 0, null, "zero")));
             ProducerFixture.get(producer.send(new ProducerRecord<>(TOPIC, 1, null, "zero")));
-            AtomicReference<ByteBuffer> underWay = new AtomicReference<>();
+            AtomicReference<ByteBuffer> inFlight = new AtomicReference<>();
             cluster.plan((broker, partition, batch) -> {
-                underWay.set(batch.bytes());
-                return new WriteFault.BeSilent();
+                inFlight.set(batch.bytes());
+                return new WriteFault.DropRequest();
             });
             assertFalse(failure(producer.send(new ProducerRecord<>(TOPIC, 0, null, "late")))
                     .definitelyNotWritten());
@@ -218,21 +220,21 @@ class ProducerOrderTest {
             });
             ProducerFixture.get(producer.send(new ProducerRecord<>(TOPIC, 0, null, "one")));
             ProducerFixture.get(producer.send(new ProducerRecord<>(TOPIC, 1, null, "one")));
-            assertEquals(Reason.REASON_PRODUCER_FENCED, cluster.arrives(P0, underWay.get()));
+            assertEquals(Reason.REASON_PRODUCER_FENCED, cluster.deliverLate(P0, inFlight.get()));
             assertEquals(List.of("zero", "one"), cluster.values(P0));
             assertEquals(Map.of(0, List.of(1, 0), 1, List.of(0, 1)), written, "other partitions keep their epoch");
         }
     }
 
-    /** A refusal says what the log holds now. A copy that comes before the next epoch has begun would be the second one. */
+    /** A delayed copy could arrive before the new epoch fences it, so resending would risk a duplicate. */
     @Test
-    void whatMayStillArriveIsNotSentInANewEpoch() throws Exception {
+    void ambiguousBatchIsNotResentInNewEpoch() throws Exception {
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
                 BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, Map.of())) {
             AtomicInteger writes = new AtomicInteger();
             cluster.plan((broker, partition, batch) -> switch (writes.incrementAndGet()) {
                 case 1 -> new WriteFault.Reset();
-                case 2 -> new WriteFault.Refuse(Reason.REASON_OUT_OF_ORDER_SEQUENCE);
+                case 2 -> new WriteFault.Reject(Reason.REASON_OUT_OF_ORDER_SEQUENCE);
                 default -> WriteFault.none();
             });
             assertFalse(failure(producer.send(new ProducerRecord<>(TOPIC, "doubtful")))
@@ -263,7 +265,7 @@ class ProducerOrderTest {
     }
 
     @Test
-    void aForgottenSequenceGoesOnInTheNextEpoch() throws Exception {
+    void bumpsEpochAfterProducerStateExpires() throws Exception {
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
                 BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, Map.of())) {
             ProducerFixture.get(producer.send(new ProducerRecord<>(TOPIC, "one")));
@@ -274,13 +276,13 @@ class ProducerOrderTest {
         }
     }
 
-    /** Three epochs in a row help nothing; the fourth does. */
+    /** The batch fails after three epoch bumps; the fourth lets the next batch succeed. */
     @Test
-    void aSequenceThatIsAlwaysRefusedEndsInAnErrorForOneBatch() throws Exception {
+    void repeatedSequenceErrorsFailOneBatch() throws Exception {
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
                 BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, Map.of())) {
             cluster.plan((broker, partition, batch) -> batch.producerEpoch() <= 3
-                    ? new WriteFault.Refuse(Reason.REASON_OUT_OF_ORDER_SEQUENCE)
+                    ? new WriteFault.Reject(Reason.REASON_OUT_OF_ORDER_SEQUENCE)
                     : WriteFault.none());
             assertEquals(
                     "OUT_OF_ORDER_SEQUENCE",
@@ -295,7 +297,7 @@ class ProducerOrderTest {
     }
 
     @Test
-    void tooLargeABatchIsSentInTwo() throws Exception {
+    void splitsOversizedBatch() throws Exception {
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
                 BalsaProducer<String, String> producer =
                         ProducerFixture.producer(cluster, Map.of(ProducerOptions.LINGER_MS, 50))) {

@@ -11,7 +11,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** The rules between options. */
+/** Tests validation across options. */
 class ProducerSettingsTest {
     private static ProducerSettings settings(Object... keysAndValues) {
         Map<String, Object> options = new HashMap<>(Map.of(ProducerOptions.BOOTSTRAP_SERVERS, "localhost:9092"));
@@ -27,8 +27,8 @@ class ProducerSettingsTest {
         assertTrue(settings().idempotent());
         assertFalse(settings("enable.idempotence", false).idempotent());
         for (Object[] conflict : new Object[][] {{"acks", "1"}, {"acks", "0"}, {"retries", 0}}) {
-            ConfigException refused = assertThrows(ConfigException.class, () -> settings(conflict));
-            assertTrue(String.valueOf(refused.getMessage()).contains("enable.idempotence = false"));
+            ConfigException rejected = assertThrows(ConfigException.class, () -> settings(conflict));
+            assertTrue(String.valueOf(rejected.getMessage()).contains("enable.idempotence = false"));
             assertFalse(settings("enable.idempotence", false, conflict[0], conflict[1])
                     .idempotent());
         }
@@ -55,7 +55,7 @@ class ProducerSettingsTest {
     }
 
     @Test
-    void acksAreSpeltAsUsual() {
+    void parsesKafkaAcksValues() {
         assertEquals(Acks.QUORUM, settings("acks", "-1").acks());
         assertEquals(Acks.QUORUM, settings("acks", "all").acks());
         assertEquals(

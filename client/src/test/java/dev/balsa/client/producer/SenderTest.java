@@ -16,7 +16,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.slf4j.helpers.NOPLogger;
 
-/** The sender turn by turn, on the test's thread and by its clock. */
+/** Steps the sender on the test thread with a manual clock. */
 class SenderTest {
     private static final long HOUR_MS = 3_600_000;
 
@@ -34,14 +34,14 @@ class SenderTest {
     };
     private final Inbox inbox = new Inbox();
     private final MetadataCache metadata = new MetadataCache();
-    private final ProducerMeter meter = new ProducerMeter();
+    private final ProducerMetrics metrics = new ProducerMetrics();
     private final MemoryBudget budget = new MemoryBudget(1 << 20, inbox::wake);
     private final BatchAccumulator accumulator =
-            new BatchAccumulator(new BatchSize(1 << 10, 1 << 20), clock, budget, meter, inbox::wake);
+            new BatchAccumulator(new BatchSize(1 << 10, 1 << 20), clock, budget, metrics, inbox::wake);
 
-    /** Sockets are read between two turns. */
+    /** Sockets are read only between iterations. */
     @Test
-    void nothingTimesOutInTheTurnOfASlowCallback() {
+    void slowCallbackDefersTimeoutsToNextIteration() {
         try (FakeCluster cluster = new FakeCluster(1);
                 BrokerChannels channels = new BrokerChannels(cluster.channels())) {
             Sender sender = sender(cluster, channels);
@@ -58,7 +58,7 @@ class SenderTest {
     }
 
     @Test
-    void anIdleTopicIsForgottenInTheTurnOfASlowCallback() {
+    void slowCallbackDoesNotDeferTopicEviction() {
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
                 BrokerChannels channels = new BrokerChannels(cluster.channels())) {
             Sender sender = sender(cluster, channels);
@@ -94,7 +94,7 @@ class SenderTest {
                 metadata,
                 accumulator,
                 budget,
-                meter,
+                metrics,
                 "test");
     }
 }

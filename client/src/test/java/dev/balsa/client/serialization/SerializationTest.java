@@ -13,18 +13,19 @@ import org.apache.kafka.common.serialization.Serde;
 import org.apache.kafka.common.serialization.Serdes;
 import org.junit.jupiter.api.Test;
 
-/** Every serializer writes what Kafka's of the same name writes, and its counterpart reads that back. */
+/** Tests that serializers match Kafka's byte for byte and round-trip. */
 class SerializationTest {
-    private static <T> void sameAsKafka(Serde<T> kafka, Serializer<T> ours, Deserializer<T> back, List<T> values) {
+    private static <T> void sameAsKafka(
+            Serde<T> kafka, Serializer<T> ours, Deserializer<T> deserializer, List<T> values) {
         for (T value : values) {
             byte[] bytes = ours.serialize("t", value);
             assertArrayEquals(kafka.serializer().serialize("t", value), bytes);
-            assertEquals(value, back.deserialize("t", bytes));
+            assertEquals(value, deserializer.deserialize("t", bytes));
         }
     }
 
     @Test
-    void bytesAreKafkas() {
+    void encodingMatchesKafka() {
         sameAsKafka(
                 Serdes.Short(),
                 new ShortSerializer(),
@@ -48,7 +49,7 @@ class SerializationTest {
     }
 
     @Test
-    void otherBytesAreRefused() {
+    void rejectsMalformedInput() {
         assertThrows(SerializationException.class, () -> new LongDeserializer().deserialize("t", new byte[7]));
         assertThrows(SerializationException.class, () -> new IntegerDeserializer().deserialize("t", new byte[5]));
         assertThrows(

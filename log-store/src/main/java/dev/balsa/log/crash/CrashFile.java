@@ -7,7 +7,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
-/** A simulated file: what programs see, what the disk has, and the changes between the two. Guarded by its file system. */
+/**
+ * A simulated file: visible content, durable content and the unsynced changes between them. Guarded by the {@link
+ * CrashFs} lock.
+ */
 final class CrashFile implements CrashNode {
     /** A change that was not synced yet; {@code truncateTo} is -1 for a write. */
     private record Change(long sequence, int position, byte[] bytes, int truncateTo) {
@@ -35,7 +38,7 @@ final class CrashFile implements CrashNode {
         return liveSize;
     }
 
-    /** Same contents, same unsynced changes: what another process finds when this one was killed. */
+    /** Copies the file with its unsynced changes, as it would be after a process kill. */
     CrashFile copy() {
         CrashFile copy = new CrashFile();
         copy.live = Arrays.copyOf(live, liveSize);
@@ -60,7 +63,7 @@ final class CrashFile implements CrashNode {
 
     void write(long sequence, int position, byte[] bytes) {
         changes.add(new Change(sequence, position, bytes, -1));
-        live = withRoom(live, position + bytes.length);
+        live = withCapacity(live, position + bytes.length);
         System.arraycopy(bytes, 0, live, position, bytes.length);
         liveSize = Math.max(liveSize, position + bytes.length);
     }
@@ -73,8 +76,8 @@ final class CrashFile implements CrashNode {
         }
     }
 
-    /** Puts bytes on the disk behind the program's back: rot, not a write. */
-    void damage(int position, byte[] bytes) {
+    /** Overwrites visible and durable bytes, simulating silent corruption. */
+    void corrupt(int position, byte[] bytes) {
         System.arraycopy(bytes, 0, live, position, bytes.length);
         if (position < diskSize) {
             System.arraycopy(bytes, 0, disk, position, Math.min(bytes.length, diskSize - position));
@@ -87,8 +90,8 @@ final class CrashFile implements CrashNode {
     }
 
     /**
-     * A failed sync as Linux does it: some pages reached the disk, the others are marked clean all the same, so programs
-     * still see them and a later sync will not write them.
+     * Simulates a failed fsync on Linux: some pages reach the disk, and the rest are marked clean anyway, so they stay
+     * visible but are never written.
      */
     void failForce(RandomGenerator random) {
         byte[] mixed = scattered(PowerCut.PAGE_BYTES, random);
@@ -102,7 +105,10 @@ final class CrashFile implements CrashNode {
         changes.forEach(change -> into.add(change.sequence));
     }
 
-    /** What a power cut leaves; {@code lastSequence} is the last change that survives whole in the ordered style. */
+    /**
+     * Returns the file after a power cut; in the ordered style, {@code lastSequence} is the last change that fully
+     * survives.
+     */
     CrashFile afterPowerCut(PowerCut cut, long lastSequence, RandomGenerator random) {
         return new CrashFile(
                 switch (cut.style()) {
@@ -127,7 +133,9 @@ final class CrashFile implements CrashNode {
         return Arrays.copyOf(result.disk, result.diskSize);
     }
 
-    /** Every page in a state it went through, torn between two states at the disk's atomic size; the size on its own. */
+    /**
+     * Picks a past version of each page, possibly torn at the atomic write size, and independently a past file size.
+     */
     private byte[] scattered(int atomicBytes, RandomGenerator random) {
         byte[] result = new byte[sizeAfter(random.nextInt(changes.size() + 1))];
         System.arraycopy(disk, 0, result, 0, Math.min(diskSize, result.length));
@@ -190,12 +198,12 @@ final class CrashFile implements CrashNode {
             }
             return;
         }
-        disk = withRoom(disk, change.end());
+        disk = withCapacity(disk, change.end());
         System.arraycopy(change.bytes, 0, disk, change.position, change.bytes.length);
         diskSize = Math.max(diskSize, change.end());
     }
 
-    private static byte[] withRoom(byte[] bytes, int size) {
+    private static byte[] withCapacity(byte[] bytes, int size) {
         return size <= bytes.length ? bytes : Arrays.copyOf(bytes, Math.max(size, bytes.length * 2));
     }
 }

@@ -25,17 +25,16 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A disk in memory that keeps only what POSIX makes it keep. Contents survive a power cut when the file was forced, names
- * when their directory was synced; of everything else an arbitrary part survives: blocks of an overwritten range come
- * back with their old content, sizes apart from contents, later changes without earlier ones.
+ * An in-memory file system that guarantees only what POSIX does. File contents survive a power cut once fsynced, names
+ * once their directory is synced. An arbitrary subset of other changes survives: overwritten blocks may revert, sizes
+ * and contents may disagree, and changes may be reordered.
  *
- * <p>Deterministic: the same calls and the same generators give the same disk. Thread-safe. What a power cut
- * leaves is another object, so one moment can be cut in many ways.
+ * <p>Deterministic and thread-safe. A power cut produces a separate crash image, so one state can be cut in many ways.
  */
 public final class CrashFs implements FileIo {
     private static final long NEVER = Long.MAX_VALUE;
 
-    /** An operation that is about to happen. {@code number} counts changing operations from 1; 0 for others. */
+    /** An operation about to run. {@code number} counts mutating operations from 1, and is 0 for others. */
     public record Attempt(DiskOperation operation, Path path, long number) {}
 
     private static final class Fault {
@@ -50,7 +49,7 @@ public final class CrashFs implements FileIo {
         }
     }
 
-    private final CrashNames names;
+    private final CrashNamespace names;
     private final RandomGenerator random;
     private final List<Fault> faults = new ArrayList<>();
     private final Set<Path> locks = new HashSet<>();
@@ -61,18 +60,18 @@ public final class CrashFs implements FileIo {
     private long cutAt = NEVER;
     private long limitBytes = Long.MAX_VALUE;
     private boolean isQuota;
-    private @Nullable Path roomless;
-    private boolean forceLies;
+    private @Nullable Path fullPath;
+    private boolean ignoresForce;
     private @Nullable Path denied;
     private long maxOpenFiles = Long.MAX_VALUE;
-    private boolean dead;
+    private boolean poweredOff;
 
-    /** An empty disk. The seed decides what a failed or interrupted operation has done. */
+    /** Creates an empty disk. The seed determines the effects of failed or interrupted operations. */
     public CrashFs(long seed) {
-        this(new CrashNames(), new SplittableRandom(seed));
+        this(new CrashNamespace(), new SplittableRandom(seed));
     }
 
-    private CrashFs(CrashNames names, RandomGenerator random) {
+    private CrashFs(CrashNamespace names, RandomGenerator random) {
         this.names = names;
         this.random = random;
     }
@@ -80,28 +79,28 @@ public final class CrashFs implements FileIo {
     // ---- power cuts ---------------------------------------------------------------------------------------------
 
     /**
-     * Cuts the power at the changing operation with this number (see {@link #operations}): it happens wholly, in part or
-     * not at all, throws {@link PowerCutException}, and so does everything after it.
+     * Cuts the power at this mutating operation (see {@link #operations}), which takes full, partial or no effect. It
+     * and all later operations throw {@link PowerCutException}.
      */
     public synchronized void cutAtOperation(long number) {
         cutAt = number;
     }
 
-    /** Changing operations so far. */
+    /** Number of mutating operations so far. */
     public synchronized long operations() {
         return operations;
     }
 
     public synchronized boolean isCut() {
-        return dead;
+        return poweredOff;
     }
 
     /** Cuts the power now: every later operation throws {@link PowerCutException}. */
     public synchronized void powerOff() {
-        dead = true;
+        poweredOff = true;
     }
 
-    /** What would be found after a power cut at this moment, as another disk; this one goes on as it was. */
+    /** Returns a crash image for a power cut at this moment; this disk is unaffected. */
     public synchronized CrashFs afterPowerCut(PowerCut cut, RandomGenerator choices) {
         List<Long> unsynced = new ArrayList<>();
         names.collectSequences(unsynced);
@@ -114,22 +113,19 @@ public final class CrashFs implements FileIo {
         return new CrashFs(names.afterPowerCut(cut, last, choices), new SplittableRandom(choices.nextLong()));
     }
 
-    /** Any kind of power cut. */
+    /** Returns a crash image for a random style of power cut. */
     public CrashFs afterPowerCut(RandomGenerator choices) {
         return afterPowerCut(PowerCut.random(choices), choices);
     }
 
-    /**
-     * What the next process would find if this one were killed at this moment, as another disk: everything, and what was not
-     * synced still is not.
-     */
+    /** Returns a crash image for a process kill: all data is visible, and unsynced changes remain unsynced. */
     public synchronized CrashFs afterKill() {
         CrashFs next = new CrashFs(names.copy(), new SplittableRandom(random.nextLong()));
         next.operations = operations;
         return next;
     }
 
-    // ---- faults and damage --------------------------------------------------------------------------------------
+    // ---- fault injection ----------------------------------------------------------------------------------------
 
     /**
      * The next {@code times} operations for which {@code when} holds fail with an {@link IOException}. A failed force
@@ -139,50 +135,50 @@ public final class CrashFs implements FileIo {
         faults.add(new Fault(when, cause, times));
     }
 
-    /** Another user owns everything at and below this path from now on. */
+    /** Denies access to this path and everything below it. */
     public synchronized void deny(Path path) {
         denied = path;
     }
 
-    /** What {@link #maxOpenFiles()} tells. Nothing here is limited by it. */
-    public synchronized void tellMaxOpenFiles(long files) {
+    /** Sets the value of {@link #maxOpenFiles()}; the limit is not enforced. */
+    public synchronized void setMaxOpenFiles(long files) {
         maxOpenFiles = files;
     }
 
-    /** From now on writes fail when all files together would pass this size. */
+    /** Fails writes that would take the total size of all files above this limit. */
     public synchronized void limitBytes(long bytes) {
         limitBytes = bytes;
     }
 
-    /** As {@link #limitBytes}, but the file system tells of as much room as if there were no limit: the quota of a user. */
+    /** Like {@link #limitBytes}, but reported free space stays unlimited, as with a user quota. */
     public synchronized void limitByQuota(long bytes) {
         limitBytes = bytes;
         isQuota = true;
     }
 
-    /** From now on no file at or below this path grows; null for none. */
-    public synchronized void refuseRoom(@Nullable Path path) {
-        roomless = path;
+    /** Prevents files at or below this path from growing; null lifts the restriction. */
+    public synchronized void denyGrowth(@Nullable Path path) {
+        fullPath = path;
     }
 
-    /** From now on a force reports success and does nothing: a drive that lies. The control for durability tests. */
-    public synchronized void lieAboutForce() {
-        forceLies = true;
+    /** Makes fsync succeed without doing anything, as a negative control for durability tests. */
+    public synchronized void ignoreForce() {
+        ignoresForce = true;
     }
 
-    /** Changes bytes on the disk behind everybody's back. */
-    public synchronized void damage(Path path, long position, byte[] bytes) throws IOException {
-        names.file(path).damage(Math.toIntExact(position), bytes);
+    /** Silently overwrites bytes on the disk. */
+    public synchronized void corrupt(Path path, long position, byte[] bytes) throws IOException {
+        names.file(path).corrupt(Math.toIntExact(position), bytes);
     }
 
     public synchronized void flipBit(Path path, long position, int bit) throws IOException {
         CrashFile file = names.file(path);
-        file.damage(Math.toIntExact(position), new byte[] {(byte) (file.read((int) position) ^ 1 << bit)});
+        file.corrupt(Math.toIntExact(position), new byte[] {(byte) (file.read((int) position) ^ 1 << bit)});
     }
 
     // ---- observation --------------------------------------------------------------------------------------------
 
-    /** Every file and its content as programs see it. Not counted, and possible when the power is cut. */
+    /** The visible content of every file. Not counted as an operation, and available after a power cut. */
     public synchronized Map<Path, byte[]> contents() {
         TreeMap<Path, byte[]> contents = new TreeMap<>();
         names.files().forEach((path, file) -> contents.put(path, file.content()));
@@ -206,11 +202,11 @@ public final class CrashFs implements FileIo {
         return openHandles;
     }
 
-    // ---- the seam -----------------------------------------------------------------------------------------------
+    // ---- FileIo -------------------------------------------------------------------------------------------------
 
     @Override
     public synchronized FileHandle create(Path path) throws IOException {
-        if (alive().find(path) != null) {
+        if (requirePower().find(path) != null) {
             throw new FileAlreadyExistsException(path.toString());
         }
         CrashFile[] created = new CrashFile[1];
@@ -221,42 +217,44 @@ public final class CrashFs implements FileIo {
 
     @Override
     public synchronized FileHandle open(Path path) throws IOException {
-        CrashFile file = alive().file(path);
+        CrashFile file = requirePower().file(path);
         observe(DiskOperation.OPEN, path);
         openHandles++;
         return new Handle(path, file);
     }
 
     @Override
-    public FileHandle openForBlocks(Path path) throws IOException {
-        return new WholeBlocks(open(path));
+    public FileHandle openDirect(Path path) throws IOException {
+        return new AlignedFileHandle(open(path));
     }
 
     @Override
     public synchronized boolean exists(Path path) {
-        return alive().find(path) != null;
+        return requirePower().find(path) != null;
     }
 
     @Override
     public synchronized List<String> list(Path directory) {
-        return alive().find(directory) instanceof CrashDirectory found ? List.copyOf(found.live.keySet()) : List.of();
+        return requirePower().find(directory) instanceof CrashDirectory found
+                ? List.copyOf(found.live.keySet())
+                : List.of();
     }
 
     @Override
     public synchronized void createDirectories(Path directory) throws IOException {
-        alive();
+        requirePower();
         change(DiskOperation.CREATE_DIRECTORIES, directory, () -> names.createDirectories(operations, directory));
     }
 
     @Override
     public synchronized void rename(Path from, Path to) throws IOException {
-        alive();
+        requirePower();
         change(DiskOperation.RENAME, from, () -> names.rename(operations, from, to));
     }
 
     @Override
     public synchronized void delete(Path path) throws IOException {
-        CrashNode node = alive().find(path);
+        CrashNode node = requirePower().find(path);
         if (node instanceof CrashDirectory directory && !directory.live.isEmpty()) {
             throw new DirectoryNotEmptyException(path.toString());
         }
@@ -267,9 +265,9 @@ public final class CrashFs implements FileIo {
 
     @Override
     public synchronized void syncDirectory(Path directory) throws IOException {
-        CrashDirectory found = alive().directory(directory);
+        CrashDirectory found = requirePower().directory(directory);
         change(DiskOperation.SYNC_DIRECTORY, directory, () -> {
-            if (!forceLies) {
+            if (!ignoresForce) {
                 names.sync(found);
             }
         });
@@ -288,7 +286,7 @@ public final class CrashFs implements FileIo {
     @Override
     public synchronized @Nullable Closeable tryLock(Path path) throws IOException {
         Path key = path.toAbsolutePath().normalize();
-        if (alive().find(path) == null) {
+        if (requirePower().find(path) == null) {
             create(path).close();
         }
         return locks.add(key) ? () -> unlock(key) : null;
@@ -298,14 +296,14 @@ public final class CrashFs implements FileIo {
         locks.remove(key);
     }
 
-    // ---- how operations happen ----------------------------------------------------------------------------------
+    // ---- operation execution ------------------------------------------------------------------------------------
 
     private interface Action {
         void run() throws IOException;
     }
 
-    private CrashNames alive() {
-        if (dead) {
+    private CrashNamespace requirePower() {
+        if (poweredOff) {
             throw new PowerCutException("the power is cut");
         }
         return names;
@@ -323,22 +321,22 @@ public final class CrashFs implements FileIo {
         change(operation, path, action, () -> {});
     }
 
-    /** @param partly what has happened when the operation fails or is cut short */
-    private void change(DiskOperation operation, Path path, Action action, Action partly) throws IOException {
+    /** @param partialEffect applied when the operation fails or is interrupted */
+    private void change(DiskOperation operation, Path path, Action action, Action partialEffect) throws IOException {
         operations++;
         counts.merge(operation, 1L, Long::sum);
         if (operations >= cutAt) {
-            dead = true;
+            poweredOff = true;
             switch (random.nextInt(3)) {
                 case 0 -> action.run();
-                case 1 -> partly.run();
+                case 1 -> partialEffect.run();
                 default -> {}
             }
             throw new PowerCutException("the power was cut at operation " + operations + ", " + operation + " " + path);
         }
         String fault = faultFor(new Attempt(operation, path, operations));
         if (fault != null) {
-            partly.run();
+            partialEffect.run();
             throw new IOException(fault);
         }
         action.run();
@@ -379,10 +377,10 @@ public final class CrashFs implements FileIo {
             byte[] bytes = new byte[source.remaining()];
             source.get(bytes);
             synchronized (CrashFs.this) {
-                usable();
+                requireOpen();
                 int at = Math.toIntExact(position);
-                int allowed = roomFor(path, at, bytes.length);
-                // The kernel takes a write over page by page, so an interruption leaves whole pages.
+                int allowed = writableBytes(path, at, bytes.length);
+                // The kernel copies a write page by page, so an interruption leaves whole pages.
                 int reached = at + random.nextInt(allowed + 1);
                 int part = Math.max(0, reached / PowerCut.PAGE_BYTES * PowerCut.PAGE_BYTES - at);
                 change(
@@ -399,7 +397,7 @@ public final class CrashFs implements FileIo {
         @Override
         public int read(ByteBuffer target, long position) throws IOException {
             synchronized (CrashFs.this) {
-                usable();
+                requireOpen();
                 observe(DiskOperation.READ, path);
                 long available = Math.max(0, file.size() - position);
                 byte[] bytes = new byte[(int) Math.min(available, target.remaining())];
@@ -414,12 +412,12 @@ public final class CrashFs implements FileIo {
         @Override
         public void force() throws IOException {
             synchronized (CrashFs.this) {
-                usable();
+                requireOpen();
                 change(
                         DiskOperation.FORCE,
                         path,
                         () -> {
-                            if (!forceLies) {
+                            if (!ignoresForce) {
                                 file.force();
                             }
                         },
@@ -428,7 +426,7 @@ public final class CrashFs implements FileIo {
         }
 
         @Override
-        public void uncache() {
+        public void dropPageCache() {
             synchronized (CrashFs.this) {
                 counts.merge(DiskOperation.UNCACHE, 1L, Long::sum);
             }
@@ -437,7 +435,7 @@ public final class CrashFs implements FileIo {
         @Override
         public long size() throws IOException {
             synchronized (CrashFs.this) {
-                usable();
+                requireOpen();
                 return file.size();
             }
         }
@@ -445,7 +443,7 @@ public final class CrashFs implements FileIo {
         @Override
         public void truncate(long size) throws IOException {
             synchronized (CrashFs.this) {
-                usable();
+                requireOpen();
                 change(
                         DiskOperation.TRUNCATE,
                         path,
@@ -470,9 +468,9 @@ public final class CrashFs implements FileIo {
             }
         }
 
-        private int roomFor(Path path, int position, int length) {
+        private int writableBytes(Path path, int position, int length) {
             long growth = Math.max(0, (long) position + length - file.size());
-            if (roomless != null && path.startsWith(roomless)) {
+            if (fullPath != null && path.startsWith(fullPath)) {
                 return (int) Math.max(0, length - growth);
             }
             if (limitBytes == Long.MAX_VALUE) {
@@ -482,8 +480,8 @@ public final class CrashFs implements FileIo {
             return (int) Math.max(0, length - missing);
         }
 
-        private void usable() throws IOException {
-            alive();
+        private void requireOpen() throws IOException {
+            requirePower();
             if (!open) {
                 throw new ClosedChannelException();
             }

@@ -1,4 +1,4 @@
 package dev.balsa.log.crash;
 
-/** What a name in a simulated directory stands for. */
+/** A simulated file or directory. */
 sealed interface CrashNode permits CrashFile, CrashDirectory {}

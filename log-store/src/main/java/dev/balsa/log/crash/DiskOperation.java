@@ -1,6 +1,6 @@
 package dev.balsa.log.crash;
 
-/** What can be counted and made to fail on a {@link CrashFs}. */
+/** The operations that a {@link CrashFs} counts and can fail. */
 public enum DiskOperation {
     CREATE(true),
     OPEN(false),
@@ -14,14 +14,14 @@ public enum DiskOperation {
     SYNC_DIRECTORY(true),
     UNCACHE(false);
 
-    private final boolean changing;
+    private final boolean mutating;
 
-    DiskOperation(boolean changing) {
-        this.changing = changing;
+    DiskOperation(boolean mutating) {
+        this.mutating = mutating;
     }
 
-    /** Whether a power cut before or after it can make a difference; only these are numbered. */
-    public boolean isChanging() {
-        return changing;
+    /** Whether the operation changes the disk; only these are numbered. */
+    public boolean isMutating() {
+        return mutating;
     }
 }

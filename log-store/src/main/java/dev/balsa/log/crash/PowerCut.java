@@ -3,27 +3,27 @@ package dev.balsa.log.crash;
 import java.util.random.RandomGenerator;
 
 /**
- * How a power cut treats what was not synced.
+ * Describes the effect of a power cut on unsynced changes.
  *
- * @param atomicBytes the disk writes so many bytes wholly or not at all; a power of two up to a page
+ * @param atomicBytes the disk's atomic write size; a power of two up to a page
  * @param style which unsynced changes survive
  */
 public record PowerCut(int atomicBytes, Style style) {
-    /** What a kernel writes wholly or not at all. */
+    /** The kernel's atomic write unit. */
     public static final int PAGE_BYTES = 4096;
 
-    /** Sectors of old disks; blocks inside a page may then mix two states of it. */
+    /** Sector size of older disks, on which a page can be torn. */
     public static final int SECTOR_BYTES = 512;
 
-    /** Which unsynced changes survive. */
+    /** Selects the unsynced changes that survive. */
     public enum Style {
         /** None, as if the drive had cached everything. */
         NOTHING,
         /** All, as if only the process had died. */
         EVERYTHING,
-        /** All up to a moment, in the order they were made, the last write torn. */
+        /** A prefix of the changes, with the last write torn. */
         ORDERED,
-        /** Every page in some state it went through, every name in some state it went through, sizes apart from contents. */
+        /** Each page, name and file size independently takes one of its past states. */
         SCATTERED
     }
 
@@ -33,7 +33,7 @@ public record PowerCut(int atomicBytes, Style style) {
         }
     }
 
-    /** Any style, scattered most often, with pages written wholly or not at all. */
+    /** A random style, most often scattered, with atomic page writes. */
     public static PowerCut random(RandomGenerator random) {
         return random(random, PAGE_BYTES);
     }

@@ -1,6 +1,6 @@
 package dev.balsa.log.crash;
 
-/** The simulated machine lost its power: nothing more reaches the disk, and the code under test has to be abandoned. */
+/** Signals a simulated power loss: no further I/O succeeds, and the instance under test must be discarded. */
 public final class PowerCutException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

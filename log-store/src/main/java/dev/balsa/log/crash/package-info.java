@@ -1,6 +1,6 @@
 /**
- * A disk in memory that loses what POSIX lets it lose, for tests of everything that writes and for simulated clusters. Nothing that
- * serves anybody may use it.
+ * An in-memory file system that loses whatever POSIX allows, for crash tests and simulated clusters. Not for production
+ * use.
  */
 @NullMarked
 package dev.balsa.log.crash;

@@ -5,44 +5,44 @@ import dev.balsa.raft.log.EntryKind;
 import java.nio.ByteBuffer;
 
 /**
- * The payloads of control entries that say something to the store of every replica: big-endian, 8 bytes or none. A payload of
- * any other form is committed all the same, so every replica has to take it in the same way: as saying nothing.
+ * Encodes the payloads of LOG_START and ROLL entries: 8 big-endian bytes, or none. A malformed payload may still be
+ * committed, so every replica ignores it alike.
  */
 public final class ControlPayload {
     private ControlPayload() {}
 
     /**
-     * For an entry of kind LOG_START.
+     * Encodes a LOG_START payload.
      *
-     * @param startOffset the new log start; one that is not above the one in force changes nothing
+     * @param startOffset the new log start offset; ignored unless above the current one
      */
     public static byte[] logStart(long startOffset) {
         return number(startOffset);
     }
 
-    /** For an entry of kind ROLL that also says how large segments get from here on, in bytes. */
+    /** Encodes a ROLL payload that also sets the segment size in bytes. */
     public static byte[] roll(long segmentBytes) {
         return number(segmentBytes);
     }
 
-    /** For an entry of kind ROLL that does nothing else. */
+    /** Encodes a plain ROLL payload. */
     public static byte[] roll() {
         return new byte[0];
     }
 
-    /** The log start that an entry brings, -1 if it brings none. */
+    /** The log start offset that the entry sets, or -1. */
     public static long logStart(Entry entry) {
         return entry.kind() == EntryKind.LOG_START ? positive(entry) : -1;
     }
 
-    /** The size of segments that an entry brings, -1 if it brings none. */
+    /** The segment size that the entry sets, or -1. */
     public static long segmentBytes(Entry entry) {
         return entry.kind() == EntryKind.ROLL ? positive(entry) : -1;
     }
 
     private static byte[] number(long value) {
         if (value <= 0) {
-            throw new IllegalArgumentException("not above 0: " + value);
+            throw new IllegalArgumentException("value must be positive: " + value);
         }
         return ByteBuffer.allocate(Long.BYTES).putLong(value).array();
     }

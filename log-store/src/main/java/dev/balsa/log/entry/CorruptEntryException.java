@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** The bytes are not the entry that was once encoded. Names the place on disk where one is known. */
+/** Signals that an encoded entry failed verification. Includes the file and position if known. */
 public final class CorruptEntryException extends IOException {
     private static final long serialVersionUID = 1L;
 
@@ -17,14 +17,14 @@ public final class CorruptEntryException extends IOException {
         this.position = -1;
     }
 
-    /** @param position byte in {@code file} where the damage was met; the damage may begin there or reach there */
+    /** @param position byte in {@code file} at which the corruption was detected; it may start earlier */
     public CorruptEntryException(Path file, long position, String message) {
         super(file + " at byte " + position + ": " + message);
         this.file = file;
         this.position = position;
     }
 
-    /** Null when the bytes did not come from a file or the place is not known. */
+    /** Null if the bytes did not come from a known file. */
     public @Nullable Path file() {
         return file;
     }

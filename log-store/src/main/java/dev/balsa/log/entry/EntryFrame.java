@@ -28,15 +28,15 @@ import org.jspecify.annotations.Nullable;
  * 64 payload              DATA: one Kafka RecordBatch v2, CONFIGURATION: {@link Configuration#encode}, else kind-specific
  * </pre>
  *
- * The header is verified on its own, so a scan can step over a damaged payload and no length is believed before it is
- * checked. Of a DATA payload the first 21 bytes stand outside the batch's CRC, but each of them repeats a header field (base
+ * The header is verified on its own, so a scan can skip a corrupt payload and no length is trusted before it is
+ * checked. The first 21 bytes of a DATA payload are outside the batch's CRC, but each of them repeats a header field (base
  * offset, length, leader epoch = term, magic 2, CRC) and is compared with it: every bit of a frame is covered, and no
  * payload byte is hashed twice. Reserved bytes are 0.
  */
 public final class EntryFrame {
     public static final int HEADER_BYTES = 64;
 
-    /** Bound of the format, above every configurable batch limit: what a reader may have to allocate for one entry. */
+    /** Format limit, above every configurable batch limit; bounds a reader's allocation for one entry. */
     public static final int MAX_FRAME_BYTES = 16 << 20;
 
     /** Bytes of a RecordBatch v2 before its first record. */
@@ -78,12 +78,11 @@ public final class EntryFrame {
     private EntryFrame() {}
 
     /**
-     * Encodes a data entry around a batch; copies the batch once and stamps base offset (payload byte 0) and leader epoch
-     * (payload byte 12) in the copy, which its CRC does not cover. The batch's CRC is taken over, not computed: whoever
-     * accepted the batch has verified it.
+     * Encodes a data entry. Copies the batch once and sets the base offset (payload byte 0) and leader epoch (byte 12),
+     * which its CRC does not cover. The CRC is reused, so the caller must have verified it.
      *
-     * @param batch from position to limit exactly one batch; not moved
-     * @throws IllegalArgumentException if the batch's length, magic or record count is not what is claimed
+     * @param batch exactly one batch from position to limit; its position is unchanged
+     * @throws IllegalArgumentException if the batch's length, magic or record count is inconsistent
      */
     public static Entry data(
             long index,
@@ -95,7 +94,7 @@ public final class EntryFrame {
             ByteBuffer batch) {
         int batchBytes = batch.remaining();
         if (batchBytes < BATCH_HEADER_BYTES || batchBytes > MAX_FRAME_BYTES - HEADER_BYTES) {
-            throw new IllegalArgumentException("a batch cannot have " + batchBytes + " bytes");
+            throw new IllegalArgumentException("invalid batch size: " + batchBytes + " bytes");
         }
         byte[] frame = new byte[HEADER_BYTES + batchBytes];
         batch.get(batch.position(), frame, HEADER_BYTES, batchBytes);
@@ -105,9 +104,9 @@ public final class EntryFrame {
         EntryHeader header = new EntryHeader(
                 frame.length, index, term, EntryKind.DATA, baseOffset, recordCount, crc, appendTimeMs, maxTimestampMs);
         putHeader(frame, header);
-        String fault = batchFault(header, frame, HEADER_BYTES);
-        if (fault != null) {
-            throw new IllegalArgumentException("batch for entry " + index + ": " + fault);
+        String mismatch = batchMismatch(header, frame, HEADER_BYTES);
+        if (mismatch != null) {
+            throw new IllegalArgumentException("batch for entry " + index + ": " + mismatch);
         }
         return new Entry(index, term, EntryKind.DATA, frame, null);
     }
@@ -115,12 +114,13 @@ public final class EntryFrame {
     /**
      * Encodes a control entry; {@code nextOffset} is the offset the next record will get.
      *
-     * @throws IllegalArgumentException for a data entry, or a configuration entry whose payload is none
+     * @throws IllegalArgumentException for a data entry or a malformed configuration
      */
     public static Entry control(
             EntryKind kind, long index, int term, long nextOffset, long appendTimeMs, byte[] payload) {
         if (kind == EntryKind.DATA || payload.length > MAX_FRAME_BYTES - HEADER_BYTES) {
-            throw new IllegalArgumentException(kind + " entry with " + payload.length + " bytes is no control entry");
+            throw new IllegalArgumentException(
+                    kind + " entry with " + payload.length + " bytes is not a valid control entry");
         }
         byte[] frame = new byte[HEADER_BYTES + payload.length];
         System.arraycopy(payload, 0, frame, HEADER_BYTES, payload.length);
@@ -132,15 +132,15 @@ public final class EntryFrame {
     }
 
     /**
-     * Takes the next entry from {@code in} and verifies it completely: lengths, both checksums, kind, configuration. Never
-     * allocates more than {@code in} holds.
+     * Reads the next entry and verifies its lengths, checksums, kind and configuration. Never allocates more than
+     * {@code in} holds.
      *
-     * @throws CorruptEntryException if it is not exactly what was encoded; {@code in}'s position is then undefined
+     * @throws CorruptEntryException if verification fails; {@code in}'s position is then undefined
      */
     public static Entry decode(ByteBuffer in) throws CorruptEntryException {
         EntryHeader header = EntryHeader.read(in, in.position());
         if (header.lengthBytes() > in.remaining()) {
-            throw new CorruptEntryException("entry " + header.index() + " is cut short: " + in.remaining() + " of "
+            throw new CorruptEntryException("entry " + header.index() + " is truncated: " + in.remaining() + " of "
                     + header.lengthBytes() + " bytes");
         }
         byte[] frame = new byte[header.lengthBytes()];
@@ -148,10 +148,7 @@ public final class EntryFrame {
         return verified(header, frame);
     }
 
-    /**
-     * The entry that is exactly these bytes, verified like {@link #decode} but without a copy: from here on nobody may change
-     * the array.
-     */
+    /** Like {@link #decode}, but wraps the array without copying; it must not be modified afterwards. */
     public static Entry ofFrame(byte[] frame) throws CorruptEntryException {
         EntryHeader header = EntryHeader.read(ByteBuffer.wrap(frame), 0);
         if (header.lengthBytes() != frame.length) {
@@ -161,7 +158,7 @@ public final class EntryFrame {
         return verified(header, frame);
     }
 
-    /** The header of an entry in memory, which was verified when the entry was made. */
+    /** The header of an in-memory entry, which was verified on creation. */
     public static EntryHeader header(Entry entry) {
         return new EntryHeader(
                 entry.frame().length,
@@ -198,14 +195,14 @@ public final class EntryFrame {
 
     /** The payload, read-only, without copying. */
     public static ByteBuffer payload(Entry entry) {
-        return payloadInPlace(entry).asReadOnlyBuffer();
+        return sharedPayload(entry).asReadOnlyBuffer();
     }
 
     /**
-     * The payload in the entry's own array, into which nobody may write. For messages that are to be sent: protobuf hands on an array as it
-     * is, and copies a read-only buffer in pieces of 4 KiB.
+     * A view of the payload in the entry's own array; callers must not modify it. For outgoing messages: protobuf
+     * passes an array through, but copies a read-only buffer in 4 KiB chunks.
      */
-    public static ByteBuffer payloadInPlace(Entry entry) {
+    public static ByteBuffer sharedPayload(Entry entry) {
         byte[] frame = entry.frame();
         return ByteBuffer.wrap(frame, HEADER_BYTES, frame.length - HEADER_BYTES).slice();
     }
@@ -221,9 +218,9 @@ public final class EntryFrame {
         if (checksum(bytes, frameAt + from, header.lengthBytes() - from) != header.payloadChecksum()) {
             throw new CorruptEntryException("payload of entry " + header.index() + " does not match its checksum");
         }
-        String fault = data ? batchFault(header, bytes, frameAt + HEADER_BYTES) : null;
-        if (fault != null) {
-            throw new CorruptEntryException("batch of entry " + header.index() + ": " + fault);
+        String mismatch = data ? batchMismatch(header, bytes, frameAt + HEADER_BYTES) : null;
+        if (mismatch != null) {
+            throw new CorruptEntryException("batch of entry " + header.index() + ": " + mismatch);
         }
     }
 
@@ -259,8 +256,8 @@ public final class EntryFrame {
         }
     }
 
-    /** What the batch at {@code at} says otherwise than its entry's header, null if they agree. */
-    private static @Nullable String batchFault(EntryHeader header, byte[] bytes, int at) {
+    /** Describes how the batch at {@code at} contradicts the entry header, or returns null. */
+    private static @Nullable String batchMismatch(EntryHeader header, byte[] bytes, int at) {
         int payloadBytes = header.lengthBytes() - HEADER_BYTES;
         int batchLength = (int) INT.get(bytes, at + BATCH_LENGTH_AT);
         if (batchLength != payloadBytes - BATCH_LENGTH_EXCLUDES) {
@@ -271,7 +268,7 @@ public final class EntryFrame {
             return "has the unknown magic " + magic;
         }
         if ((int) INT.get(bytes, at + BATCH_CRC_AT) != header.payloadChecksum()) {
-            return "has another CRC than the entry's header";
+            return "CRC differs from the entry header's";
         }
         long baseOffset = (long) LONG.get(bytes, at + BATCH_BASE_OFFSET_AT);
         int epoch = (int) INT.get(bytes, at + BATCH_EPOCH_AT);

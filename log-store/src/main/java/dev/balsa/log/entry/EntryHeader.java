@@ -6,11 +6,11 @@ import java.nio.ByteOrder;
 import java.util.zip.CRC32C;
 
 /**
- * The first 64 bytes of a frame, verified on their own. They tell where the next frame begins even when this one's payload
- * is damaged, so scans and lookups need not touch payloads.
+ * The first 64 bytes of an entry frame, checksummed separately. They locate the next frame even if the payload is
+ * corrupt, so scans and lookups need not read payloads.
  *
- * @param lengthBytes the whole frame, header included
- * @param payloadChecksum CRC32C of a DATA payload from byte 21 on (the batch's own CRC), of all of any other payload
+ * @param lengthBytes size of the frame, including the header
+ * @param payloadChecksum CRC32C of the payload; for DATA, from byte 21 on (the batch's own CRC)
  */
 public record EntryHeader(
         int lengthBytes,
@@ -27,7 +27,7 @@ public record EntryHeader(
     public static EntryHeader read(ByteBuffer source, int at) throws CorruptEntryException {
         ByteBuffer in = source.order() == ByteOrder.BIG_ENDIAN ? source : source.duplicate();
         if (at < 0 || in.limit() - at < EntryFrame.HEADER_BYTES) {
-            throw new CorruptEntryException("entry header is cut short: " + Math.max(0, in.limit() - at) + " bytes");
+            throw new CorruptEntryException("entry header is truncated: " + Math.max(0, in.limit() - at) + " bytes");
         }
         if (in.getInt(at + EntryFrame.HEADER_CHECKSUM_AT) != checksum(in, at)) {
             throw new CorruptEntryException("entry header does not match its checksum");
@@ -54,8 +54,8 @@ public record EntryHeader(
     }
 
     /**
-     * A cheap test that every header passes and almost nothing else does, for looking for a header byte by byte. Big-endian
-     * buffers only; 64 bytes must be there.
+     * A cheap pre-check for byte-wise header searches, with few false positives and no false negatives. Requires 64
+     * bytes in a big-endian buffer.
      */
     public static boolean isLikelyAt(ByteBuffer in, int at) {
         int length = in.getInt(at + EntryFrame.LENGTH_AT);
@@ -66,7 +66,7 @@ public record EntryHeader(
                 && length <= EntryFrame.MAX_FRAME_BYTES;
     }
 
-    /** The 64 bytes that {@link #read} takes. */
+    /** The inverse of {@link #read}. */
     public byte[] encode() {
         byte[] header = new byte[EntryFrame.HEADER_BYTES];
         EntryFrame.putHeader(header, this);

@@ -5,22 +5,22 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Entries that were read together, in memory that is used again once they are closed. Whoever does not close them leaves it to the collector, which
- * is slower and does no harm; whoever looks at them afterwards sees other entries. Any thread.
+ * The entries of one read, in pooled buffers that {@link #close} recycles. They must not be accessed afterwards.
+ * Omitting the close is safe but leaves the buffers to the garbage collector. Thread-safe.
  */
 public final class StoredEntries implements AutoCloseable {
     public static final StoredEntries NONE = new StoredEntries(List.of(), null);
 
     private final List<StoredEntry> list;
-    private final AtomicReference<@Nullable Runnable> giveBack;
+    private final AtomicReference<@Nullable Runnable> release;
 
-    /** @param giveBack what becomes of the memory, run once at most; null if it is nobody else's */
-    public StoredEntries(List<StoredEntry> list, @Nullable Runnable giveBack) {
+    /** @param release recycles the buffers and runs at most once; null if they are not pooled */
+    public StoredEntries(List<StoredEntry> list, @Nullable Runnable release) {
         this.list = List.copyOf(list);
-        this.giveBack = new AtomicReference<>(giveBack);
+        this.release = new AtomicReference<>(release);
     }
 
-    /** Entries in memory of their own. */
+    /** Wraps entries that use no pooled buffers. */
     public static StoredEntries of(List<StoredEntry> list) {
         return new StoredEntries(list, null);
     }
@@ -31,9 +31,9 @@ public final class StoredEntries implements AutoCloseable {
 
     @Override
     public void close() {
-        Runnable once = giveBack.getAndSet(null);
-        if (once != null) {
-            once.run();
+        Runnable action = release.getAndSet(null);
+        if (action != null) {
+            action.run();
         }
     }
 }

@@ -1,6 +1,4 @@
-/**
- * The bytes of an entry: header, checksum, and the facts that index and offset lookups need. Nothing here does I/O.
- */
+/** The entry encoding: header, checksums and the fields needed for index and offset lookups. Does no I/O. */
 @NullMarked
 package dev.balsa.log.entry;
 

@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * An open file, safe for concurrent positional reads. Never interrupt a thread inside it: an interrupt closes the
- * channel for everybody.
+ * An open file, safe for concurrent positional reads. Never interrupt a thread that is using it: an interrupt closes
+ * the channel for all threads.
  */
 public interface FileHandle extends AutoCloseable {
     /** Writes all of {@code source} at {@code position}; the file grows if needed. */
@@ -17,11 +17,11 @@ public interface FileHandle extends AutoCloseable {
     /** Makes the content durable (fdatasync). An error is final: never retry, the pages may be marked clean already. */
     void force() throws IOException;
 
-    /** Has the system begin to write what it holds, so that a {@link #force} later has less to wait for. A hint. */
-    default void beginForce() {}
+    /** Hints that the OS should start writing dirty pages, to shorten a later {@link #force}. */
+    default void startWriteback() {}
 
-    /** Nobody will read soon what is durable by now, so the system may use its memory for something else. A hint. */
-    default void uncache() throws IOException {}
+    /** Hints that the file's clean pages will not be read soon and may be evicted. */
+    default void dropPageCache() throws IOException {}
 
     long size() throws IOException;
 

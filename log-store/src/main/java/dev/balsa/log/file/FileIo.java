@@ -8,11 +8,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The only way from the log store to a disk. What it promises is what a POSIX file system promises and no more: a
- * write is durable after {@link FileHandle#force}, a created, renamed or deleted name after {@link #syncDirectory} of its directory.
+ * The log store's only access to the file system. Guarantees no more than POSIX: a write is durable after {@link
+ * FileHandle#force}, and a create, rename or delete after {@link #syncDirectory}.
  */
 public interface FileIo {
-    /** The unit of {@link #openForBlocks}, and of the system's memory for files. */
+    /** The direct I/O alignment and page cache page size. */
     int BLOCK_BYTES = 4096;
 
     /** Creates a file that must not exist yet, open for reading and writing. */
@@ -22,14 +22,14 @@ public interface FileIo {
     FileHandle open(Path path) throws IOException;
 
     /**
-     * Opens an existing file for writes of whole blocks of {@link #BLOCK_BYTES}, from memory that begins at a multiple of that too. They go
-     * past the system's memory where it can be: that of a file that is written once and hardly ever read is of use to nobody.
+     * Opens an existing file for direct I/O writes where supported, keeping rarely read data out of the page cache.
+     * Positions, lengths and buffer addresses must be multiples of {@link #BLOCK_BYTES}.
      */
-    default FileHandle openForBlocks(Path path) throws IOException {
+    default FileHandle openDirect(Path path) throws IOException {
         return open(path);
     }
 
-    /** Memory for {@link #openForBlocks}: it begins at a multiple of {@code unit}, a power of two and at least {@link #BLOCK_BYTES}. */
+    /** Allocates a direct I/O buffer aligned to {@code unit}, a power of two and at least {@link #BLOCK_BYTES}. */
     static ByteBuffer aligned(int bytes, int unit) {
         ByteBuffer memory = ByteBuffer.allocateDirect(bytes + unit);
         return memory.slice(unit - memory.alignmentOffset(0, unit), bytes);
@@ -50,17 +50,17 @@ public interface FileIo {
 
     void syncDirectory(Path directory) throws IOException;
 
-    /** Files that this process may have open at a time, everything counted. */
+    /** The process's file descriptor limit. */
     long maxOpenFiles() throws IOException;
 
     /** Bytes that this user can still write to the file system of an existing directory. */
     long usableBytes(Path directory) throws IOException;
 
     /**
-     * Takes the exclusive lock on a file, which is created if it does not exist; the lock ends when the returned
-     * handle is closed or the process dies.
+     * Locks a file exclusively, creating it if needed. The lock is released when the handle is closed or the process
+     * dies.
      *
-     * @return null if somebody holds it, in this process or another one
+     * @return null if this or another process holds the lock
      */
     @Nullable
     Closeable tryLock(Path path) throws IOException;

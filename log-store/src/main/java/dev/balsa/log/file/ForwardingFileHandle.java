@@ -3,7 +3,7 @@ package dev.balsa.log.file;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** A file in front of another one: does what that one does, but for what a subclass does differently. */
+/** A {@link FileHandle} decorator that forwards every call; subclasses override selected methods. */
 public abstract class ForwardingFileHandle implements FileHandle {
     private final FileHandle file;
 
@@ -27,13 +27,13 @@ public abstract class ForwardingFileHandle implements FileHandle {
     }
 
     @Override
-    public void beginForce() {
-        file.beginForce();
+    public void startWriteback() {
+        file.startWriteback();
     }
 
     @Override
-    public void uncache() throws IOException {
-        file.uncache();
+    public void dropPageCache() throws IOException {
+        file.dropPageCache();
     }
 
     @Override

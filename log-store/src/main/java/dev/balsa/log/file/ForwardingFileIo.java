@@ -7,8 +7,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A disk in front of another one: does what that one does, but for what a subclass does differently. Nothing goes past the system's memory
- * by {@link #openForBlocks}: who takes that memory away, as a power cut does, is to find that what was not synced is gone.
+ * A {@link FileIo} decorator; subclasses override selected methods. {@link #openDirect} does not use direct I/O, so
+ * that a simulated loss of the page cache drops all unsynced data.
  */
 public abstract class ForwardingFileIo implements FileIo {
     private final FileIo disk;
@@ -17,17 +17,17 @@ public abstract class ForwardingFileIo implements FileIo {
         this.disk = disk;
     }
 
-    /** What stands in front of a file that was just created or opened. */
-    protected abstract FileHandle inFrontOf(Path path, FileHandle file);
+    /** Decorates a newly created or opened file. */
+    protected abstract FileHandle wrap(Path path, FileHandle file);
 
     @Override
     public FileHandle create(Path path) throws IOException {
-        return inFrontOf(path, disk.create(path));
+        return wrap(path, disk.create(path));
     }
 
     @Override
     public FileHandle open(Path path) throws IOException {
-        return inFrontOf(path, disk.open(path));
+        return wrap(path, disk.open(path));
     }
 
     @Override

@@ -5,7 +5,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 
-/** A file of the machine. */
+/** A {@link FileHandle} backed by a {@link FileChannel}. */
 final class NioFileHandle implements FileHandle {
     private final FileChannel channel;
     private final Path path;
@@ -49,12 +49,12 @@ final class NioFileHandle implements FileHandle {
     }
 
     @Override
-    public void beginForce() {
-        cache.beginWriting(path);
+    public void startWriteback() {
+        cache.startWriteback(path);
     }
 
     @Override
-    public void uncache() throws IOException {
+    public void dropPageCache() throws IOException {
         cache.drop(path, channel.size());
     }
 

@@ -21,40 +21,40 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** The disk of the machine, through {@link FileChannel}. Any thread; one instance per process is enough. */
+/** The real file system, accessed through {@link FileChannel}. Thread-safe; one instance per process is enough. */
 public final class NioFileIo implements FileIo {
     private static final Path LIMITS = Path.of("/proc/self/limits");
     private static final String OPEN_FILES = "Max open files";
-    private static final @Nullable OpenOption PAST_MEMORY = pastMemory();
+    private static final @Nullable OpenOption DIRECT_IO = findDirectIoOption();
 
     private final Set<Path> locked = ConcurrentHashMap.newKeySet();
     private final PageCache cache = new PageCache();
 
     @Override
     public FileHandle create(Path path) throws IOException {
-        return opened(path, StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE);
+        return openChannel(path, StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE);
     }
 
     @Override
     public FileHandle open(Path path) throws IOException {
-        return opened(path, StandardOpenOption.READ, StandardOpenOption.WRITE);
+        return openChannel(path, StandardOpenOption.READ, StandardOpenOption.WRITE);
     }
 
     @Override
-    public FileHandle openForBlocks(Path path) throws IOException {
-        // Not every file system can do that, and some want larger blocks.
-        if (PAST_MEMORY != null && BLOCK_BYTES % Files.getFileStore(path).getBlockSize() == 0) {
+    public FileHandle openDirect(Path path) throws IOException {
+        // Some file systems lack direct I/O or require larger blocks.
+        if (DIRECT_IO != null && BLOCK_BYTES % Files.getFileStore(path).getBlockSize() == 0) {
             try {
-                return opened(path, StandardOpenOption.WRITE, PAST_MEMORY);
-            } catch (FileSystemException | UnsupportedOperationException refused) {
+                return openChannel(path, StandardOpenOption.WRITE, DIRECT_IO);
+            } catch (FileSystemException | UnsupportedOperationException unsupported) {
                 return open(path);
             }
         }
         return open(path);
     }
 
-    /** O_DIRECT, as the JDK's own option; by its name, since javac warns of any other use, and another JDK may lack it. */
-    private static @Nullable OpenOption pastMemory() {
+    /** Finds the JDK's O_DIRECT option by reflection, since javac warns about direct use and other JDKs may lack it. */
+    private static @Nullable OpenOption findDirectIoOption() {
         try {
             for (Object option :
                     Class.forName("com.sun.nio.file.ExtendedOpenOption").getEnumConstants()) {
@@ -68,7 +68,7 @@ public final class NioFileIo implements FileIo {
         }
     }
 
-    private FileHandle opened(Path path, OpenOption... options) throws IOException {
+    private FileHandle openChannel(Path path, OpenOption... options) throws IOException {
         return new NioFileHandle(FileChannel.open(path, options), path, cache);
     }
 
@@ -108,8 +108,7 @@ public final class NioFileIo implements FileIo {
 
     @Override
     public void syncDirectory(Path directory) throws IOException {
-        // fsync on a directory needs a descriptor of it, which Java gives out for reading only; that is enough on
-        // Linux.
+        // Java opens directories only for reading, which is enough for fsync on Linux.
         try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
             force(directory, channel);
         }

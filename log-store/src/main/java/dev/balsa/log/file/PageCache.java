@@ -9,97 +9,93 @@ import java.lang.invoke.MethodHandle;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The memory in which the system keeps what files hold. Java has no word for it, so this asks the C library, where it is Linux's; elsewhere
- * nothing happens. Any thread.
- */
+/** Controls the Linux page cache through libc, since the JDK has no API for it. A no-op elsewhere. Thread-safe. */
 final class PageCache {
     private static final boolean IS_LINUX = System.getProperty("os.name", "").equals("Linux");
-    private static final int READ_ONLY = 0;
-    private static final int DONT_NEED = 4;
-    private static final int BEGIN_WRITING = 2;
+    private static final int O_RDONLY = 0;
+    private static final int POSIX_FADV_DONTNEED = 4;
+    private static final int SYNC_FILE_RANGE_WRITE = 2;
 
-    /** Made when first needed: a tenth of a second that a start can do without. */
-    private @Nullable Functions functions;
+    /** Linked lazily, which saves 100 ms at startup. */
+    private @Nullable Libc libc;
 
-    private static final class Functions {
+    private static final class Libc {
         private final MethodHandle open;
-        private final MethodHandle advise;
-        private final MethodHandle write;
+        private final MethodHandle fadvise;
+        private final MethodHandle syncFileRange;
         private final MethodHandle close;
 
-        @SuppressWarnings("restricted") // Four functions that take numbers and a name.
-        Functions() {
+        @SuppressWarnings("restricted") // The four functions take only integers and a path.
+        Libc() {
             Linker linker = Linker.nativeLinker();
             SymbolLookup library = linker.defaultLookup();
             open = linker.downcallHandle(
                     library.findOrThrow("open"),
                     FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.ADDRESS, ValueLayout.JAVA_INT),
                     Linker.Option.firstVariadicArg(2));
-            // A descriptor, a range and a number that says what to do with it.
+            // int f(int fd, off_t offset, off_t length, int flags)
             FunctionDescriptor onRange = FunctionDescriptor.of(
                     ValueLayout.JAVA_INT,
                     ValueLayout.JAVA_INT,
                     ValueLayout.JAVA_LONG,
                     ValueLayout.JAVA_LONG,
                     ValueLayout.JAVA_INT);
-            advise = linker.downcallHandle(library.findOrThrow("posix_fadvise"), onRange);
-            write = linker.downcallHandle(library.findOrThrow("sync_file_range"), onRange);
+            fadvise = linker.downcallHandle(library.findOrThrow("posix_fadvise"), onRange);
+            syncFileRange = linker.downcallHandle(library.findOrThrow("sync_file_range"), onRange);
             close = linker.downcallHandle(
                     library.findOrThrow("close"), FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.JAVA_INT));
         }
     }
 
     /**
-     * Gives back the memory of a file as far as it is on disk. A hint: what the system refuses changes nothing.
+     * Evicts a file's clean pages. Errors are ignored.
      *
-     * @param size of the file. Its last block stays unless it is full: whoever writes on into a block that is not in memory has to wait
-     *     until it has been read
+     * @param size the file size. A partial last page is kept, since appending to an uncached page must read it first
      */
     void drop(Path path, long size) {
         long bytes = size - size % FileIo.BLOCK_BYTES;
-        if (bytes > 0) { // None would mean all of them.
+        if (bytes > 0) { // A length of 0 would mean the whole file.
             withDescriptor(path, (library, descriptor) -> {
-                int unusedAnswer = (int) library.advise.invokeExact(descriptor, 0L, bytes, DONT_NEED);
+                int unusedResult = (int) library.fadvise.invokeExact(descriptor, 0L, bytes, POSIX_FADV_DONTNEED);
             });
         }
     }
 
-    /** Has a file's memory written to the disk soon, without waiting for it. A hint as well, and no sync: nothing is durable by it. */
-    void beginWriting(Path path) {
+    /** Starts asynchronous writeback of a file's dirty pages. Only a hint; provides no durability. */
+    void startWriteback(Path path) {
         withDescriptor(path, (library, descriptor) -> {
-            int unusedAnswer = (int) library.write.invokeExact(descriptor, 0L, 0L, BEGIN_WRITING);
+            int unusedResult = (int) library.syncFileRange.invokeExact(descriptor, 0L, 0L, SYNC_FILE_RANGE_WRITE);
         });
     }
 
     @FunctionalInterface
     private interface Call {
-        void on(Functions library, int descriptor) throws Throwable;
+        void invoke(Libc library, int descriptor) throws Throwable;
     }
 
-    /** The descriptor is another one than Java's, whose number nobody tells; the memory belongs to the file. */
+    /** Opens a second descriptor, since Java hides its own; the page cache is per file. */
     private void withDescriptor(Path path, Call call) {
         if (!IS_LINUX) {
             return;
         }
-        Functions library = functions();
+        Libc library = libc();
         try (Arena arena = Arena.ofConfined()) {
-            int descriptor = (int) library.open.invokeExact(arena.allocateFrom(path.toString()), READ_ONLY);
+            int descriptor = (int) library.open.invokeExact(arena.allocateFrom(path.toString()), O_RDONLY);
             if (descriptor >= 0) {
-                call.on(library, descriptor);
+                call.invoke(library, descriptor);
                 int unusedClose = (int) library.close.invokeExact(descriptor);
             }
         } catch (Throwable impossible) {
-            throw new IllegalStateException("the functions of the C library are other ones", impossible);
+            throw new IllegalStateException("unexpected failure calling libc", impossible);
         }
     }
 
-    private synchronized Functions functions() {
-        Functions made = functions;
-        if (made == null) {
-            made = new Functions();
-            functions = made;
+    private synchronized Libc libc() {
+        Libc linked = libc;
+        if (linked == null) {
+            linked = new Libc();
+            libc = linked;
         }
-        return made;
+        return linked;
     }
 }

@@ -8,9 +8,9 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 
-/** The disk of the machine, for looking and nothing else: files are opened for reading, whatever would change something throws. */
+/** Read-only access to the real file system; every mutating call throws. */
 public final class ReadOnlyFileIo implements FileIo {
-    private final NioFileIo names = new NioFileIo();
+    private final NioFileIo delegate = new NioFileIo();
     private final PageCache cache = new PageCache();
 
     private static final class Handle implements FileHandle {
@@ -22,7 +22,7 @@ public final class ReadOnlyFileIo implements FileIo {
 
         @Override
         public void write(ByteBuffer source, long position) {
-            throw refused();
+            throw readOnlyError();
         }
 
         @Override
@@ -32,7 +32,7 @@ public final class ReadOnlyFileIo implements FileIo {
 
         @Override
         public void force() {
-            throw refused();
+            throw readOnlyError();
         }
 
         @Override
@@ -42,7 +42,7 @@ public final class ReadOnlyFileIo implements FileIo {
 
         @Override
         public void truncate(long size) {
-            throw refused();
+            throw readOnlyError();
         }
 
         @Override
@@ -51,8 +51,8 @@ public final class ReadOnlyFileIo implements FileIo {
         }
     }
 
-    private static UnsupportedOperationException refused() {
-        return new UnsupportedOperationException("this only looks, it changes nothing");
+    private static UnsupportedOperationException readOnlyError() {
+        return new UnsupportedOperationException("the file system is opened read-only");
     }
 
     @Override
@@ -62,51 +62,51 @@ public final class ReadOnlyFileIo implements FileIo {
 
     @Override
     public boolean exists(Path path) {
-        return names.exists(path);
+        return delegate.exists(path);
     }
 
     @Override
     public List<String> list(Path directory) throws IOException {
-        return names.list(directory);
+        return delegate.list(directory);
     }
 
     @Override
     public long maxOpenFiles() throws IOException {
-        return names.maxOpenFiles();
+        return delegate.maxOpenFiles();
     }
 
     @Override
     public long usableBytes(Path directory) throws IOException {
-        return names.usableBytes(directory);
+        return delegate.usableBytes(directory);
     }
 
     @Override
     public FileHandle create(Path path) {
-        throw refused();
+        throw readOnlyError();
     }
 
     @Override
     public void createDirectories(Path directory) {
-        throw refused();
+        throw readOnlyError();
     }
 
     @Override
     public void rename(Path from, Path to) {
-        throw refused();
+        throw readOnlyError();
     }
 
     @Override
     public void delete(Path path) {
-        throw refused();
+        throw readOnlyError();
     }
 
     @Override
     public void syncDirectory(Path directory) {
-        throw refused();
+        throw readOnlyError();
     }
 
     @Override
     public Closeable tryLock(Path path) {
-        throw refused();
+        throw readOnlyError();
     }
 }

@@ -1,6 +1,4 @@
-/**
- * The seam to the disk. Nothing else in the log store may open a file.
- */
+/** The file system abstraction. No other log store package may open a file. */
 @NullMarked
 package dev.balsa.log.file;
 

@@ -10,7 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** The bytes of descriptors, configurations and hard states, shared by journal records and meta files. Big-endian. */
+/** Encodes descriptors, configurations and hard states for journal records and meta files. Big-endian. */
 public final class DescriptorCodec {
     private static final int REPLICA_BYTES = 4 + 16;
     private static final int MAX_TOPIC_BYTES = 4096;
@@ -26,7 +26,10 @@ public final class DescriptorCodec {
                 + configurationSize(descriptor.initialConfiguration());
     }
 
-    /** Topic (length u32, UTF-8), topicId, partition u32, self, initial configuration. The group id stands before it. */
+    /**
+     * Topic (length u32, UTF-8), topicId, partition u32, self, initial configuration. The caller writes the group id
+     * first.
+     */
     public static void putDescriptor(ByteBuffer out, GroupDescriptor descriptor) {
         byte[] topic = descriptor.topic().getBytes(StandardCharsets.UTF_8);
         out.putInt(topic.length).put(topic);
@@ -37,13 +40,13 @@ public final class DescriptorCodec {
     }
 
     /** @throws IllegalArgumentException or {@link java.nio.BufferUnderflowException} if the bytes are not a descriptor */
-    public static GroupDescriptor takeDescriptor(GroupId group, ByteBuffer in) {
-        byte[] topic = takeBytes(in, MAX_TOPIC_BYTES);
-        UUID topicId = takeUuid(in);
+    public static GroupDescriptor readDescriptor(GroupId group, ByteBuffer in) {
+        byte[] topic = readBytes(in, MAX_TOPIC_BYTES);
+        UUID topicId = readUuid(in);
         int partition = in.getInt();
-        ReplicaId self = takeReplica(in);
+        ReplicaId self = readReplica(in);
         return new GroupDescriptor(
-                group, new String(topic, StandardCharsets.UTF_8), topicId, partition, self, takeConfiguration(in));
+                group, new String(topic, StandardCharsets.UTF_8), topicId, partition, self, readConfiguration(in));
     }
 
     static int configurationSize(Configuration configuration) {
@@ -56,8 +59,8 @@ public final class DescriptorCodec {
         out.putInt(bytes.length).put(bytes);
     }
 
-    static Configuration takeConfiguration(ByteBuffer in) {
-        return Configuration.decode(ByteBuffer.wrap(takeBytes(in, in.remaining())));
+    static Configuration readConfiguration(ByteBuffer in) {
+        return Configuration.decode(ByteBuffer.wrap(readBytes(in, in.remaining())));
     }
 
     static int hardStateSize(HardState state) {
@@ -73,17 +76,17 @@ public final class DescriptorCodec {
         }
     }
 
-    static HardState takeHardState(ByteBuffer in) {
+    static HardState readHardState(ByteBuffer in) {
         int term = in.getInt();
         int voted = in.getInt();
         if (term < 0 || voted < 0 || voted > 1) {
-            throw new IllegalArgumentException("hard state with term " + term + " and vote mark " + voted);
+            throw new IllegalArgumentException("hard state with term " + term + " and vote flag " + voted);
         }
-        @Nullable ReplicaId votedFor = voted == 1 ? takeReplica(in) : null;
+        @Nullable ReplicaId votedFor = voted == 1 ? readReplica(in) : null;
         return new HardState(term, votedFor);
     }
 
-    private static byte[] takeBytes(ByteBuffer in, int atMost) {
+    private static byte[] readBytes(ByteBuffer in, int atMost) {
         int length = in.getInt();
         if (length < 0 || length > in.remaining() || length > atMost) {
             throw new IllegalArgumentException("length " + length + " with " + in.remaining() + " bytes left");
@@ -98,15 +101,15 @@ public final class DescriptorCodec {
         putUuid(out, replica.incarnation());
     }
 
-    private static ReplicaId takeReplica(ByteBuffer in) {
-        return new ReplicaId(in.getInt(), takeUuid(in));
+    private static ReplicaId readReplica(ByteBuffer in) {
+        return new ReplicaId(in.getInt(), readUuid(in));
     }
 
     private static void putUuid(ByteBuffer out, UUID id) {
         out.putLong(id.getMostSignificantBits()).putLong(id.getLeastSignificantBits());
     }
 
-    private static UUID takeUuid(ByteBuffer in) {
+    private static UUID readUuid(ByteBuffer in) {
         return new UUID(in.getLong(), in.getLong());
     }
 }

@@ -6,23 +6,23 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** What every block of one journal file turned out to be. */
+/** Classifies every block of one journal file and groups the blocks into frames. */
 final class FileScan {
-    /** Exactly as written in the file's generation. */
+    /** Valid and of the file's current generation. */
     static final byte INTACT = 1;
-    /** Exactly as written in an earlier generation, or never written since the file was made. */
+    /** Valid but of an earlier generation, or unused since preallocation. */
     static final byte STALE = 2;
-    /** Neither; also a block that should be there and is not. */
-    static final byte DAMAGED = 3;
+    /** Invalid or missing. */
+    static final byte CORRUPT = 3;
 
-    /** 128 KiB: what is read stays in the processor's own cache until it has been looked at. */
+    /** 128 KiB, so that a chunk stays in the CPU cache while it is checked. */
     private static final int CHUNK_BLOCKS = 32;
 
     private final JournalFile file;
     private final byte[] kinds;
-    private final List<FrameSeen> frames;
+    private final List<ScannedFrame> frames;
 
-    private FileScan(JournalFile file, byte[] kinds, List<FrameSeen> frames) {
+    private FileScan(JournalFile file, byte[] kinds, List<ScannedFrame> frames) {
         this.file = file;
         this.kinds = kinds;
         this.frames = frames;
@@ -32,8 +32,8 @@ final class FileScan {
         return file;
     }
 
-    /** By position, and so by number. */
-    List<FrameSeen> frames() {
+    /** Ordered by position, and hence by LSN. */
+    List<ScannedFrame> frames() {
         return frames;
     }
 
@@ -50,30 +50,30 @@ final class FileScan {
     }
 
     static FileScan read(JournalFile file, long owner, ByteBuffer chunk) throws IOException {
-        return new Reading(file, owner).read(chunk);
+        return new BlockScanner(file, owner).read(chunk);
     }
 
-    /** A buffer that {@link #read} can use again and again for files of up to so many blocks, and for larger ones. */
-    static ByteBuffer chunk(int fileBlocks) {
+    /** Allocates a reusable buffer for {@link #read}, sized for {@code fileBlocks} but usable for any file. */
+    static ByteBuffer allocateChunk(int fileBlocks) {
         return ByteBuffer.allocateDirect(Math.clamp(fileBlocks, 1, CHUNK_BLOCKS) * JournalBlock.BYTES);
     }
 
-    private static final class Reading {
+    private static final class BlockScanner {
         private final JournalFile file;
         private final long owner;
         private byte[] kinds;
         private int blockCount;
 
-        private final List<JournalBlock.Frame> stamps = new ArrayList<>();
+        private final List<JournalBlock.FrameHeader> headers = new ArrayList<>();
         private final List<Integer> firstBlocks = new ArrayList<>();
 
-        Reading(JournalFile file, long owner) {
+        BlockScanner(JournalFile file, long owner) {
             this.file = file;
             this.owner = owner;
-            // A file is whole before it gets its name, so one without a single block has lost them.
+            // A file is complete before it is named, so an empty one has lost its blocks.
             this.blockCount = Math.max(1, file.blockCount());
             this.kinds = new byte[blockCount];
-            Arrays.fill(kinds, DAMAGED);
+            Arrays.fill(kinds, CORRUPT);
         }
 
         FileScan read(ByteBuffer chunk) throws IOException {
@@ -85,14 +85,14 @@ final class FileScan {
                     break;
                 }
                 for (int i = 0; i < count; i++) {
-                    look(chunk, i * JournalBlock.BYTES, block + i);
+                    classifyBlock(chunk, i * JournalBlock.BYTES, block + i);
                 }
                 block += count;
             }
             return new FileScan(file, kinds, frames());
         }
 
-        private void look(ByteBuffer chunk, int at, int block) throws IOException {
+        private void classifyBlock(ByteBuffer chunk, int at, int block) throws IOException {
             if (!JournalBlock.isValid(chunk, at, owner, block)) {
                 return;
             }
@@ -107,31 +107,31 @@ final class FileScan {
             if (generation < file.generation()) {
                 kinds[block] = STALE;
             } else if (generation == file.generation()) {
-                take(JournalBlock.frame(chunk, at), block, block - JournalBlock.blockInFrame(chunk, at));
+                addBlock(JournalBlock.frame(chunk, at), block, block - JournalBlock.blockInFrame(chunk, at));
             }
         }
 
-        private void take(JournalBlock.Frame stamp, int block, int firstBlock) {
-            int last = stamps.size() - 1;
-            boolean goesOn = last >= 0
+        private void addBlock(JournalBlock.FrameHeader header, int block, int firstBlock) {
+            int last = headers.size() - 1;
+            boolean continuesFrame = last >= 0
                     && firstBlocks.get(last) == firstBlock
-                    && stamps.get(last).equals(stamp);
-            boolean begins = !goesOn
+                    && headers.get(last).equals(header);
+            boolean startsFrame = !continuesFrame
                     && (last < 0
                             || (firstBlock
                                             >= firstBlocks.get(last)
-                                                    + stamps.get(last).blockCount()
-                                    && stamp.lsn() > stamps.get(last).lsn()));
+                                                    + headers.get(last).blockCount()
+                                    && header.lsn() > headers.get(last).lsn()));
             boolean fits = firstBlock >= 0
-                    && stamp.blockCount() > 0
-                    && block - firstBlock < stamp.blockCount()
-                    && firstBlock + (long) stamp.blockCount() <= blockCount;
-            if (!fits || !(goesOn || begins)) {
+                    && header.blockCount() > 0
+                    && block - firstBlock < header.blockCount()
+                    && firstBlock + (long) header.blockCount() <= blockCount;
+            if (!fits || !(continuesFrame || startsFrame)) {
                 return;
             }
             kinds[block] = INTACT;
-            if (begins) {
-                stamps.add(stamp);
+            if (startsFrame) {
+                headers.add(header);
                 firstBlocks.add(firstBlock);
             }
         }
@@ -139,23 +139,23 @@ final class FileScan {
         private void expectBlocks(int claimed) {
             if (claimed > blockCount) {
                 kinds = Arrays.copyOf(kinds, claimed);
-                Arrays.fill(kinds, blockCount, claimed, DAMAGED);
+                Arrays.fill(kinds, blockCount, claimed, CORRUPT);
                 blockCount = claimed;
             }
         }
 
-        private List<FrameSeen> frames() {
-            List<FrameSeen> frames = new ArrayList<>(stamps.size());
-            for (int i = 0; i < stamps.size(); i++) {
+        private List<ScannedFrame> frames() {
+            List<ScannedFrame> frames = new ArrayList<>(headers.size());
+            for (int i = 0; i < headers.size(); i++) {
                 int intact = 0;
                 int stale = 0;
                 for (int b = firstBlocks.get(i);
-                        b < firstBlocks.get(i) + stamps.get(i).blockCount();
+                        b < firstBlocks.get(i) + headers.get(i).blockCount();
                         b++) {
                     intact += kinds[b] == INTACT ? 1 : 0;
                     stale += kinds[b] == STALE ? 1 : 0;
                 }
-                frames.add(new FrameSeen(file, firstBlocks.get(i), stamps.get(i), intact, stale));
+                frames.add(new ScannedFrame(file, firstBlocks.get(i), headers.get(i), intact, stale));
             }
             return frames;
         }

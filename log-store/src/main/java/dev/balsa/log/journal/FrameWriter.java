@@ -7,21 +7,21 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Cuts a frame's body into stamped blocks and writes them through one direct buffer, piece by piece if the frame is larger
- * than it. Never touches a block of an earlier frame. One thread.
+ * Splits a frame body into blocks with headers and writes them through one direct buffer, in chunks if necessary. Never
+ * rewrites a block of an earlier frame. Not thread-safe.
  */
 final class FrameWriter implements RecordCodec.Sink, AutoCloseable {
-    /** The disk reads the buffer itself, which takes it less time if it is in one piece there and not in many pages. */
-    private static final int LARGE_PAGE_BYTES = 2 << 20;
+    /** The disk reads the buffer by DMA, which is faster from contiguous memory than from many small pages. */
+    private static final int HUGE_PAGE_BYTES = 2 << 20;
 
-    /** @param blocks the same file, opened for nothing but what this writes */
-    private record Target(JournalFile file, FileHandle blocks) {}
+    /** @param directHandle the same file, opened for direct I/O */
+    private record Target(JournalFile file, FileHandle directHandle) {}
 
     private final FileIo io;
     private final long owner;
     private final ByteBuffer staging;
 
-    private JournalBlock.Frame frame = JournalBlock.Frame.BLANK;
+    private JournalBlock.FrameHeader frame = JournalBlock.FrameHeader.BLANK;
     private int firstBlock;
     private int stagedFrom;
     private int blockAt;
@@ -32,11 +32,11 @@ final class FrameWriter implements RecordCodec.Sink, AutoCloseable {
     FrameWriter(FileIo io, long owner, int stagingBytes) {
         if (stagingBytes < JournalBlock.BYTES || stagingBytes % JournalBlock.BYTES != 0) {
             throw new IllegalArgumentException(
-                    "staging buffer of " + stagingBytes + " bytes is not made of whole blocks");
+                    "staging buffer of " + stagingBytes + " bytes is not a multiple of the block size");
         }
         this.io = io;
         this.owner = owner;
-        this.staging = FileIo.aligned(stagingBytes, Math.min(Integer.highestOneBit(stagingBytes), LARGE_PAGE_BYTES));
+        this.staging = FileIo.aligned(stagingBytes, Math.min(Integer.highestOneBit(stagingBytes), HUGE_PAGE_BYTES));
     }
 
     /** May be called from any thread. */
@@ -49,12 +49,12 @@ final class FrameWriter implements RecordCodec.Sink, AutoCloseable {
     }
 
     /** Begins a frame in the free blocks from {@code block} on. */
-    void begin(JournalFile into, int block, JournalBlock.Frame of) throws IOException {
-        if (target == null || target.file() != into) {
+    void begin(JournalFile file, int block, JournalBlock.FrameHeader header) throws IOException {
+        if (target == null || target.file() != file) {
             close();
-            target = new Target(into, io.openForBlocks(into.path()));
+            target = new Target(file, io.openDirect(file.path()));
         }
-        frame = of;
+        frame = header;
         firstBlock = block;
         stagedFrom = block;
         blockAt = 0;
@@ -69,14 +69,14 @@ final class FrameWriter implements RecordCodec.Sink, AutoCloseable {
             if (payloadFill == JournalBlock.PAYLOAD_BYTES) {
                 finishBlock();
             }
-            int piece = Math.min(end - at, JournalBlock.PAYLOAD_BYTES - payloadFill);
-            staging.put(blockAt + JournalBlock.HEADER_BYTES + payloadFill, bytes, at, piece);
-            payloadFill += piece;
-            at += piece;
+            int chunkBytes = Math.min(end - at, JournalBlock.PAYLOAD_BYTES - payloadFill);
+            staging.put(blockAt + JournalBlock.HEADER_BYTES + payloadFill, bytes, at, chunkBytes);
+            payloadFill += chunkBytes;
+            at += chunkBytes;
         }
     }
 
-    /** Writes what is left. The frame is complete then, and not durable yet. */
+    /** Pads and writes the remaining blocks. The frame is then complete but not yet durable. */
     void end() throws IOException {
         for (int i = payloadFill; i < JournalBlock.PAYLOAD_BYTES; i++) {
             staging.put(blockAt + JournalBlock.HEADER_BYTES + i, (byte) 0);
@@ -85,9 +85,9 @@ final class FrameWriter implements RecordCodec.Sink, AutoCloseable {
         flush();
     }
 
-    /** Makes every frame durable that was written to the same file as the last one. */
+    /** Fsyncs the file of the last frame. */
     void force() throws IOException {
-        target().blocks().force();
+        target().directHandle().force();
     }
 
     @Override
@@ -95,13 +95,13 @@ final class FrameWriter implements RecordCodec.Sink, AutoCloseable {
         Target last = target;
         target = null;
         if (last != null) {
-            last.blocks().close();
+            last.directHandle().close();
         }
     }
 
     private void finishBlock() throws IOException {
         int block = stagedFrom + blockAt / JournalBlock.BYTES;
-        JournalBlock.stamp(
+        JournalBlock.writeHeader(
                 staging, blockAt, owner, frame, target().file().blockCount(), block, block - firstBlock, format);
         blockAt += JournalBlock.BYTES;
         payloadFill = 0;
@@ -112,7 +112,7 @@ final class FrameWriter implements RecordCodec.Sink, AutoCloseable {
 
     private void flush() throws IOException {
         if (blockAt > 0) {
-            target().blocks().write(staging.slice(0, blockAt), (long) stagedFrom * JournalBlock.BYTES);
+            target().directHandle().write(staging.slice(0, blockAt), (long) stagedFrom * JournalBlock.BYTES);
             stagedFrom += blockAt / JournalBlock.BYTES;
             blockAt = 0;
         }
@@ -120,7 +120,7 @@ final class FrameWriter implements RecordCodec.Sink, AutoCloseable {
 
     private Target target() {
         if (target == null) {
-            throw new IllegalStateException("no frame was begun");
+            throw new IllegalStateException("no frame in progress");
         }
         return target;
     }

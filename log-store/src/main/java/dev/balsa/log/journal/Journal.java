@@ -4,21 +4,22 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * The writing side of a journal: one frame and one sync a call. One thread appends; {@link #release},
- * {@link #prepareFreed}, {@link #makeSpare} and the counters may be used from one other.
+ * Appends to the write-ahead journal, one frame and one fsync per call. Frames are numbered by log sequence number
+ * (LSN). One thread appends; one other may use {@link #release}, {@link #recycleFreed}, {@link #preallocateSpare} and the
+ * counters.
  *
- * <p>An exception of {@link #append} is final. Nothing may be tried again: after a failed sync the kernel may call pages
- * clean that never reached the disk.
+ * <p>An exception from {@link #append} is fatal. Never retry: after a failed fsync the kernel may mark unwritten pages
+ * clean.
  */
 public final class Journal implements AutoCloseable {
     private static final long[] NO_GROUPS = {};
-    /** The part of a frame that lists of groups and heads of records may take from the largest possible entry. */
-    private static final int OVERHEAD_SHARE = 16;
-    /** With a larger part of the current file used and nothing behind it, spares are made as fast as the disk can. */
-    private static final int HURRY_SHARE = 4;
+    /** 1/n of the largest frame is reserved for group lists and record headers. */
+    private static final int OVERHEAD_DIVISOR = 16;
+    /** Once 1/n of the current file is used and spares are low, preallocation is no longer throttled. */
+    private static final int URGENT_SPARE_DIVISOR = 4;
 
-    /** The part of the last file that is left to checkpoints. */
-    private static final int CHECKPOINT_SHARE = 4;
+    /** 1/n of the last file is reserved for checkpoints. */
+    private static final int CHECKPOINT_RESERVE_DIVISOR = 4;
 
     private final JournalFiles files;
     private final FrameWriter writer;
@@ -69,16 +70,17 @@ public final class Journal implements AutoCloseable {
 
     /** The largest entry that some frame can hold. */
     public int maxEntryBytes() {
-        return maxBodyBytes() - maxBodyBytes() / OVERHEAD_SHARE - JournalBlock.BYTES / 4;
+        return maxBodyBytes() - maxBodyBytes() / OVERHEAD_DIVISOR - JournalBlock.BYTES / 4;
     }
 
-    /** The largest body that a frame for this purpose may have at this moment; 0 if there is no room at all. */
-    public int capacity(JournalUse use) {
+    /** The largest body currently allowed for this kind of frame; 0 if there is no space. */
+    public int capacity(FramePriority use) {
         int left = Math.min(maxBodyBytes(), (current.blockCount() - nextBlock) * JournalBlock.PAYLOAD_BYTES);
-        int leftBeforeCheckpoints = Math.max(0, left - maxBodyBytes() / CHECKPOINT_SHARE);
+        int leftBeforeCheckpoints = Math.max(0, left - maxBodyBytes() / CHECKPOINT_RESERVE_DIVISOR);
         int spares = files.spareCount();
         return switch (use) {
-            // Without a spare this is the reserved file, unless files have still to be made, as when the broker starts.
+            // Without a spare the current file is the reserve, unless files are still being preallocated, as at
+            // startup.
             case DATA ->
                 spares > 1 ? maxBodyBytes() : spares == 1 ? left : files.isComplete() ? 0 : leftBeforeCheckpoints;
             case CONTROL -> spares > 0 ? maxBodyBytes() : leftBeforeCheckpoints;
@@ -91,7 +93,6 @@ public final class Journal implements AutoCloseable {
         return position;
     }
 
-    /** The number that the next frame will get. */
     public long nextLsn() {
         return nextLsn;
     }
@@ -102,11 +103,11 @@ public final class Journal implements AutoCloseable {
     }
 
     /**
-     * Writes one frame and makes it durable.
+     * Writes one frame and fsyncs it.
      *
-     * @param groups ids of the groups that the records are about
-     * @param bodyBytes sizes of all records and of the list of groups; must be within {@link #capacity} of what it is for
-     * @return the frame's number
+     * @param groups ids of the groups that have records in the frame
+     * @param bodyBytes total size of the records and the group list; must be within {@link #capacity}
+     * @return the frame's LSN
      */
     public long append(long[] groups, List<JournalRecord> records, int bodyBytes) throws IOException {
         int blocks = JournalBlock.blocksFor(bodyBytes);
@@ -119,7 +120,7 @@ public final class Journal implements AutoCloseable {
         writer.begin(
                 current,
                 nextBlock,
-                new JournalBlock.Frame(
+                new JournalBlock.FrameHeader(
                         current.generation(), lsn, durableLsn, blocks, bodyBytes, catalog ? JournalBlock.CATALOG : 0));
         byte[] list = RecordCodec.encodeGroups(groups, previousGroups);
         writer.put(list, 0, list.length);
@@ -133,7 +134,7 @@ public final class Journal implements AutoCloseable {
         durableLsn = lsn;
         position = lsn;
         previousGroups =
-                RecordCodec.groupsSize(0, groups.length) > maxBodyBytes() / OVERHEAD_SHARE ? NO_GROUPS : groups;
+                RecordCodec.groupsSize(0, groups.length) > maxBodyBytes() / OVERHEAD_DIVISOR ? NO_GROUPS : groups;
         usedBlocksInCurrent = nextBlock;
         counters = counters.plusFrame(bodyBytes, (long) blocks * JournalBlock.BYTES);
         return lsn;
@@ -144,56 +145,57 @@ public final class Journal implements AutoCloseable {
         return files.currentFirstLsn();
     }
 
-    /** Share of the journal's bound that holds frames still needed; above 1 if files had to be added. */
+    /** Fraction of the configured capacity that holds live frames; above 1 if files had to be added. */
     public double fill() {
         double blocks = (files.liveCount() - 1.0) * files.blocksPerFile() + usedBlocksInCurrent;
-        return blocks / ((double) files.blocksPerFile() * files.wantedCount());
+        return blocks / ((double) files.blocksPerFile() * files.targetCount());
     }
 
-    /** Whether a frame of data could need a file that is not there. */
-    public boolean isShort() {
+    /** Whether no spare file is available for data. */
+    public boolean isLowOnSpares() {
         return files.spareCount() <= 1;
     }
 
-    /** Bytes that still fit into the files that are there. */
-    public long roomBytes() {
+    /** Free bytes in the existing files. */
+    public long freeBytes() {
         long blocks = files.blocksPerFile() * (1L + files.spareCount()) - usedBlocksInCurrent;
         return blocks * JournalBlock.PAYLOAD_BYTES;
     }
 
-    /** What data may still take before it has to wait for a file to become free: the last spare is kept for the rest. */
-    public long dataRoomBytes() {
-        return Math.max(0, roomBytes() - (long) files.blocksPerFile() * JournalBlock.PAYLOAD_BYTES);
+    /** Free bytes available to data; the last spare is reserved for control and checkpoint frames. */
+    public long freeDataBytes() {
+        return Math.max(0, freeBytes() - (long) files.blocksPerFile() * JournalBlock.PAYLOAD_BYTES);
     }
 
-    /** Frees the files that hold only frames before {@code liveLsn}; a checkpoint that says so must be durable. */
+    /** Frees the files that hold only frames before {@code liveLsn}. The matching checkpoint record must be durable. */
     public boolean release(long liveLsn) {
         return files.release(liveLsn);
     }
 
-    /** Makes files that were freed ready to be written again; true if it did something. */
-    public boolean prepareFreed() throws IOException {
+    /** Turns freed files into spares; returns whether there were any. */
+    public boolean recycleFreed() throws IOException {
         return files.prepareRecycled();
     }
 
-    /** Whether there are fewer files than wanted; {@link #makeSpare} has something to do then. */
+    /** Whether there are fewer files than configured, so that {@link #preallocateSpare} has work. */
     public boolean lacksSpare() {
-        return files.lacks();
+        return files.needsMoreFiles();
     }
 
-    /** Goes on with making a spare file: one bounded step. Returns the bytes it wrote. */
-    public long makeSpare() throws IOException {
-        return files.createStep();
+    /** Runs one bounded step of preallocating a spare file; returns the bytes written. */
+    public long preallocateSpare() throws IOException {
+        return files.preallocateStep();
     }
 
-    /** Ends {@link #makeSpare} for now and gives back the room that it took; false if it was not under way. */
-    public boolean abandonSpare() throws IOException {
-        return files.abandonCreation();
+    /** Deletes a partly preallocated spare; returns false if there is none. */
+    public boolean abortPreallocation() throws IOException {
+        return files.abortPreallocation();
     }
 
-    /** Whether data may soon have to wait for a spare that has not been made. */
+    /** Whether data writes may soon stall for lack of a spare. */
     public boolean needsSpareSoon() {
-        return isShort() && (files.liveCount() > 1 || usedBlocksInCurrent > files.blocksPerFile() / HURRY_SHARE);
+        return isLowOnSpares()
+                && (files.liveCount() > 1 || usedBlocksInCurrent > files.blocksPerFile() / URGENT_SPARE_DIVISOR);
     }
 
     /** Sets the format of the blocks written from now on. Thread-safe. */

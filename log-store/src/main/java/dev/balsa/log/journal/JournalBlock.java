@@ -5,12 +5,12 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * The stamp of one 4 KiB block, the unit that reaches a disk whole or not at all. Big-endian:
+ * The layout of a 4 KiB journal block, the unit of atomic disk writes. Big-endian:
  *
  * <pre>
  *  0 magic u32          "BJB1"
  *  4 checksum u32       CRC32C over bytes 8..4096
- *  8 owner u64          folded incarnation of the data directory
+ *  8 owner u64          the data directory's id, folded to 64 bits
  * 16 generation u64     of the file when the block was written; 0 in a block that never held a frame
  * 24 lsn u64            of the frame
  * 32 durableLsn u64     frames up to here were synced before this frame was built
@@ -18,26 +18,26 @@ import java.util.zip.CRC32C;
  * 44 blockInFrame u32
  * 48 blockCount u32     of the frame
  * 52 bodyLength u32     of the frame, over all its blocks
- * 56 fileBlocks u32     blocks of the whole file: a file that was cut short is told from a shorter one
+ * 56 fileBlocks u32     blocks in the whole file, to detect truncation
  * 60 flags u16          {@link #REWRITTEN}, {@link #SEAL}, {@link #CATALOG}
  * 62 format u16         {@link JournalFormat}
- * 64 payload            the next 4032 bytes of the body, zeros behind its end
+ * 64 payload            the next 4032 bytes of the body, padded with zeros
  * </pre>
  *
- * Everything that describes the frame is repeated in every block, so that one surviving block of a frame tells its extent
- * and proves what was durable before it. The generation stands inside the checksum: a recycled file is full of old blocks
- * that are valid in themselves.
+ * The frame header is repeated in every block, so that a single surviving block gives the frame's extent
+ * and proves what was durable before it. The checksum covers the generation: a recycled file is full of old blocks
+ * that are otherwise valid.
  */
 final class JournalBlock {
     static final int BYTES = FileIo.BLOCK_BYTES;
     static final int HEADER_BYTES = 64;
     static final int PAYLOAD_BYTES = BYTES - HEADER_BYTES;
 
-    /** The frame was written by recovery and counts only together with a seal. */
+    /** The frame was rewritten by recovery and takes effect only with a seal. */
     static final int REWRITTEN = 1;
-    /** Ends what recovery wrote; written after all of that was synced. */
+    /** Ends a recovery; written after all rewritten frames were fsynced. */
     static final int SEAL = 2;
-    /** The frame holds records about groups as a whole, which recovery reads before all others. */
+    /** The frame holds catalog records (group lifecycle and checkpoints), which recovery reads first. */
     static final int CATALOG = 4;
 
     static final int MAGIC = 0x424A4231;
@@ -57,22 +57,22 @@ final class JournalBlock {
 
     private JournalBlock() {}
 
-    /** What every block of a frame repeats. */
-    record Frame(long generation, long lsn, long durableLsn, int blockCount, int bodyLength, int flags) {
-        /** The stamp of blocks that never held a frame. */
-        static final Frame BLANK = new Frame(0, 0, 0, 0, 0, 0);
+    /** The header fields repeated in every block of a frame. */
+    record FrameHeader(long generation, long lsn, long durableLsn, int blockCount, int bodyLength, int flags) {
+        /** The header of blocks that never held a frame. */
+        static final FrameHeader BLANK = new FrameHeader(0, 0, 0, 0, 0, 0);
     }
 
     static int blocksFor(int bodyLength) {
         return Math.max(1, (bodyLength + PAYLOAD_BYTES - 1) / PAYLOAD_BYTES);
     }
 
-    /** Stamps the block at {@code at}, whose payload is already there. */
-    static void stamp(
+    /** Writes the header and checksum of the block at {@code at}, whose payload must be filled in. */
+    static void writeHeader(
             ByteBuffer buffer,
             int at,
             long owner,
-            Frame frame,
+            FrameHeader frame,
             int fileBlocks,
             int blockInFile,
             int blockInFrame,
@@ -92,7 +92,7 @@ final class JournalBlock {
         buffer.putInt(at + CHECKSUM_AT, checksum(buffer, at));
     }
 
-    /** Whether the block is exactly what was once written to this place by this directory, in whatever generation. */
+    /** Whether the block is intact and belongs to this position and directory, in any generation. */
     static boolean isValid(ByteBuffer buffer, int at, long owner, int blockInFile) {
         return buffer.getInt(at) == MAGIC
                 && buffer.getInt(at + CHECKSUM_AT) == checksum(buffer, at)
@@ -105,8 +105,8 @@ final class JournalBlock {
         return Short.toUnsignedInt(buffer.getShort(at + FORMAT_AT));
     }
 
-    static Frame frame(ByteBuffer buffer, int at) {
-        return new Frame(
+    static FrameHeader frame(ByteBuffer buffer, int at) {
+        return new FrameHeader(
                 generation(buffer, at),
                 buffer.getLong(at + LSN_AT),
                 buffer.getLong(at + DURABLE_LSN_AT),

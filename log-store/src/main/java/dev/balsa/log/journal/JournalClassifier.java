@@ -10,37 +10,37 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells a write that the crash interrupted from content that was lost later. Cutting at the first bad checksum would turn
- * every flipped bit into a silent loss of acknowledged entries (Alagappan and others, "Protocol-aware recovery", FAST 2018).
+ * Distinguishes a torn write from later corruption. Truncating at the first bad checksum would turn every flipped bit
+ * into a silent loss of acknowledged entries (Alagappan et al., "Protocol-Aware Recovery", FAST 2018).
  *
  * <ul>
- *   <li>Frames up to the highest {@code durableLsn} that any surviving block names were synced: whatever of them cannot be
- *       read is rot.
- *   <li>The frame after them was perhaps synced. A write goes from valid old blocks to valid new ones, so if one of its
- *       blocks holds valid older content, the write never finished and nobody was told that it had: torn. If all others of
- *       its blocks are damaged, it is rot.
- *   <li>A frame of which no block is there was never written, or all of it was replaced by older content: that one case
- *       cannot be told apart and counts as never written. A damaged block in the place where the next frame would begin is
- *       rot, behind a torn frame too: it may have held the proof that the frame was not torn.
- *   <li>What recovery wrote replaces what it was made from only with its seal; without, its whole frames are nothing but
- *       further copies.
+ *   <li>Frames up to the highest {@code durableLsn} in any surviving block were fsynced, so an unreadable one is
+ *       corrupt.
+ *   <li>The next frame may have been fsynced. A write replaces valid old blocks by valid new ones, so a stale block
+ *       proves that the write was torn and never acknowledged. If all its bad blocks are invalid instead, it is
+ *       corrupt.
+ *   <li>A frame without any block was never written or has entirely reverted to older content; the two are
+ *       indistinguishable and count as never written. An invalid block where the next frame would start is corruption,
+ *       even after a torn frame: it may have proved that frame durable.
+ *   <li>Frames rewritten by recovery supersede the originals only once sealed; until then, complete ones are just extra
+ *       copies.
  * </ul>
  */
 final class JournalClassifier {
     private final List<FileScan> scans;
     private final BodyReader bodies;
-    private final List<JournalDamage> damage = new ArrayList<>();
-    private final TreeMap<Long, FrameSeen> lineage = new TreeMap<>();
-    private final List<FileScan> counting = new ArrayList<>();
+    private final List<JournalCorruption> corruption = new ArrayList<>();
+    private final TreeMap<Long, ScannedFrame> framesByLsn = new TreeMap<>();
+    private final List<FileScan> effectiveScans = new ArrayList<>();
     private final Set<JournalFile> expendable = new HashSet<>();
 
     /** Reads the records of a complete frame. */
     @FunctionalInterface
     interface BodyReader {
-        List<JournalRecord> records(FrameSeen frame) throws IOException;
+        List<JournalRecord> records(ScannedFrame frame) throws IOException;
 
         /** The groups in the frame if that part of it can be read, else null. */
-        default @Nullable List<Long> groups(FrameSeen frame, boolean own) throws IOException {
+        default @Nullable List<Long> groups(ScannedFrame frame, boolean own) throws IOException {
             return null;
         }
     }
@@ -52,90 +52,90 @@ final class JournalClassifier {
         this.bodies = bodies;
     }
 
-    static JournalVerdict classify(List<FileScan> scans, BodyReader bodies) throws IOException {
-        return new JournalClassifier(scans, bodies).verdict();
+    static JournalScanResult classify(List<FileScan> scans, BodyReader bodies) throws IOException {
+        return new JournalClassifier(scans, bodies).run();
     }
 
-    private JournalVerdict verdict() throws IOException {
-        layOut();
+    private JournalScanResult run() throws IOException {
+        collectFrames();
         long firstLsn = liveLsn();
-        long provenLsn = lineageBlocksProve();
-        long lastComplete = lineage.isEmpty() ? 0 : lineage.lastKey();
-        List<FrameSeen> frames = new ArrayList<>();
+        long provenLsn = highestProvenLsn();
+        long lastComplete = framesByLsn.isEmpty() ? 0 : framesByLsn.lastKey();
+        List<ScannedFrame> frames = new ArrayList<>();
         long endLsn = firstLsn;
         long lsn = firstLsn;
         for (; lsn <= Math.max(provenLsn, lastComplete); lsn++) {
-            FrameSeen frame = lineage.get(lsn);
+            ScannedFrame frame = framesByLsn.get(lsn);
             if (frame != null && frame.isComplete()) {
                 frames.add(frame);
                 endLsn = lsn + 1;
             } else if (lsn <= provenLsn) {
-                lsn = lost(lsn, provenLsn, "a later frame proves that this was synced");
+                lsn = recordLoss(lsn, provenLsn, "a later frame proves that this was synced");
             } else {
                 break;
             }
         }
-        FrameSeen last = lineage.get(lsn);
+        ScannedFrame last = framesByLsn.get(lsn);
         if (last == null) {
-            checkPlaceOf(lsn);
+            checkFrameStart(lsn);
         } else if (last.isTorn()) {
-            checkPlaceOf(lsn + 1);
+            checkFrameStart(lsn + 1);
         } else {
-            lost(lsn, lsn, "every block of the last frame is new, but not all are as written");
+            recordLoss(lsn, lsn, "the last frame was fully written but has corrupt blocks");
         }
         long proven = Math.min(provenLsn, endLsn - 1);
-        if (!damage.isEmpty()) {
-            return new JournalVerdict.Rotten(frames, endLsn, proven, expendable, List.copyOf(damage));
+        if (!corruption.isEmpty()) {
+            return new JournalScanResult.Corrupt(frames, endLsn, proven, expendable, List.copyOf(corruption));
         }
         return last == null
-                ? new JournalVerdict.Whole(frames, endLsn, proven, expendable)
-                : new JournalVerdict.Torn(frames, endLsn, proven, expendable, last);
+                ? new JournalScanResult.Intact(frames, endLsn, proven, expendable)
+                : new JournalScanResult.Torn(frames, endLsn, proven, expendable, last);
     }
 
-    /** Puts the frames that count into {@link #lineage}: those of later files replace what a sealed recovery rewrote. */
-    private void layOut() {
+    /** Fills {@link #framesByLsn}; the frames of a sealed recovery replace the originals in earlier files. */
+    private void collectFrames() {
         for (int i = 0; i < scans.size(); i++) {
             FileScan scan = scans.get(i);
-            boolean ofRecovery = scan.frames().stream().anyMatch(FrameSeen::isOfRecovery);
-            if (ofRecovery) {
+            boolean fromRecovery = scan.frames().stream().anyMatch(ScannedFrame::isFromRecovery);
+            if (fromRecovery) {
                 if (!isSealed(i)) {
                     expendable.add(scan.file());
                     checkUnsealed(scan);
                     addCopies(scan);
                     continue;
                 }
-                FrameSeen first = scan.frames().getFirst();
+                ScannedFrame first = scan.frames().getFirst();
                 if (first.firstBlock() != 0) {
-                    damage.add(new JournalDamage(
+                    corruption.add(new JournalCorruption(
                             scan.file().toString(),
                             0,
                             first.lsn(),
                             first.lsn(),
                             null,
-                            "the first frame of a recovery is gone"));
+                            "the first frame written by a recovery is missing"));
                 }
-                lineage.tailMap(first.lsn(), true).clear();
-                if (scan.frames().stream().allMatch(FrameSeen::isSeal)) {
+                framesByLsn.tailMap(first.lsn(), true).clear();
+                if (scan.frames().stream().allMatch(ScannedFrame::isSeal)) {
                     expendable.add(scan.file());
                 }
             }
-            counting.add(scan);
-            for (FrameSeen frame : scan.frames()) {
-                lineage.merge(frame.lsn(), frame, (one, other) -> one.isComplete() ? one : other);
+            effectiveScans.add(scan);
+            for (ScannedFrame frame : scan.frames()) {
+                framesByLsn.merge(frame.lsn(), frame, (one, other) -> one.isComplete() ? one : other);
             }
         }
     }
 
-    /** A seal is written when all before it was synced; ordinary frames are written only behind a synced seal. */
+    /** A seal is written after all earlier frames are synced, and ordinary frames only after a synced seal. */
     private boolean isSealed(int at) {
         FileScan recovery = scans.get(at);
-        for (FrameSeen frame : recovery.frames()) {
-            if (!frame.isOfRecovery() || (frame.isSeal() && frame.isComplete())) {
+        for (ScannedFrame frame : recovery.frames()) {
+            if (!frame.isFromRecovery() || (frame.isSeal() && frame.isComplete())) {
                 return true;
             }
         }
         for (FileScan later : scans.subList(at + 1, scans.size())) {
-            if (later.frames().stream().anyMatch(FrameSeen::isOfRecovery)) {
+            if (later.frames().stream().anyMatch(ScannedFrame::isFromRecovery)) {
                 return false;
             }
             if (!later.isUnused()) {
@@ -146,37 +146,37 @@ final class JournalClassifier {
     }
 
     /**
-     * Without a seal a recovery may be ignored only if it was interrupted, not if its seal was damaged later. What an
-     * interruption leaves is new blocks and valid old ones, and no others.
+     * An unsealed recovery may be ignored only if it was interrupted, not if its seal was corrupted later. An
+     * interruption leaves only intact and stale blocks.
      */
     private void checkUnsealed(FileScan scan) {
         for (int block = 0; block < scan.blockCount(); block++) {
-            if (scan.kind(block) == FileScan.DAMAGED) {
-                FrameSeen last = scan.frames().getLast();
-                damage.add(new JournalDamage(
+            if (scan.kind(block) == FileScan.CORRUPT) {
+                ScannedFrame last = scan.frames().getLast();
+                corruption.add(new JournalCorruption(
                         scan.file().toString(),
                         (long) block * JournalBlock.BYTES,
                         last.lsn(),
                         last.lsn() + 1,
                         null,
-                        "a recovery that seems to be without its seal is damaged"));
+                        "an unsealed recovery file has a corrupt block, which may have been its seal"));
                 return;
             }
         }
     }
 
-    /** What an interrupted recovery has copied may be all that is left of a frame that was never synced in its own place. */
+    /** An interrupted recovery may hold the only copy of a frame whose original was never synced. */
     private void addCopies(FileScan scan) {
-        for (FrameSeen frame : scan.frames()) {
+        for (ScannedFrame frame : scan.frames()) {
             if (frame.isComplete()) {
-                lineage.merge(frame.lsn(), frame, (one, other) -> one.isComplete() ? one : other);
+                framesByLsn.merge(frame.lsn(), frame, (one, other) -> one.isComplete() ? one : other);
             }
         }
     }
 
     private long liveLsn() throws IOException {
         long liveLsn = 1;
-        for (FrameSeen frame : lineage.values()) {
+        for (ScannedFrame frame : framesByLsn.values()) {
             if (frame.isCatalog() && frame.isComplete()) {
                 for (JournalRecord record : bodies.records(frame)) {
                     if (record instanceof JournalRecord.Checkpoint checkpoint) {
@@ -188,63 +188,63 @@ final class JournalClassifier {
         return liveLsn;
     }
 
-    /** Every block repeats what was durable before its frame, so one block of a torn frame is proof enough. */
-    private long lineageBlocksProve() {
-        return lineage.values().stream()
-                .mapToLong(frame -> frame.stamp().durableLsn())
+    /** Every block repeats {@code durableLsn}, so one block of a torn frame is sufficient proof. */
+    private long highestProvenLsn() {
+        return framesByLsn.values().stream()
+                .mapToLong(frame -> frame.header().durableLsn())
                 .max()
                 .orElse(0);
     }
 
-    /** Where the next frame would begin there must be valid older content, or the end of the file and nothing after it. */
-    private void checkPlaceOf(long lsn) {
-        var before = lineage.lowerEntry(lsn);
+    /** Reports a corrupt block at any position where this frame could have started. */
+    private void checkFrameStart(long lsn) {
+        var before = framesByLsn.lowerEntry(lsn);
         long generation = before == null ? 0 : before.getValue().file().generation();
         int end = before == null ? 0 : before.getValue().endBlock();
-        for (FileScan scan : counting) {
-            int place = scan.file().generation() == generation ? end : 0;
+        for (FileScan scan : effectiveScans) {
+            int startBlock = scan.file().generation() == generation ? end : 0;
             if (scan.file().generation() >= generation
-                    && place < scan.blockCount()
-                    && scan.kind(place) == FileScan.DAMAGED) {
-                damage.add(new JournalDamage(
+                    && startBlock < scan.blockCount()
+                    && scan.kind(startBlock) == FileScan.CORRUPT) {
+                corruption.add(new JournalCorruption(
                         scan.file().toString(),
-                        (long) place * JournalBlock.BYTES,
+                        (long) startBlock * JournalBlock.BYTES,
                         lsn,
                         lsn,
                         null,
-                        "the block where the next frame would begin is damaged, so it may have held one"));
+                        "the block where the next frame would start is corrupt, so a frame may be lost"));
             }
         }
     }
 
-    /** Notes the range from {@code lsn} to the last unreadable frame before the next readable one; returns that last one. */
-    private long lost(long lsn, long upTo, String cause) throws IOException {
+    /** Records the run of unreadable frames that starts at {@code lsn}; returns its last LSN. */
+    private long recordLoss(long lsn, long upTo, String cause) throws IOException {
         long last = lsn;
         while (last < upTo && !isComplete(last + 1)) {
             last++;
         }
-        FrameSeen seen = lineage.get(lsn);
-        var before = lineage.lowerEntry(lsn);
-        FrameSeen near = seen != null ? seen : before == null ? null : before.getValue();
+        ScannedFrame seen = framesByLsn.get(lsn);
+        var before = framesByLsn.lowerEntry(lsn);
+        ScannedFrame near = seen != null ? seen : before == null ? null : before.getValue();
         String file = near == null ? "the first file" : near.file().toString();
         long block = near == null ? 0 : seen != null ? near.firstBlock() : near.endBlock();
-        damage.add(new JournalDamage(
+        corruption.add(new JournalCorruption(
                 file, block * JournalBlock.BYTES, lsn, last, lsn == last ? groupsOf(lsn) : null, cause));
         return last;
     }
 
     private @Nullable List<Long> groupsOf(long lsn) throws IOException {
-        FrameSeen lost = lineage.get(lsn);
+        ScannedFrame lost = framesByLsn.get(lsn);
         List<Long> own = lost == null ? null : bodies.groups(lost, true);
         if (own != null) {
             return own;
         }
-        FrameSeen next = lineage.get(lsn + 1);
+        ScannedFrame next = framesByLsn.get(lsn + 1);
         return next != null && next.isComplete() ? bodies.groups(next, false) : null;
     }
 
     private boolean isComplete(long lsn) {
-        FrameSeen frame = lineage.get(lsn);
+        ScannedFrame frame = framesByLsn.get(lsn);
         return frame != null && frame.isComplete();
     }
 }

@@ -1,11 +1,11 @@
 package dev.balsa.log.journal;
 
 /**
- * What a journal has written since it was opened.
+ * Write counters of a journal since it was opened.
  *
- * @param frames one sync each
- * @param bodyBytes what was asked for
- * @param writtenBytes what went to the file, stamps and padding included
+ * @param frames frames written, one fsync each
+ * @param bodyBytes bytes of frame bodies
+ * @param writtenBytes bytes written, including block headers and padding
  */
 public record JournalCounters(long frames, long bodyBytes, long writtenBytes) {
     static final JournalCounters NONE = new JournalCounters(0, 0, 0);

@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
-/** An open journal file under the name of its generation. */
+/** An open journal file, named after its generation. */
 final class JournalFile {
     private static final String SUFFIX = ".journal";
     private static final int DIGITS = 20;
@@ -26,7 +26,7 @@ final class JournalFile {
         return String.format("%0" + DIGITS + "d", generation) + SUFFIX;
     }
 
-    /** The generation that a name stands for, -1 if it is not the name of a journal file. */
+    /** Parses the generation from a file name; -1 if it is not a journal file. */
     static long generationOf(String name) {
         if (name.length() != DIGITS + SUFFIX.length() || !name.endsWith(SUFFIX)) {
             return -1;
@@ -54,7 +54,7 @@ final class JournalFile {
         return blockCount;
     }
 
-    /** Reads whole blocks; returns how many were there. */
+    /** Reads whole blocks; returns the number read. */
     int read(int firstBlock, ByteBuffer target) throws IOException {
         return handle.read(target, (long) firstBlock * JournalBlock.BYTES) / JournalBlock.BYTES;
     }

@@ -11,11 +11,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files of a journal: those with frames that are still needed, the current one last, and spares. A spare has the name
- * of a generation never used before, and that name is durable before the first frame goes into the file.
+ * The files of a journal: live files, the current one last, and spares. A spare is named after a new generation, and
+ * its name is durable before its first frame is written.
  *
- * <p>{@link #take} belongs to the writer of the journal, {@link #prepareRecycled}, {@link #createStep} and {@link #release}
- * to the housekeeping thread.
+ * <p>The journal thread calls {@link #take}; the background thread calls {@link #prepareRecycled}, {@link #preallocateStep}
+ * and {@link #release}.
  */
 final class JournalFiles {
     private record Live(JournalFile file, long firstLsn) {}
@@ -24,21 +24,21 @@ final class JournalFiles {
     private final Path directory;
     private final long owner;
     private final int blocksPerFile;
-    private final int wanted;
+    private final int targetCount;
 
     private final Deque<Live> live = new ArrayDeque<>();
     private final Deque<JournalFile> spares = new ArrayDeque<>();
     private final Deque<JournalFile> recycled = new ArrayDeque<>();
-    private @Nullable FileCreation creation;
+    private @Nullable FilePreallocation preallocation;
     private long nextGeneration;
     private int beingPrepared;
 
-    JournalFiles(FileIo io, Path directory, long owner, int blocksPerFile, int wanted, long nextGeneration) {
+    JournalFiles(FileIo io, Path directory, long owner, int blocksPerFile, int targetCount, long nextGeneration) {
         this.io = io;
         this.directory = directory;
         this.owner = owner;
         this.blocksPerFile = blocksPerFile;
-        this.wanted = wanted;
+        this.targetCount = targetCount;
         this.nextGeneration = nextGeneration;
     }
 
@@ -46,27 +46,27 @@ final class JournalFiles {
         return blocksPerFile;
     }
 
-    /** Counts a file found at start as needed. */
+    /** Registers a file that holds live frames. */
     synchronized void addLive(JournalFile file, long firstLsn) {
         live.addLast(new Live(file, firstLsn));
     }
 
-    /** Hands in a file found at start that nobody needs. */
+    /** Registers an unneeded file found at startup. */
     synchronized void addRecycled(JournalFile file) {
         recycled.addLast(file);
     }
 
-    /** There are as many files as wanted. */
+    /** Whether the configured number of files exists. */
     synchronized boolean isComplete() {
-        return total() >= wanted;
+        return total() >= targetCount;
     }
 
-    /** There are more files than wanted. */
-    synchronized boolean isCrowded() {
-        return total() > wanted;
+    /** Whether more files exist than configured. */
+    synchronized boolean hasSurplus() {
+        return total() > targetCount;
     }
 
-    /** The next file to write to, whose first frame will be {@code firstLsn}. Without a spare one is made on the spot. */
+    /** Returns the next file to write, starting at {@code firstLsn}. Creates one synchronously if there is no spare. */
     JournalFile take(long firstLsn) throws IOException {
         JournalFile file = takeSpare();
         if (file == null) {
@@ -85,33 +85,33 @@ final class JournalFiles {
                     || spare.generation() > current.file().generation()) {
                 return spare;
             }
-            // Named before a file that was made on the spot and is in use already: order of names is order of frames.
+            // Older than a synchronously created file in use. Rename it again, since generation order is frame order.
             recycled.addLast(spare);
         }
     }
 
     private JournalFile create(String purpose) throws IOException {
-        FileCreation now = new FileCreation(io, directory, purpose, owner, blocksPerFile);
+        FilePreallocation pending = new FilePreallocation(io, directory, purpose, owner, blocksPerFile);
         boolean done = false;
         try {
-            while (!now.isWhole()) {
-                now.step();
+            while (!pending.isComplete()) {
+                pending.step();
             }
-            JournalFile file = now.finish(generation());
+            JournalFile file = pending.finish(allocateGeneration());
             done = true;
             return file;
         } finally {
             if (!done) {
-                now.abandon();
+                pending.abort();
             }
         }
     }
 
-    private synchronized long generation() {
+    private synchronized long allocateGeneration() {
         return nextGeneration++;
     }
 
-    /** Gives up every file whose frames all stand before {@code liveLsn}; true if there was one. */
+    /** Releases every file whose frames all precede {@code liveLsn}; returns whether there was one. */
     synchronized boolean release(long liveLsn) {
         boolean any = false;
         while (live.size() > 1) {
@@ -127,15 +127,15 @@ final class JournalFiles {
         return any;
     }
 
-    /** Renames what can be used again, deletes what is too much. */
+    /** Renames reusable files and deletes surplus ones. */
     boolean prepareRecycled() throws IOException {
         List<JournalFile> ready = new ArrayList<>();
-        List<JournalFile> superfluous = new ArrayList<>();
+        List<JournalFile> surplus = new ArrayList<>();
         synchronized (this) {
             int total = total();
             for (JournalFile file = recycled.pollFirst(); file != null; file = recycled.pollFirst()) {
-                if (file.blockCount() != blocksPerFile || total > wanted) {
-                    superfluous.add(file);
+                if (file.blockCount() != blocksPerFile || total > targetCount) {
+                    surplus.add(file);
                     total--;
                 } else {
                     ready.add(file);
@@ -143,57 +143,57 @@ final class JournalFiles {
                 }
             }
         }
-        if (ready.isEmpty() && superfluous.isEmpty()) {
+        if (ready.isEmpty() && surplus.isEmpty()) {
             return false;
         }
         List<JournalFile> renamed = new ArrayList<>();
         boolean done = false;
         try {
             for (JournalFile file : ready) {
-                long generation = generation();
+                long generation = allocateGeneration();
                 Path path = directory.resolve(JournalFile.name(generation));
                 io.rename(file.path(), path);
                 renamed.add(new JournalFile(path, file.handle(), generation, file.blockCount()));
             }
-            while (!superfluous.isEmpty()) {
-                io.delete(superfluous.getFirst().path());
-                superfluous.removeFirst().handle().close();
+            while (!surplus.isEmpty()) {
+                io.delete(surplus.getFirst().path());
+                surplus.removeFirst().handle().close();
             }
             io.syncDirectory(directory);
             done = true;
         } finally {
-            prepared(ready, renamed, superfluous, done);
+            finishRecycling(ready, renamed, surplus, done);
         }
         return true;
     }
 
-    /** On a full disk even a rename may fail; nothing may be forgotten then, and everything is tried again. */
-    private synchronized void prepared(
-            List<JournalFile> ready, List<JournalFile> renamed, List<JournalFile> superfluous, boolean done) {
+    /** Requeues all files after a failure; on a full disk even a rename can fail. */
+    private synchronized void finishRecycling(
+            List<JournalFile> ready, List<JournalFile> renamed, List<JournalFile> surplus, boolean done) {
         beingPrepared -= ready.size();
         if (done) {
             spares.addAll(renamed);
         } else {
             recycled.addAll(renamed);
             recycled.addAll(ready.subList(renamed.size(), ready.size()));
-            recycled.addAll(superfluous);
+            recycled.addAll(surplus);
         }
     }
 
-    /** Whether there are fewer files than wanted. Of the housekeeping thread, like {@link #createStep}. */
-    synchronized boolean lacks() {
-        return creation != null || total() < wanted;
+    /** Background thread only. */
+    synchronized boolean needsMoreFiles() {
+        return preallocation != null || total() < targetCount;
     }
 
-    /** Goes on with making a file: one bounded step. Returns the bytes it wrote. */
-    long createStep() throws IOException {
-        if (creation == null) {
-            creation = new FileCreation(io, directory, "spare", owner, blocksPerFile);
+    /** Runs one bounded preallocation step; returns the bytes written. */
+    long preallocateStep() throws IOException {
+        if (preallocation == null) {
+            preallocation = new FilePreallocation(io, directory, "spare", owner, blocksPerFile);
         }
-        long bytes = creation.step();
-        if (creation.isWhole()) {
-            JournalFile file = creation.finish(generation());
-            creation = null;
+        long bytes = preallocation.step();
+        if (preallocation.isComplete()) {
+            JournalFile file = preallocation.finish(allocateGeneration());
+            preallocation = null;
             synchronized (this) {
                 spares.addLast(file);
             }
@@ -201,14 +201,14 @@ final class JournalFiles {
         return bytes;
     }
 
-    /** Gives the room back that a file takes which is being made. Of the housekeeping thread. */
-    boolean abandonCreation() throws IOException {
-        FileCreation begun = creation;
-        creation = null;
-        if (begun != null) {
-            begun.abandon();
+    /** Deletes a partly preallocated file. Background thread only. */
+    boolean abortPreallocation() throws IOException {
+        FilePreallocation pending = preallocation;
+        preallocation = null;
+        if (pending != null) {
+            pending.abort();
         }
-        return begun != null;
+        return pending != null;
     }
 
     private int total() {
@@ -224,8 +224,8 @@ final class JournalFiles {
         return spares.size();
     }
 
-    int wantedCount() {
-        return wanted;
+    int targetCount() {
+        return targetCount;
     }
 
     /** First frame of the current file. */
@@ -235,7 +235,7 @@ final class JournalFiles {
     }
 
     void close() throws IOException {
-        abandonCreation();
+        abortPreallocation();
         List<JournalFile> all = new ArrayList<>();
         synchronized (this) {
             live.forEach(one -> all.add(one.file()));

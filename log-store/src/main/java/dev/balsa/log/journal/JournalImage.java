@@ -1,7 +1,7 @@
 package dev.balsa.log.journal;
 
 import dev.balsa.log.file.FileIo;
-import dev.balsa.log.file.SideBySide;
+import dev.balsa.log.file.ParallelIo;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -14,28 +14,28 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The journal as it was found at start. Reads only. */
+/** A read-only view of the journal as found at startup. */
 final class JournalImage implements JournalClassifier.BodyReader {
     private final List<JournalFile> files;
     private final List<FileScan> scans;
-    /** Those that nobody uses at the moment; there is always one for whoever is alone. */
+    /** Idle readers, one per thread. */
     private final Queue<FrameReader> readers;
 
-    /** @param chunk a buffer from {@link FileScan#chunk} */
+    /** @param chunk a buffer from {@link FileScan#allocateChunk} */
     JournalImage(long owner, List<JournalFile> files, ByteBuffer chunk) throws IOException {
-        this(files, SideBySide.inOrder(), () -> new FrameReader(owner, chunk));
+        this(files, ParallelIo.sequential(), () -> new FrameReader(owner, chunk));
     }
 
-    private JournalImage(List<JournalFile> files, SideBySide threads, Supplier<FrameReader> reader) throws IOException {
+    private JournalImage(List<JournalFile> files, ParallelIo threads, Supplier<FrameReader> reader) throws IOException {
         this.files = List.copyOf(files);
         this.readers = new ConcurrentLinkedQueue<>();
         for (int i = 0; i < threads.threads(); i++) {
             readers.add(reader.get());
         }
-        this.scans = threads.map(files, file -> reading(one -> one.scan(file)));
+        this.scans = threads.map(files, file -> withReader(one -> one.scan(file)));
     }
 
-    static JournalImage open(FileIo io, Path directory, long owner, SideBySide threads) throws IOException {
+    static JournalImage open(FileIo io, Path directory, long owner, ParallelIo threads) throws IOException {
         List<JournalFile> files = new ArrayList<>();
         for (String name : io.list(directory)) {
             long generation = JournalFile.generationOf(name);
@@ -46,14 +46,14 @@ final class JournalImage implements JournalClassifier.BodyReader {
             }
         }
         int blocks = files.stream().mapToInt(JournalFile::blockCount).max().orElse(1);
-        return new JournalImage(files, threads, () -> new FrameReader(owner, FileScan.chunk(blocks)));
+        return new JournalImage(files, threads, () -> new FrameReader(owner, FileScan.allocateChunk(blocks)));
     }
 
-    /** No more threads than the image was opened with may be in here at once. */
-    private <T> T reading(SideBySide.Work<FrameReader, T> work) throws IOException {
+    /** Concurrent callers must not outnumber the threads that the image was opened with. */
+    private <T> T withReader(ParallelIo.Task<FrameReader, T> work) throws IOException {
         FrameReader reader = readers.remove();
         try {
-            return work.on(reader);
+            return work.apply(reader);
         } finally {
             readers.add(reader);
         }
@@ -63,14 +63,14 @@ final class JournalImage implements JournalClassifier.BodyReader {
         return files;
     }
 
-    JournalVerdict classify() throws IOException {
+    JournalScanResult classify() throws IOException {
         return JournalClassifier.classify(scans, this);
     }
 
     List<JournalInspection.FileContent> contents() {
         List<JournalInspection.FileContent> contents = new ArrayList<>();
         for (FileScan scan : scans) {
-            int[] kinds = new int[FileScan.DAMAGED + 1];
+            int[] kinds = new int[FileScan.CORRUPT + 1];
             for (int block = 0; block < scan.blockCount(); block++) {
                 kinds[scan.kind(block)]++;
             }
@@ -80,38 +80,37 @@ final class JournalImage implements JournalClassifier.BodyReader {
                     scan.frames().size(),
                     kinds[FileScan.INTACT],
                     kinds[FileScan.STALE],
-                    kinds[FileScan.DAMAGED]));
+                    kinds[FileScan.CORRUPT]));
         }
         return contents;
     }
 
-    /** No frame, not even part of one, in any file. */
+    /** Whether no file holds even a partial frame. */
     boolean isUnused() {
         return scans.stream().allMatch(FileScan::isUnused);
     }
 
-    /** No frame in this file. */
     boolean isUnused(JournalFile file) {
         return scans.stream().anyMatch(scan -> scan.file() == file && scan.isUnused());
     }
 
     @Override
-    public List<JournalRecord> records(FrameSeen frame) throws IOException {
-        return reading(reader -> RecordCodec.decode(reader.body(frame)));
+    public List<JournalRecord> records(ScannedFrame frame) throws IOException {
+        return withReader(reader -> RecordCodec.decode(reader.body(frame)));
     }
 
     /** The body of a complete frame. */
-    byte[] body(FrameSeen frame) throws IOException {
-        return reading(reader -> {
-            byte[] body = new byte[frame.stamp().bodyLength()];
+    byte[] body(ScannedFrame frame) throws IOException {
+        return withReader(reader -> {
+            byte[] body = new byte[frame.header().bodyLength()];
             reader.body(frame).get(body);
             return body;
         });
     }
 
     @Override
-    public @Nullable List<Long> groups(FrameSeen frame, boolean own) throws IOException {
-        return reading(reader -> Optional.ofNullable(RecordCodec.decodeGroups(reader.intactBody(frame), own)))
+    public @Nullable List<Long> groups(ScannedFrame frame, boolean own) throws IOException {
+        return withReader(reader -> Optional.ofNullable(RecordCodec.decodeGroups(reader.intactBody(frame), own)))
                 .map(groups -> Arrays.stream(groups).boxed().toList())
                 .orElse(null);
     }

@@ -1,41 +1,41 @@
 package dev.balsa.log.journal;
 
 import dev.balsa.log.file.FileIo;
-import dev.balsa.log.file.SideBySide;
+import dev.balsa.log.file.ParallelIo;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
-/** A journal as it stands on disk, for people who look at it. Reads only, and nothing it finds keeps it from going on. */
+/** A read-only view of a journal for diagnostic tools. Reports corruption rather than failing to open. */
 public final class JournalInspection implements AutoCloseable {
     private final JournalImage image;
-    private final JournalVerdict verdict;
+    private final JournalScanResult scanResult;
 
-    private JournalInspection(JournalImage image, JournalVerdict verdict) {
+    private JournalInspection(JournalImage image, JournalScanResult scanResult) {
         this.image = image;
-        this.verdict = verdict;
+        this.scanResult = scanResult;
     }
 
-    /** What the blocks of one file are: as written in its generation, valid older content, or neither. */
-    public record FileContent(String name, int blocks, int frames, int intact, int stale, int damaged) {}
+    /** Block counts of one file: intact (current generation), stale (valid older content) and corrupt. */
+    public record FileContent(String name, int blocks, int frames, int intact, int stale, int corrupt) {}
 
     /**
-     * A frame that counts.
+     * A live frame.
      *
-     * @param isProven a later one proves that it was synced
+     * @param isProven whether a later frame proves that it was fsynced
      */
     public record Frame(
             String file, int firstBlock, int blocks, long lsn, long durableLsn, int flags, boolean isProven) {}
 
-    /** Takes the frames that count, in order, each with its records. */
+    /** Receives the live frames in order, each with its records. */
     @FunctionalInterface
     public interface FrameConsumer {
         void accept(Frame frame, List<JournalRecord> records) throws IOException;
     }
 
-    /** @param owner what stands in every block of this directory */
+    /** @param owner the directory's owner id, stored in every block */
     public static JournalInspection open(FileIo io, Path directory, long owner) throws IOException {
-        JournalImage image = JournalImage.open(io, directory, owner, SideBySide.inOrder());
+        JournalImage image = JournalImage.open(io, directory, owner, ParallelIo.sequential());
         try {
             return new JournalInspection(image, image.classify());
         } catch (IOException | RuntimeException e) {
@@ -48,49 +48,49 @@ public final class JournalInspection implements AutoCloseable {
         return image.contents();
     }
 
-    /** Whether the last write did not happen entirely; it is cut at the next start. */
+    /** Whether the last write is torn; recovery will discard it. */
     public boolean isTorn() {
-        return verdict instanceof JournalVerdict.Torn;
+        return scanResult instanceof JournalScanResult.Torn;
     }
 
-    /** What is missing although it was, or may have been, acknowledged; empty in health. */
-    public List<JournalDamage> damage() {
-        return switch (verdict) {
-            case JournalVerdict.Whole ignored -> List.of();
-            case JournalVerdict.Torn ignored -> List.of();
-            case JournalVerdict.Rotten rotten -> rotten.damage();
+    /** Lost frames that may have been acknowledged; empty if healthy. */
+    public List<JournalCorruption> corruption() {
+        return switch (scanResult) {
+            case JournalScanResult.Intact ignored -> List.of();
+            case JournalScanResult.Torn ignored -> List.of();
+            case JournalScanResult.Corrupt corrupt -> corrupt.corruption();
         };
     }
 
     public int frameCount() {
-        return verdict.frames().size();
+        return scanResult.frames().size();
     }
 
     /**
-     * Number of the last frame that counts, 0 if there is none. Whether a whole one behind it was acknowledged by the device and lost
-     * cannot be told: what stands there then is what stood there before.
+     * LSN of the last live frame, or 0. A later frame that the device acknowledged but lost entirely is undetectable,
+     * because its blocks keep their previous content.
      */
     public long lastLsn() {
-        return verdict.endLsn() - 1;
+        return scanResult.endLsn() - 1;
     }
 
-    /** Number of the last frame that a later one proves to have been synced, 0 if there is none. */
+    /** Highest LSN that a later frame proves durable, or 0. */
     public long provenLsn() {
-        return verdict.provenLsn();
+        return scanResult.provenLsn();
     }
 
     public void frames(FrameConsumer consumer) throws IOException {
-        for (FrameSeen frame : verdict.frames()) {
-            JournalBlock.Frame stamp = frame.stamp();
+        for (ScannedFrame frame : scanResult.frames()) {
+            JournalBlock.FrameHeader header = frame.header();
             consumer.accept(
                     new Frame(
                             frame.file().toString(),
                             frame.firstBlock(),
-                            stamp.blockCount(),
-                            stamp.lsn(),
-                            stamp.durableLsn(),
-                            stamp.flags(),
-                            stamp.lsn() <= verdict.provenLsn()),
+                            header.blockCount(),
+                            header.lsn(),
+                            header.durableLsn(),
+                            header.flags(),
+                            header.lsn() <= scanResult.provenLsn()),
                     image.records(frame));
         }
     }

@@ -1,7 +1,7 @@
 package dev.balsa.log.journal;
 
-import dev.balsa.log.segment.EntryPlaces;
-import dev.balsa.log.segment.SegmentAnchor;
+import dev.balsa.log.segment.EntryRefs;
+import dev.balsa.log.segment.LogPrefix;
 import dev.balsa.log.segment.SegmentPosition;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.log.Entry;
@@ -9,28 +9,28 @@ import dev.balsa.raft.log.HardState;
 import dev.balsa.raft.runtime.GroupDescriptor;
 import java.util.List;
 
-/** What a frame says about one group, or about the journal. Replayed in the order in which it was written. */
+/** A record in a journal frame, about one group or the journal itself. Replayed in write order. */
 public sealed interface JournalRecord {
-    /** The group it is about; the metadata group's for records about the journal as a whole. */
+    /** The affected group; the metadata group for journal-wide records. */
     GroupId group();
 
-    /** Term and vote. Replay keeps the highest term, and in it the vote. */
+    /** Term and vote. Replay keeps the highest term and its vote. */
     record HardStateSet(GroupId group, HardState state) implements JournalRecord {}
 
-    /** Contiguous entries; those that are there already are repeated unchanged. */
+    /** Contiguous entries; may repeat existing entries unchanged. */
     record Entries(GroupId group, List<Entry> entries) implements JournalRecord {
         public Entries {
             entries = List.copyOf(entries);
         }
     }
 
-    /** As {@link Entries}, but they stand in a segment, where they were synced before this was written. */
-    record EntriesInPlace(GroupId group, EntryPlaces places) implements JournalRecord {}
+    /** References to entries that were written directly to a segment and fsynced before this record. */
+    record DirectEntries(GroupId group, EntryRefs refs) implements JournalRecord {}
 
-    /** Entries from here on are void. */
+    /** Discards the entries from {@code fromIndex} on. */
     record Truncated(GroupId group, long fromIndex) implements JournalRecord {}
 
-    /** Entries up to here, as the log stands at this record, are committed. */
+    /** Marks entries up to {@code commitIndex}, in the log as of this record, as committed. */
     record CommitHint(GroupId group, long commitIndex) implements JournalRecord {}
 
     record GroupCreated(GroupDescriptor descriptor) implements JournalRecord {
@@ -40,14 +40,14 @@ public sealed interface JournalRecord {
         }
     }
 
-    /** The group is gone for good; its id never comes back. */
+    /** Deletes the group's replica from this store. */
     record GroupDropped(GroupId group) implements JournalRecord {}
 
     /**
-     * The whole state of a group as of this frame: voids every record of the group in frames before {@code sinceLsn}.
+     * The full state of a group as of this frame. Supersedes its records in frames before {@code sinceLsn}.
      *
-     * @param position durable end of its segments; later segment bytes are worth nothing
-     * @param sinceLsn first frame with records that still count
+     * @param position durable end of its segments; later segment bytes are not trusted
+     * @param sinceLsn first frame with live records of the group
      */
     record GroupState(
             GroupDescriptor descriptor, HardState hardState, SegmentPosition position, long sinceLsn, long commitHint)
@@ -59,10 +59,10 @@ public sealed interface JournalRecord {
     }
 
     /**
-     * The log begins anew behind an anchor: voids every record of the group in frames before this one. Term and vote are
-     * repeated, since they survive.
+     * Resets the log to an installed snapshot and supersedes the group's records in earlier frames. Repeats term and
+     * vote, which survive the reset.
      */
-    record Restarted(GroupDescriptor descriptor, HardState hardState, SegmentAnchor anchor) implements JournalRecord {
+    record LogReset(GroupDescriptor descriptor, HardState hardState, LogPrefix prefix) implements JournalRecord {
         @Override
         public GroupId group() {
             return descriptor.group();
@@ -81,19 +81,19 @@ public sealed interface JournalRecord {
         }
     }
 
-    /** Whether recovery has to know it before it replays the others. */
+    /** Whether recovery must read this record before it replays the others. */
     default boolean isCatalog() {
         return switch (this) {
             case HardStateSet ignored -> false;
             case Entries ignored -> false;
-            // What a crash has left of segments is not to be written over before they were read.
-            case EntriesInPlace ignored -> true;
+            // Recovery must know not to overwrite segment data beyond the checkpoint before reading it.
+            case DirectEntries ignored -> true;
             case Truncated ignored -> false;
             case CommitHint ignored -> false;
             case GroupCreated ignored -> true;
             case GroupDropped ignored -> true;
             case GroupState ignored -> true;
-            case Restarted ignored -> true;
+            case LogReset ignored -> true;
             case Checkpoint ignored -> true;
         };
     }

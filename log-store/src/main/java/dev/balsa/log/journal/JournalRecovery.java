@@ -2,7 +2,7 @@ package dev.balsa.log.journal;
 
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.file.FileIo;
-import dev.balsa.log.file.SideBySide;
+import dev.balsa.log.file.ParallelIo;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -12,19 +12,19 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Opens a journal in two steps: first everything is read and judged and can be replayed, as often as needed and without a
- * change on disk; then {@link #resume} makes what was replayed durable anew and hands out the writing side.
+ * Opens a journal in two phases. First it is scanned, classified and replayed any number of times, without changing the
+ * disk. Then {@link #resume} makes the replayed frames durable and returns the writable journal.
  */
 public final class JournalRecovery implements AutoCloseable {
-    /** Takes the records of the frames in order. */
+    /** Receives the records in order. */
     @FunctionalInterface
     public interface RecordConsumer {
         void accept(long lsn, JournalRecord record) throws IOException;
     }
 
-    /** Puts away what has been taken from the frames so far. */
+    /** Lets the consumer flush the records it has buffered. */
     @FunctionalInterface
-    public interface Pause {
+    public interface ChunkCallback {
         void run() throws IOException;
     }
 
@@ -35,8 +35,8 @@ public final class JournalRecovery implements AutoCloseable {
     private final JournalSettings settings;
     private final long owner;
     private final JournalImage image;
-    private final JournalVerdict verdict;
-    private final SideBySide threads;
+    private final JournalScanResult scanResult;
+    private final ParallelIo threads;
     private boolean resumed;
 
     private JournalRecovery(
@@ -45,83 +45,83 @@ public final class JournalRecovery implements AutoCloseable {
             JournalSettings settings,
             long owner,
             JournalImage image,
-            JournalVerdict verdict,
-            SideBySide threads) {
+            JournalScanResult scanResult,
+            ParallelIo threads) {
         this.io = io;
         this.directory = directory;
         this.settings = settings;
         this.owner = owner;
         this.image = image;
-        this.verdict = verdict;
+        this.scanResult = scanResult;
         this.threads = threads;
     }
 
     /**
-     * Reads and judges all files.
+     * Scans and classifies all files.
      *
-     * @param owner a number that tells this data directory from others; stands in every block
-     * @param threads read so many files, and later frames, at once
-     * @throws JournalDamagedException if something is missing that may have been acknowledged
+     * @param owner the data directory's id, stored in every block
+     * @param threads reads files, and later frames, in parallel
+     * @throws CorruptJournalException if possibly acknowledged data is missing
      */
     public static JournalRecovery open(
-            FileIo io, Path directory, JournalSettings settings, long owner, SideBySide threads) throws IOException {
+            FileIo io, Path directory, JournalSettings settings, long owner, ParallelIo threads) throws IOException {
         io.createDirectories(directory);
         JournalImage image = JournalImage.open(io, directory, owner, threads);
         try {
-            JournalVerdict verdict = image.classify();
-            if (verdict instanceof JournalVerdict.Rotten rotten && !mayBeVoid(rotten)) {
-                throw new JournalDamagedException(directory, rotten.damage());
+            JournalScanResult scanResult = image.classify();
+            if (scanResult instanceof JournalScanResult.Corrupt corrupt && !mayBeSuperseded(corrupt)) {
+                throw new CorruptJournalException(directory, corrupt.corruption());
             }
-            return new JournalRecovery(io, directory, settings, owner, image, verdict, threads);
+            return new JournalRecovery(io, directory, settings, owner, image, scanResult, threads);
         } catch (CorruptEntryException e) {
             image.close();
-            throw new JournalDamagedException(directory, String.valueOf(e.getMessage()));
+            throw new CorruptJournalException(directory, String.valueOf(e.getMessage()));
         } catch (IOException | RuntimeException e) {
             image.close();
             throw e;
         }
     }
 
-    /** Only where a later frame proves that nothing is missing behind it, and it is known whose records are lost. */
-    private static boolean mayBeVoid(JournalVerdict.Rotten rotten) {
-        return rotten.damage().stream()
-                .allMatch(damage -> damage.groups() != null && damage.lastLsn() <= rotten.provenLsn());
+    /** A loss can be harmless only if a later frame bounds it and the affected groups are known. */
+    private static boolean mayBeSuperseded(JournalScanResult.Corrupt corrupt) {
+        return corrupt.corruption().stream()
+                .allMatch(corruption -> corruption.groups() != null && corruption.lastLsn() <= corrupt.provenLsn());
     }
 
     /**
-     * Frames that are lost. Whoever goes on has to know that none of the groups in them needs what they said, since a later
-     * record has repeated or voided it; otherwise {@link #refuse}.
+     * The lost frames. The caller must check that later records supersede them for every affected group, and otherwise
+     * throw {@link #corruptionError}.
      */
-    public List<JournalDamage> damage() {
-        return switch (verdict) {
-            case JournalVerdict.Whole ignored -> List.of();
-            case JournalVerdict.Torn ignored -> List.of();
-            case JournalVerdict.Rotten rotten -> rotten.damage();
+    public List<JournalCorruption> corruption() {
+        return switch (scanResult) {
+            case JournalScanResult.Intact ignored -> List.of();
+            case JournalScanResult.Torn ignored -> List.of();
+            case JournalScanResult.Corrupt corrupt -> corrupt.corruption();
         };
     }
 
-    /** Says that something is lost that is needed. */
-    public JournalDamagedException refuse() {
-        return new JournalDamagedException(directory, damage());
+    /** Creates the exception for lost frames that are still needed. */
+    public CorruptJournalException corruptionError() {
+        return new CorruptJournalException(directory, corruption());
     }
 
-    /** There was never a frame in it. */
+    /** Whether the journal has never held a frame. */
     public boolean isUnused() {
         return image.isUnused();
     }
 
-    /** Whether the last write before the crash was cut. */
+    /** Whether the last write before the crash was torn. */
     public boolean isTorn() {
-        return verdict instanceof JournalVerdict.Torn;
+        return scanResult instanceof JournalScanResult.Torn;
     }
 
     public int frameCount() {
-        return verdict.frames().size();
+        return scanResult.frames().size();
     }
 
-    /** The records about groups as a whole. */
+    /** Replays only the frames with catalog records. */
     public void replayCatalog(RecordConsumer consumer) throws IOException {
-        for (FrameSeen frame : verdict.frames()) {
+        for (ScannedFrame frame : scanResult.frames()) {
             if (frame.isCatalog()) {
                 accept(frame, records(frame), consumer);
             }
@@ -129,54 +129,54 @@ public final class JournalRecovery implements AutoCloseable {
     }
 
     /**
-     * All records, in order.
+     * Replays all records in order.
      *
-     * @param maxBytes bounds the memory: so much is read, or one frame, before the consumer gets it
-     * @param pause comes after each such part
+     * @param maxBytes chunk size, which bounds memory use; a chunk has at least one frame
+     * @param afterChunk runs after each chunk
      */
-    public void replay(long maxBytes, RecordConsumer consumer, Pause pause) throws IOException {
-        List<FrameSeen> frames = verdict.frames();
+    public void replay(long maxBytes, RecordConsumer consumer, ChunkCallback afterChunk) throws IOException {
+        List<ScannedFrame> frames = scanResult.frames();
         int from = 0;
         while (from < frames.size()) {
             int to = from;
             long bytes = 0;
             do {
-                bytes += frames.get(to++).stamp().bodyLength();
-            } while (to < frames.size() && bytes + frames.get(to).stamp().bodyLength() <= maxBytes);
-            List<FrameSeen> part = frames.subList(from, to);
+                bytes += frames.get(to++).header().bodyLength();
+            } while (to < frames.size() && bytes + frames.get(to).header().bodyLength() <= maxBytes);
+            List<ScannedFrame> part = frames.subList(from, to);
             List<List<JournalRecord>> records = threads.map(part, this::records);
             for (int i = 0; i < part.size(); i++) {
                 accept(part.get(i), records.get(i), consumer);
             }
-            pause.run();
+            afterChunk.run();
             from = to;
         }
     }
 
-    private List<JournalRecord> records(FrameSeen frame) throws IOException {
+    private List<JournalRecord> records(ScannedFrame frame) throws IOException {
         try {
             return image.records(frame);
         } catch (CorruptEntryException e) {
-            throw new JournalDamagedException(
+            throw new CorruptJournalException(
                     directory, frame.file() + ", frame " + frame.lsn() + ": " + e.getMessage());
         }
     }
 
-    private static void accept(FrameSeen frame, List<JournalRecord> records, RecordConsumer consumer)
+    private static void accept(ScannedFrame frame, List<JournalRecord> records, RecordConsumer consumer)
             throws IOException {
         for (JournalRecord record : records) {
             consumer.accept(frame.lsn(), record);
         }
     }
 
-    /** Says that what was read cannot be true. */
-    public JournalDamagedException contradiction(String what) {
-        return new JournalDamagedException(directory, what);
+    /** Creates the exception for readable but inconsistent records. */
+    public CorruptJournalException inconsistency(String detail) {
+        return new CorruptJournalException(directory, detail);
     }
 
     /**
-     * Writes every frame that is not proven durable into a fresh file, syncs it, seals it and syncs again. Only then may
-     * anything that was replayed be acknowledged: it may have been read from a page cache that the disk never saw.
+     * Rewrites every frame not proven durable into a fresh file, fsyncs, seals and fsyncs again. Replayed data must not
+     * be acknowledged earlier, since it may exist only in the page cache.
      */
     public Journal resume() throws IOException {
         removeUnfinished();
@@ -188,23 +188,20 @@ public final class JournalRecovery implements AutoCloseable {
         JournalFiles files = new JournalFiles(
                 io, directory, owner, settings.fileBytes() / JournalBlock.BYTES, settings.files(), nextGeneration);
         JournalFile previous = null;
-        for (FrameSeen frame : verdict.frames()) {
+        for (ScannedFrame frame : scanResult.frames()) {
             if (frame.file() != previous) {
                 previous = frame.file();
                 needed.add(previous);
                 files.addLive(previous, frame.lsn());
             }
         }
-        // What says that a file is not needed may itself have come from a page cache: until the seal is durable only
-        // files
-        // without a single frame may be touched.
-        // Expendable ones are touched as well unless a frame of theirs counts, or a broker that dies again and again
-        // while it
-        // starts would fill the disk with them.
+        // The checkpoint that frees a file may itself exist only in the page cache, so until the seal is durable only
+        // empty files are reused. Expendable files without live frames are reused too, or a crash loop during startup
+        // would fill the disk with them.
         List<JournalFile> unneeded = new ArrayList<>();
         for (JournalFile file : image.files()) {
             if (!needed.contains(file)
-                    && (image.isUnused(file) || verdict.expendable().contains(file))) {
+                    && (image.isUnused(file) || scanResult.expendable().contains(file))) {
                 files.addRecycled(file);
             } else if (!needed.contains(file)) {
                 unneeded.add(file);
@@ -213,8 +210,8 @@ public final class JournalRecovery implements AutoCloseable {
         files.prepareRecycled();
         Journal journal = begin(files);
         unneeded.forEach(files::addRecycled);
-        if (files.isCrowded()) {
-            // Now and not later: whoever dies before later comes would leave one file more at every start.
+        if (files.hasSurplus()) {
+            // Delete the surplus now, or a crash loop would leak one file per start.
             files.prepareRecycled();
         }
         resumed = true;
@@ -236,24 +233,24 @@ public final class JournalRecovery implements AutoCloseable {
     }
 
     private Journal rewrite(JournalFiles files, FrameWriter writer) throws IOException {
-        List<FrameSeen> unproven = new ArrayList<>();
-        for (FrameSeen frame : verdict.frames()) {
-            if (frame.lsn() > verdict.provenLsn() && !frame.isSeal()) {
+        List<ScannedFrame> unproven = new ArrayList<>();
+        for (ScannedFrame frame : scanResult.frames()) {
+            if (frame.lsn() > scanResult.provenLsn() && !frame.isSeal()) {
                 unproven.add(frame);
             }
         }
         long lsn = unproven.isEmpty()
-                ? verdict.provenLsn() + 1
+                ? scanResult.provenLsn() + 1
                 : unproven.getFirst().lsn();
         JournalFile fresh = files.take(lsn);
         int block = 0;
         long[] groups = NO_GROUPS;
-        for (FrameSeen frame : unproven) {
+        for (ScannedFrame frame : unproven) {
             byte[] body = image.body(frame);
             long[] own = RecordCodec.decodeGroups(ByteBuffer.wrap(body), true);
             groups = own == null ? groups : own;
-            int flags = JournalBlock.REWRITTEN | (frame.stamp().flags() & JournalBlock.CATALOG);
-            block = write(writer, fresh, block, lsn++, verdict.provenLsn(), flags, body);
+            int flags = JournalBlock.REWRITTEN | (frame.header().flags() & JournalBlock.CATALOG);
+            block = write(writer, fresh, block, lsn++, scanResult.provenLsn(), flags, body);
         }
         if (!unproven.isEmpty()) {
             writer.force();
@@ -270,13 +267,14 @@ public final class JournalRecovery implements AutoCloseable {
             throws IOException {
         int blocks = JournalBlock.blocksFor(body.length);
         if (block + blocks > file.blockCount()) {
-            throw new IOException(
-                    "What has to be written again at the end of the journal does not fit into one file of "
-                            + file.blockCount() * (long) JournalBlock.BYTES
-                            + " bytes: start with journal files at least as large as before");
+            throw new IOException("The journal frames that recovery must rewrite do not fit into one file of "
+                    + file.blockCount() * (long) JournalBlock.BYTES
+                    + " bytes: start with journal files at least as large as before");
         }
         writer.begin(
-                file, block, new JournalBlock.Frame(file.generation(), lsn, durableLsn, blocks, body.length, flags));
+                file,
+                block,
+                new JournalBlock.FrameHeader(file.generation(), lsn, durableLsn, blocks, body.length, flags));
         writer.put(body, 0, body.length);
         writer.end();
         return block + blocks;
@@ -284,13 +282,13 @@ public final class JournalRecovery implements AutoCloseable {
 
     private void removeUnfinished() throws IOException {
         for (String name : io.list(directory)) {
-            if (name.endsWith(FileCreation.SUFFIX)) {
+            if (name.endsWith(FilePreallocation.SUFFIX)) {
                 io.delete(directory.resolve(name));
             }
         }
     }
 
-    /** Closes the files unless {@link #resume} has handed them on. */
+    /** Closes the files unless {@link #resume} has transferred them to the journal. */
     @Override
     public void close() throws IOException {
         if (!resumed) {

@@ -5,16 +5,16 @@ import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.EntryHeader;
 import dev.balsa.log.journal.JournalRecord.Checkpoint;
 import dev.balsa.log.journal.JournalRecord.CommitHint;
+import dev.balsa.log.journal.JournalRecord.DirectEntries;
 import dev.balsa.log.journal.JournalRecord.Entries;
-import dev.balsa.log.journal.JournalRecord.EntriesInPlace;
 import dev.balsa.log.journal.JournalRecord.GroupCreated;
 import dev.balsa.log.journal.JournalRecord.GroupDropped;
 import dev.balsa.log.journal.JournalRecord.GroupState;
 import dev.balsa.log.journal.JournalRecord.HardStateSet;
-import dev.balsa.log.journal.JournalRecord.Restarted;
+import dev.balsa.log.journal.JournalRecord.LogReset;
 import dev.balsa.log.journal.JournalRecord.Truncated;
-import dev.balsa.log.segment.EntryPlaces;
-import dev.balsa.log.segment.SegmentAnchor;
+import dev.balsa.log.segment.EntryRefs;
+import dev.balsa.log.segment.LogPrefix;
 import dev.balsa.log.segment.SegmentPosition;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.log.Entry;
@@ -27,8 +27,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes of records. Big-endian; each begins with 16 bytes: length u32 of the whole record, type u8, three reserved
- * bytes, group u64. What follows is listed at the type codes.
+ * Encodes journal records, big-endian. Each starts with 16 bytes: total length u32, type u8, three reserved bytes,
+ * group u64. The type constants document the bodies.
  */
 final class RecordCodec {
     static final int HEADER_BYTES = 16;
@@ -37,7 +37,7 @@ final class RecordCodec {
     static final int GROUPS = 1;
     /** {@link DescriptorCodec#putHardState}. */
     static final int HARD_STATE = 2;
-    /** count u32, reserved u32, then entries, each exactly as {@link EntryFrame} has it. */
+    /** count u32, reserved u32, then the entries in {@link EntryFrame} format. */
     static final int ENTRIES = 3;
     /** fromIndex u64. */
     static final int TRUNCATED = 4;
@@ -45,28 +45,31 @@ final class RecordCodec {
     static final int COMMIT_HINT = 5;
     /** {@link DescriptorCodec#putDescriptor}. */
     static final int GROUP_CREATED = 6;
-    /** Nothing. */
+    /** No body. */
     static final int GROUP_DROPPED = 7;
     /**
-     * sinceLsn u64, commitHint u64, segmentBaseOffset i64, filePosition u64, lastKind u8, three reserved bytes, the anchor at that
-     * position as in {@link #RESTARTED}, hard state, descriptor.
+     * sinceLsn u64, commitHint u64, segmentBaseOffset i64, filePosition u64, lastKind u8, three reserved bytes, the log
+     * prefix at that position as in {@link #LOG_RESET}, hard state, descriptor.
      */
     static final int GROUP_STATE = 8;
     /** liveLsn u64, groupCount u32, reserved u32. */
     static final int CHECKPOINT = 9;
-    /** Length u32 of the anchor and {@link SegmentAnchor#encode}, hard state, descriptor. */
-    static final int RESTARTED = 10;
-    /** segmentBaseOffset u64, position u64, count u32, reserved u32, then the headers of the entries as {@link EntryFrame} has them. */
-    static final int ENTRIES_IN_PLACE = 11;
+    /** Length u32 and {@link LogPrefix#encode}, hard state, descriptor. */
+    static final int LOG_RESET = 10;
+    /**
+     * segmentBaseOffset u64, position u64, count u32, reserved u32, then the entry headers in {@link EntryFrame}
+     * format.
+     */
+    static final int DIRECT_ENTRIES = 11;
 
     private static final int ENTRIES_FIXED_BYTES = HEADER_BYTES + 8;
-    private static final int IN_PLACE_FIXED_BYTES = HEADER_BYTES + 24;
+    private static final int DIRECT_FIXED_BYTES = HEADER_BYTES + 24;
     private static final int GROUPS_FIXED_BYTES = HEADER_BYTES + 8;
     private static final int STATE_FIXED_BYTES = HEADER_BYTES + 4 * 8 + 4;
 
     private RecordCodec() {}
 
-    /** Takes encoded bytes one after the other. */
+    /** Receives encoded bytes in order. */
     @FunctionalInterface
     interface Sink {
         void put(byte[] bytes, int from, int length) throws IOException;
@@ -93,28 +96,28 @@ final class RecordCodec {
         return switch (record) {
             case HardStateSet set -> HEADER_BYTES + DescriptorCodec.hardStateSize(set.state());
             case Entries entries -> entriesSize(entries.entries());
-            case EntriesInPlace entries ->
-                IN_PLACE_FIXED_BYTES + entries.places().headers().size() * EntryFrame.HEADER_BYTES;
+            case DirectEntries entries ->
+                DIRECT_FIXED_BYTES + entries.refs().headers().size() * EntryFrame.HEADER_BYTES;
             case Truncated ignored -> HEADER_BYTES + 8;
             case CommitHint ignored -> HEADER_BYTES + 8;
             case GroupCreated created -> HEADER_BYTES + DescriptorCodec.descriptorSize(created.descriptor());
             case GroupDropped ignored -> HEADER_BYTES;
             case GroupState state ->
                 STATE_FIXED_BYTES
-                        + anchorSize(state.position().anchor())
+                        + prefixSize(state.position().prefix())
                         + DescriptorCodec.hardStateSize(state.hardState())
                         + DescriptorCodec.descriptorSize(state.descriptor());
-            case Restarted restarted ->
+            case LogReset reset ->
                 HEADER_BYTES
-                        + anchorSize(restarted.anchor())
-                        + DescriptorCodec.hardStateSize(restarted.hardState())
-                        + DescriptorCodec.descriptorSize(restarted.descriptor());
+                        + prefixSize(reset.prefix())
+                        + DescriptorCodec.hardStateSize(reset.hardState())
+                        + DescriptorCodec.descriptorSize(reset.descriptor());
             case Checkpoint ignored -> HEADER_BYTES + 16;
         };
     }
 
-    private static int anchorSize(SegmentAnchor anchor) {
-        return 4 + anchor.encode().length;
+    private static int prefixSize(LogPrefix prefix) {
+        return 4 + prefix.encode().length;
     }
 
     private static int entriesSize(List<Entry> entries) {
@@ -145,13 +148,13 @@ final class RecordCodec {
         header(out, out.capacity(), type(record), record.group());
         switch (record) {
             case HardStateSet set -> DescriptorCodec.putHardState(out, set.state());
-            case EntriesInPlace entries -> putPlaces(out, entries.places());
+            case DirectEntries entries -> putRefs(out, entries.refs());
             case Truncated truncated -> out.putLong(truncated.fromIndex());
             case CommitHint hint -> out.putLong(hint.commitIndex());
             case GroupCreated created -> DescriptorCodec.putDescriptor(out, created.descriptor());
             case GroupDropped ignored -> {}
             case GroupState state -> putState(out, state);
-            case Restarted restarted -> putRestarted(out, restarted);
+            case LogReset reset -> putReset(out, reset);
             case Checkpoint checkpoint -> out.putLong(checkpoint.liveLsn()).putInt(checkpoint.groupCount());
             case Entries ignored -> throw new IllegalArgumentException("entries are written one by one");
         }
@@ -162,13 +165,13 @@ final class RecordCodec {
         return switch (record) {
             case HardStateSet ignored -> HARD_STATE;
             case Entries ignored -> ENTRIES;
-            case EntriesInPlace ignored -> ENTRIES_IN_PLACE;
+            case DirectEntries ignored -> DIRECT_ENTRIES;
             case Truncated ignored -> TRUNCATED;
             case CommitHint ignored -> COMMIT_HINT;
             case GroupCreated ignored -> GROUP_CREATED;
             case GroupDropped ignored -> GROUP_DROPPED;
             case GroupState ignored -> GROUP_STATE;
-            case Restarted ignored -> RESTARTED;
+            case LogReset ignored -> LOG_RESET;
             case Checkpoint ignored -> CHECKPOINT;
         };
     }
@@ -177,15 +180,15 @@ final class RecordCodec {
         out.putInt(size).putInt(type << 24).putLong(group.value());
     }
 
-    private static void putPlaces(ByteBuffer out, EntryPlaces places) {
-        out.putLong(places.segmentBaseOffset()).putLong(places.position());
-        out.putInt(places.headers().size()).putInt(0);
-        for (EntryHeader header : places.headers()) {
+    private static void putRefs(ByteBuffer out, EntryRefs refs) {
+        out.putLong(refs.segmentBaseOffset()).putLong(refs.position());
+        out.putInt(refs.headers().size()).putInt(0);
+        for (EntryHeader header : refs.headers()) {
             out.put(header.encode());
         }
     }
 
-    private static EntryPlaces takePlaces(ByteBuffer in) throws CorruptEntryException {
+    private static EntryRefs readRefs(ByteBuffer in) throws CorruptEntryException {
         long segmentBaseOffset = in.getLong();
         long position = in.getLong();
         int count = in.getInt();
@@ -195,7 +198,7 @@ final class RecordCodec {
             headers.add(EntryHeader.read(in.slice(in.position(), EntryFrame.HEADER_BYTES), 0));
             in.position(in.position() + EntryFrame.HEADER_BYTES);
         }
-        return new EntryPlaces(segmentBaseOffset, position, headers);
+        return new EntryRefs(segmentBaseOffset, position, headers);
     }
 
     private static void putState(ByteBuffer out, GroupState state) {
@@ -203,39 +206,43 @@ final class RecordCodec {
         out.putLong(state.sinceLsn()).putLong(state.commitHint());
         out.putLong(position.segmentBaseOffset()).putLong(position.filePosition());
         out.putInt(position.lastKind() << 24);
-        putAnchor(out, position.anchor());
+        putPrefix(out, position.prefix());
         DescriptorCodec.putHardState(out, state.hardState());
         DescriptorCodec.putDescriptor(out, state.descriptor());
     }
 
-    private static void putRestarted(ByteBuffer out, Restarted restarted) {
-        putAnchor(out, restarted.anchor());
-        DescriptorCodec.putHardState(out, restarted.hardState());
-        DescriptorCodec.putDescriptor(out, restarted.descriptor());
+    private static void putReset(ByteBuffer out, LogReset reset) {
+        putPrefix(out, reset.prefix());
+        DescriptorCodec.putHardState(out, reset.hardState());
+        DescriptorCodec.putDescriptor(out, reset.descriptor());
     }
 
-    private static void putAnchor(ByteBuffer out, SegmentAnchor anchor) {
-        byte[] encoded = anchor.encode();
+    private static void putPrefix(ByteBuffer out, LogPrefix prefix) {
+        byte[] encoded = prefix.encode();
         out.putInt(encoded.length).put(encoded);
     }
 
-    private static SegmentAnchor takeAnchor(ByteBuffer in) {
+    private static LogPrefix readPrefix(ByteBuffer in) {
         int length = in.getInt();
         if (length < 0 || length > in.remaining()) {
-            throw new IllegalArgumentException("an anchor of " + length + " bytes, " + in.remaining() + " are left");
+            throw new IllegalArgumentException(
+                    "log prefix claims " + length + " bytes, " + in.remaining() + " are left");
         }
-        SegmentAnchor anchor = SegmentAnchor.decode(in.slice(in.position(), length));
+        LogPrefix prefix = LogPrefix.decode(in.slice(in.position(), length));
         in.position(in.position() + length);
-        return anchor;
+        return prefix;
     }
 
-    private static Restarted takeRestarted(GroupId group, ByteBuffer in) {
-        SegmentAnchor anchor = takeAnchor(in);
-        HardState hardState = DescriptorCodec.takeHardState(in);
-        return new Restarted(DescriptorCodec.takeDescriptor(group, in), hardState, anchor);
+    private static LogReset readReset(GroupId group, ByteBuffer in) {
+        LogPrefix prefix = readPrefix(in);
+        HardState hardState = DescriptorCodec.readHardState(in);
+        return new LogReset(DescriptorCodec.readDescriptor(group, in), hardState, prefix);
     }
 
-    /** The groups named at the head of a body, own before previous; null if the bytes there are not such a list. */
+    /**
+     * Decodes the group ids of this frame ({@code own}) or the previous one from the start of a body; null if
+     * malformed.
+     */
     static long @Nullable [] decodeGroups(ByteBuffer body, boolean own) {
         if (body.remaining() < GROUPS_FIXED_BYTES) {
             return null;
@@ -259,9 +266,9 @@ final class RecordCodec {
     }
 
     /**
-     * All records of a body except the list of groups.
+     * Decodes all records of a body except the group list. Lengths are checked before use.
      *
-     * @throws CorruptEntryException if the bytes are not what {@link #encode} makes; lengths are checked before they are used
+     * @throws CorruptEntryException if the body is malformed
      */
     static List<JournalRecord> decode(ByteBuffer body) throws CorruptEntryException {
         List<JournalRecord> records = new ArrayList<>();
@@ -286,15 +293,15 @@ final class RecordCodec {
             GroupId group = new GroupId(bytes.getLong(8));
             ByteBuffer in = bytes.position(HEADER_BYTES);
             return switch (type) {
-                case HARD_STATE -> new HardStateSet(group, DescriptorCodec.takeHardState(in));
-                case ENTRIES -> new Entries(group, takeEntries(in));
-                case ENTRIES_IN_PLACE -> new EntriesInPlace(group, takePlaces(in));
+                case HARD_STATE -> new HardStateSet(group, DescriptorCodec.readHardState(in));
+                case ENTRIES -> new Entries(group, readEntries(in));
+                case DIRECT_ENTRIES -> new DirectEntries(group, readRefs(in));
                 case TRUNCATED -> new Truncated(group, in.getLong());
                 case COMMIT_HINT -> new CommitHint(group, in.getLong());
-                case GROUP_CREATED -> new GroupCreated(DescriptorCodec.takeDescriptor(group, in));
+                case GROUP_CREATED -> new GroupCreated(DescriptorCodec.readDescriptor(group, in));
                 case GROUP_DROPPED -> new GroupDropped(group);
-                case GROUP_STATE -> takeState(group, in);
-                case RESTARTED -> takeRestarted(group, in);
+                case GROUP_STATE -> readState(group, in);
+                case LOG_RESET -> readReset(group, in);
                 case CHECKPOINT -> new Checkpoint(in.getLong(), in.getInt());
                 default ->
                     throw new CorruptEntryException(
@@ -305,7 +312,7 @@ final class RecordCodec {
         }
     }
 
-    private static List<Entry> takeEntries(ByteBuffer in) throws CorruptEntryException {
+    private static List<Entry> readEntries(ByteBuffer in) throws CorruptEntryException {
         int count = in.getInt();
         in.getInt();
         List<Entry> entries = new ArrayList<>();
@@ -315,14 +322,14 @@ final class RecordCodec {
         return entries;
     }
 
-    private static GroupState takeState(GroupId group, ByteBuffer in) {
+    private static GroupState readState(GroupId group, ByteBuffer in) {
         long sinceLsn = in.getLong();
         long commitHint = in.getLong();
         long segmentBaseOffset = in.getLong();
         long filePosition = in.getLong();
         int lastKind = in.getInt() >>> 24;
-        SegmentPosition position = new SegmentPosition(takeAnchor(in), lastKind, segmentBaseOffset, filePosition);
-        HardState hardState = DescriptorCodec.takeHardState(in);
-        return new GroupState(DescriptorCodec.takeDescriptor(group, in), hardState, position, sinceLsn, commitHint);
+        SegmentPosition position = new SegmentPosition(readPrefix(in), lastKind, segmentBaseOffset, filePosition);
+        HardState hardState = DescriptorCodec.readHardState(in);
+        return new GroupState(DescriptorCodec.readDescriptor(group, in), hardState, position, sinceLsn, commitHint);
     }
 }

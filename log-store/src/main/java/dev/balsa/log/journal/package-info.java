@@ -1,5 +1,6 @@
 /**
- * The shared, recycled write-ahead journal: the only sync on the acknowledge path. Nothing here knows segments' layout.
+ * The shared write-ahead journal with recycled files, whose fsync acknowledges writes. Independent of the segment
+ * layout.
  */
 @NullMarked
 package dev.balsa.log.journal;

@@ -11,40 +11,40 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The segment that is written to, and after the roll the same one until it has been forced. Only the writer uses it; readers
- * get an {@link ActiveView}.
+ * The segment being appended to, or a rolled segment that is not yet fsynced. Writer only; readers use an {@link
+ * ActiveView}.
  */
 final class ActiveSegment {
     private final SegmentDirectory directory;
     private final Path path;
-    private final SegmentTally tally;
+    private final SegmentStats stats;
 
-    /** Held while there are bytes that were not forced: a sync error must reach the descriptor that wrote them. */
+    /** Held while there are unsynced bytes, so that an fsync error reaches the descriptor that wrote them. */
     private OpenFiles.@Nullable Lease unforced;
 
-    /** Over the whole file so far; null when this object has not written all of it. */
+    /** Running checksum of the file; null unless this object has written all of it. */
     private @Nullable CRC32C checksum;
 
     /** The part of the file that an index file on disk covers. */
     private long indexedPosition;
 
-    /** How long a crash has left the file, 0 if nothing is left to write over. */
-    private long leftBytes;
+    /** File size found after a crash; 0 if there are no leftover bytes to overwrite. */
+    private long leftoverFileBytes;
 
-    private ActiveSegment(SegmentDirectory directory, Path path, SegmentTally tally) {
+    private ActiveSegment(SegmentDirectory directory, Path path, SegmentStats stats) {
         this.directory = directory;
         this.path = path;
-        this.tally = tally;
+        this.stats = stats;
     }
 
     /** Creates the file of a new segment and writes its header. */
     static ActiveSegment create(SegmentDirectory directory, SegmentHeader header) throws IOException {
         Path path = directory.log(header.baseOffset());
         ActiveSegment segment =
-                new ActiveSegment(directory, path, new SegmentTally(header, directory.settings.indexIntervalBytes()));
-        boolean exists = segment.takeLeftovers();
+                new ActiveSegment(directory, path, new SegmentStats(header, directory.settings.indexIntervalBytes()));
+        boolean exists = segment.claimLeftovers();
         if (!exists) {
-            // A try that failed half-way, on a full disk perhaps, may have left one; nothing else can have this name.
+            // A failed attempt, for example on a full disk, may have left a partial file with this name.
             directory.delete(path);
         }
         OpenFiles.Lease file = exists ? directory.lease(path) : directory.create(path);
@@ -62,83 +62,82 @@ final class ActiveSegment {
         return segment;
     }
 
-    /** Goes on with a file that exists; {@code indexedPosition} as found on disk. */
-    static ActiveSegment reopened(SegmentDirectory directory, Path path, SegmentTally tally, long indexedPosition)
+    /** Reopens an existing file; {@code indexedPosition} is the extent of its index file. */
+    static ActiveSegment reopened(SegmentDirectory directory, Path path, SegmentStats stats, long indexedPosition)
             throws IOException {
-        ActiveSegment segment = new ActiveSegment(directory, path, tally);
+        ActiveSegment segment = new ActiveSegment(directory, path, stats);
         segment.indexedPosition = indexedPosition;
-        segment.takeLeftovers();
+        segment.claimLeftovers();
         return segment;
     }
 
-    /** Whether a crash has left more of this file than counts. */
-    private boolean takeLeftovers() throws IOException {
-        if (!directory.leftovers.take(path)) {
+    /** Returns whether a crash left data beyond the checkpoint in this file. */
+    private boolean claimLeftovers() throws IOException {
+        if (!directory.leftovers.claim(path)) {
             return false;
         }
         try (OpenFiles.Lease file = directory.lease(path)) {
-            leftBytes = file.handle().size();
+            leftoverFileBytes = file.handle().size();
         }
         return true;
     }
 
-    /** Frees what a crash has left behind the last entry, unless it may be needed. */
-    void cutLeftovers() throws IOException {
-        if (leftBytes > tally.position() && !directory.keepsPlaced) {
-            cut();
+    /** Truncates crash leftovers after the last entry, unless the journal may reference them. */
+    void truncateLeftovers() throws IOException {
+        if (leftoverFileBytes > stats.position() && !directory.keepsDirectEntries) {
+            truncateToEnd();
         }
-        leftBytes = 0;
+        leftoverFileBytes = 0;
     }
 
-    /** Ends the file behind the last entry: others may have been written in their place and never committed. */
-    void cut() throws IOException {
+    /** Truncates the file after the last entry, removing direct writes that were never committed. */
+    void truncateToEnd() throws IOException {
         FileHandle file = writable();
-        if (file.size() > tally.position()) {
-            file.truncate(tally.position());
+        if (file.size() > stats.position()) {
+            file.truncate(stats.position());
         }
     }
 
-    /** How many of the entries from {@code from} on belong into this segment. */
-    int fitting(List<Entry> entries, int from) {
+    /** Counts the entries from {@code from} on that belong in this segment. */
+    int countFitting(List<Entry> entries, int from) {
         long defaultBytes = directory.settings.segmentBytes();
-        SegmentRoom room = tally.room();
+        RollPolicy policy = stats.rollPolicy();
         int count = 0;
-        while (from + count < entries.size() && !room.rollsBefore(entries.get(from + count), defaultBytes)) {
-            room = room.with(entries.get(from + count));
+        while (from + count < entries.size() && !policy.rollsBefore(entries.get(from + count), defaultBytes)) {
+            policy = policy.with(entries.get(from + count));
             count++;
         }
         return count;
     }
 
-    /** Writes entries behind the last one. */
     void append(List<Entry> entries) throws IOException {
         FileHandle file = writable();
         boolean written = false;
         try {
-            EntryBytes.write(
+            EntryWriter.write(
                     entries,
-                    tally.position(),
+                    stats.position(),
                     directory.pool.writeBuffers,
                     (bytes, position) -> write(file, bytes, position));
             written = true;
         } finally {
             if (!written) {
-                // The next try writes the same bytes again, but this checksum has seen some of them already.
+                // A retry rewrites bytes that the running checksum already includes.
                 checksum = null;
             }
         }
-        entries.forEach(tally::add);
+        entries.forEach(stats::add);
     }
 
-    /** Takes over entries that a {@link PlaceWriter} has written behind the last one. */
+    /** Adds entries that a {@link DirectSegmentWriter} has already written after the last one. */
     void adopt(List<Entry> entries) throws IOException {
         writable();
-        CRC32C whole = checksum;
+        CRC32C crc = checksum;
         for (Entry entry : entries) {
-            if (whole != null) {
-                whole.update(entry.frame());
+            if (crc != null) {
+                crc.update(entry.frame());
             }
-            tally.add(entry);
+            stats.add(entry);
         }
     }
 
@@ -151,22 +150,22 @@ final class ActiveSegment {
         return file.handle();
     }
 
-    /** Has the system begin with what {@link #force} will wait for. */
-    void beginForce() {
+    /** Starts asynchronous writeback, to shorten the next {@link #force}. */
+    void startWriteback() {
         if (unforced != null) {
-            unforced.handle().beginForce();
+            unforced.handle().startWriteback();
         }
     }
 
-    /** Makes what was written durable. */
-    void force(SmallFile.Forced forced) throws IOException {
+    /** Fsyncs the file if it has unsynced bytes. */
+    void force(SmallFile.Syncer syncer) throws IOException {
         if (unforced != null) {
-            forced.force(unforced.handle());
+            syncer.force(unforced.handle());
             close();
         }
     }
 
-    /** Ends the use of the file. Bytes that were not forced may be lost. */
+    /** Releases the file. Unsynced bytes may be lost. */
     void close() throws IOException {
         if (unforced != null) {
             unforced.close();
@@ -174,58 +173,58 @@ final class ActiveSegment {
         }
     }
 
-    /** Whether the index on disk is this far behind. */
+    /** Whether the index file lags by at least this many bytes. */
     boolean isIndexBehind(long bytes) {
-        return !isDamaged() && tally.position() - indexedPosition >= bytes;
+        return !isCorrupt() && stats.position() - indexedPosition >= bytes;
     }
 
-    /** Entries came before that are gone, and only the header tells of them. */
-    boolean lacksIndexBehindAnchor() {
-        return !isDamaged() && indexedPosition == 0 && tally.header().baseIndex() > 1;
+    /** Whether the header is this segment's only record of the preceding log, since it has no index file yet. */
+    boolean needsHeaderBackup() {
+        return !isCorrupt() && indexedPosition == 0 && stats.header().baseIndex() > 1;
     }
 
-    /** Its index must not reach the disk, where it would hide the damage from the next one who opens the log. */
-    boolean isDamaged() {
-        return tally.isDamaged();
+    /** A corrupt segment must not get an index file, which would hide the corruption from the next recovery. */
+    boolean isCorrupt() {
+        return stats.isCorrupt();
     }
 
     /** Replaces the index file by one that covers everything so far, which must have been forced. */
-    void writeIndex(SegmentSummary summary, SmallFile.Forced forced) throws IOException {
-        new IndexFile(summary, tally.index())
-                .write(directory.io, directory.index(tally.header().baseOffset()), forced);
-        indexedPosition = tally.position();
+    void writeIndex(SegmentSummary summary, SmallFile.Syncer syncer) throws IOException {
+        new IndexFile(summary, stats.index())
+                .write(directory.io, directory.index(stats.header().baseOffset()), syncer);
+        indexedPosition = stats.position();
     }
 
-    /** The summary for good, with the checksum over the file. */
+    /** The summary of the closed segment, including the file checksum. */
     SegmentSummary finalSummary() throws IOException {
-        int crc = checksum == null ? FileChecksum.of(directory, path, tally.position()) : (int) checksum.getValue();
-        return tally.summary().ofFile(tally.position(), crc);
+        int crc = checksum == null ? FileChecksum.of(directory, path, stats.position()) : (int) checksum.getValue();
+        return stats.summary().withFile(stats.position(), crc);
     }
 
     SegmentPosition end() {
-        return tally.end();
+        return stats.end();
     }
 
     ActiveView view() {
         return new ActiveView(
                 path,
-                tally.header(),
-                tally.lastIndex(),
-                tally.nextOffset(),
-                tally.position(),
-                tally.maxTimestampMs(),
-                tally.index(),
-                tally.index().count(),
-                tally.firstAppendTimeMs(),
-                tally.lastAppendTimeMs(),
-                tally.control(),
-                tally.terms(),
-                tally.configurations());
+                stats.header(),
+                stats.lastIndex(),
+                stats.nextOffset(),
+                stats.position(),
+                stats.maxTimestampMs(),
+                stats.index(),
+                stats.index().count(),
+                stats.firstAppendTimeMs(),
+                stats.lastAppendTimeMs(),
+                stats.control(),
+                stats.terms(),
+                stats.configurations());
     }
 
-    /** As a closed segment whose index file does not exist yet. */
+    /** A view as a closed segment whose index file does not exist yet. */
     ClosedSegment closedView() {
-        return new ClosedSegment(path, tally.summary(), tally.index());
+        return new ClosedSegment(path, stats.summary(), stats.index());
     }
 
     Path path() {
@@ -233,35 +232,35 @@ final class ActiveSegment {
     }
 
     SegmentSummary summary() {
-        return tally.summary();
+        return stats.summary();
     }
 
     long logStartOffset() {
-        return tally.control().logStartOffset();
+        return stats.control().logStartOffset();
     }
 
     SparseIndex index() {
-        return tally.index();
+        return stats.index();
     }
 
     /**
-     * The same up to the end of the block, if leftovers go that far and the buffer does: over a part of a block that is not in memory the
-     * system writes only when it has read the rest.
+     * Pads a write over leftovers to the block boundary if the buffer allows, since a partial write to an uncached page
+     * must read it first.
      */
-    private ByteBuffer withRestOfBlock(ByteBuffer bytes, long at) {
+    private ByteBuffer padToBlock(ByteBuffer bytes, long at) {
         long end = at + bytes.remaining();
-        int rest = (int) Math.min(-end & (FileIo.BLOCK_BYTES - 1), leftBytes - end);
-        if (rest <= 0 || directory.keepsPlaced || rest > bytes.capacity() - bytes.limit()) {
+        int padding = (int) Math.min(-end & (FileIo.BLOCK_BYTES - 1), leftoverFileBytes - end);
+        if (padding <= 0 || directory.keepsDirectEntries || padding > bytes.capacity() - bytes.limit()) {
             return bytes;
         }
         int from = bytes.limit();
-        return bytes.duplicate().limit(from + rest).put(from, new byte[rest]);
+        return bytes.duplicate().limit(from + padding).put(from, new byte[padding]);
     }
 
     private void write(FileHandle file, ByteBuffer bytes, long at) throws IOException {
         if (checksum != null) {
             checksum.update(bytes.duplicate());
         }
-        file.write(withRestOfBlock(bytes, at), at);
+        file.write(padToBlock(bytes, at), at);
     }
 }

@@ -5,9 +5,9 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The active segment as it was after one append.
+ * An immutable view of the active segment after one append.
  *
- * @param rowCount rows of {@code index} that belong to this moment; the writer adds more behind them
+ * @param rowCount rows of {@code index} visible in this view; the writer appends more
  */
 record ActiveView(
         Path path,

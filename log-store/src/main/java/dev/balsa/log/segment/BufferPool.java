@@ -6,27 +6,27 @@ import java.util.ArrayDeque;
 import java.util.function.IntFunction;
 
 /**
- * Buffers of one size, kept because making and clearing them is slow, and because new memory is in none of the processor's caches. Bounded by
- * what is kept, not by what is lent: readers never wait for each other here. Any thread.
+ * A pool of equally sized buffers, which avoids allocation, zeroing and CPU cache misses. Only idle buffers are
+ * bounded, so acquiring never waits. Thread-safe.
  */
 final class BufferPool {
     private final int bufferBytes;
     private final int maxSpare;
-    private final IntFunction<ByteBuffer> make;
+    private final IntFunction<ByteBuffer> allocator;
     private final ArrayDeque<ByteBuffer> spare = new ArrayDeque<>();
 
-    private BufferPool(int bufferBytes, int maxSpare, IntFunction<ByteBuffer> make) {
+    private BufferPool(int bufferBytes, int maxSpare, IntFunction<ByteBuffer> allocator) {
         this.bufferBytes = bufferBytes;
         this.maxSpare = maxSpare;
-        this.make = make;
+        this.allocator = allocator;
     }
 
-    /** Buffers for files, of blocks too. */
+    /** A pool of direct buffers aligned for direct I/O. */
     static BufferPool direct(int bufferBytes, int maxSpare) {
         return new BufferPool(bufferBytes, maxSpare, bytes -> FileIo.aligned(bytes, FileIo.BLOCK_BYTES));
     }
 
-    /** Buffers with an array. */
+    /** A pool of array-backed buffers. */
     static BufferPool heap(int bufferBytes, int maxSpare) {
         return new BufferPool(bufferBytes, maxSpare, ByteBuffer::allocate);
     }
@@ -35,7 +35,7 @@ final class BufferPool {
         return bufferBytes;
     }
 
-    /** An empty buffer; give it back with {@link #release}. */
+    /** Returns an empty buffer; pass it to {@link #release} when done. */
     ByteBuffer acquire() {
         synchronized (spare) {
             ByteBuffer buffer = spare.pollLast();
@@ -43,7 +43,7 @@ final class BufferPool {
                 return buffer.clear();
             }
         }
-        return make.apply(bufferBytes);
+        return allocator.apply(bufferBytes);
     }
 
     void release(ByteBuffer buffer) {

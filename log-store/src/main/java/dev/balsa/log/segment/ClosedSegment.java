@@ -4,9 +4,9 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A segment that will not grow any more.
+ * A rolled segment.
  *
- * @param unwrittenIndex its index as long as no index file exists, so that it must not leave memory
+ * @param unwrittenIndex its index, pinned in memory until the index file is written
  */
 record ClosedSegment(
         Path path, SegmentSummary summary, @Nullable SparseIndex unwrittenIndex) implements ReadableSegment {

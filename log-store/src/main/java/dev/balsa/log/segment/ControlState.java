@@ -4,10 +4,10 @@ import dev.balsa.log.entry.ControlPayload;
 import dev.balsa.raft.log.Entry;
 
 /**
- * What the control entries up to some place of a log have said. A function of the entries alone, so every replica has the same.
+ * The settings established by control entries up to some log position; identical on all replicas.
  *
- * @param logStartOffset records before it are given up, whether their segment is still there or not; 0 if nothing was said
- * @param segmentBytes how large a segment gets; 0 if nothing was said and the broker's setting counts
+ * @param logStartOffset earlier records are logically deleted, even if their segment still exists; 0 if unset
+ * @param segmentBytes the roll size; 0 to use the broker's setting
  */
 public record ControlState(long logStartOffset, long segmentBytes) {
     public static final ControlState NONE = new ControlState(0, 0);

@@ -18,7 +18,7 @@ final class FileChecksum {
             for (long at = 0; at < lengthBytes; at += buffer.limit()) {
                 buffer.clear().limit((int) Math.min(buffer.capacity(), lengthBytes - at));
                 if (lease.handle().read(buffer, at) < buffer.limit()) {
-                    throw new CorruptEntryException(path, at + buffer.position(), "the file ends too early");
+                    throw new CorruptEntryException(path, at + buffer.position(), "unexpected end of file");
                 }
                 crc.update(buffer.flip());
             }

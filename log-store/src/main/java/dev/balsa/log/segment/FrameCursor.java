@@ -12,8 +12,8 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Walks over the entries of one segment file, reading through a pooled buffer. Every header it passes is verified and must
- * continue the one before; payloads are verified when an entry is taken. Used by one thread.
+ * Iterates over the entries of a segment file through a pooled buffer. Verifies every header and its continuity, and
+ * the payloads of returned entries. Not thread-safe.
  */
 final class FrameCursor implements AutoCloseable {
     private final BufferPool buffers;
@@ -23,7 +23,7 @@ final class FrameCursor implements AutoCloseable {
     private final long endPosition;
     private final int chunkBytes;
 
-    /** Position in the file behind the buffer's last byte. */
+    /** File position after the buffer's last byte. */
     private long bufferEndPosition;
 
     private long position;
@@ -32,10 +32,10 @@ final class FrameCursor implements AutoCloseable {
     private @Nullable EntryHeader current;
 
     /**
-     * @param endPosition nothing beyond it is looked at
-     * @param expectedIndex index of the entry that stands at {@code position}
+     * @param endPosition read limit, exclusive
+     * @param expectedIndex index of the entry at {@code position}
      * @param expectedOffset its base offset
-     * @param chunkBytes how much to read from the file at a time, at most; more is read only for what is needed
+     * @param chunkBytes read size; exceeded only when an entry requires it
      */
     FrameCursor(
             SegmentDirectory directory,
@@ -73,12 +73,12 @@ final class FrameCursor implements AutoCloseable {
         return endPosition - position;
     }
 
-    /** Where the bytes end: before the end that was given if the file was cut. */
+    /** The end position, or the file size if the file was truncated. */
     long readableEnd() throws IOException {
         return Math.min(endPosition, lease.handle().size());
     }
 
-    /** The header of the entry here. */
+    /** The header of the current entry. */
     EntryHeader header() throws IOException {
         if (current == null) {
             current = verifiedHeader();
@@ -86,7 +86,7 @@ final class FrameCursor implements AutoCloseable {
         return current;
     }
 
-    /** Takes the entry here and steps behind it. */
+    /** Reads the current entry and advances. */
     Entry entry() throws IOException {
         byte[] frame = new byte[header().lengthBytes()];
         copyTo(frame, 0);
@@ -100,10 +100,10 @@ final class FrameCursor implements AutoCloseable {
         return entry;
     }
 
-    /** The same, with the entry in that memory. */
-    StoredEntry entry(ReadMemory memory) throws IOException {
+    /** Reads the current entry into {@code memory} and advances. */
+    StoredEntry entry(ReadBuffers memory) throws IOException {
         EntryHeader header = header();
-        ByteBuffer target = memory.room(header.lengthBytes());
+        ByteBuffer target = memory.reserve(header.lengthBytes());
         int from = target.position();
         int at = target.arrayOffset() + from;
         copyTo(target.array(), at);
@@ -121,7 +121,7 @@ final class FrameCursor implements AutoCloseable {
     private void copyTo(byte[] target, int at) throws IOException {
         int length = header().lengthBytes();
         for (int done = 0; done < length; ) {
-            // What the buffer holds of it first, so that nothing is read twice.
+            // Consume buffered bytes first, so that nothing is read twice.
             int rest = length - done;
             fill(position + done, position + done < bufferEndPosition ? 1 : Math.min(rest, buffer.capacity()));
             int part = Math.min(rest, buffer.remaining());
@@ -130,13 +130,12 @@ final class FrameCursor implements AutoCloseable {
         }
     }
 
-    /** Steps behind the entry here without looking at its payload. */
+    /** Advances without reading the current entry's payload. */
     void skip() throws IOException {
         EntryHeader header = header();
         moveTo(position + header.lengthBytes(), header.index() + 1, header.nextOffset());
     }
 
-    /** Goes on at another place. */
     void moveTo(long position, long expectedIndex, long expectedOffset) {
         this.position = position;
         this.expectedIndex = expectedIndex;
@@ -144,9 +143,9 @@ final class FrameCursor implements AutoCloseable {
         this.current = null;
     }
 
-    /** The header at another place if there is a sound one, whatever its index. For looking behind damage. */
+    /** The valid header at a position, whatever its index, or null. Used to resynchronize after corruption. */
     @Nullable
-    EntryHeader soundHeaderAt(long at) throws IOException {
+    EntryHeader validHeaderAt(long at) throws IOException {
         if (endPosition - at < EntryFrame.HEADER_BYTES) {
             return null;
         }
@@ -170,7 +169,8 @@ final class FrameCursor implements AutoCloseable {
 
     private EntryHeader verifiedHeader() throws IOException {
         if (endPosition - position < EntryFrame.HEADER_BYTES) {
-            throw new CorruptEntryException(path, position, "no room for entry " + expectedIndex + " before the end");
+            throw new CorruptEntryException(
+                    path, position, "too few bytes for entry " + expectedIndex + " before the end");
         }
         fill(position, EntryFrame.HEADER_BYTES);
         EntryHeader header;
@@ -183,16 +183,17 @@ final class FrameCursor implements AutoCloseable {
             throw new CorruptEntryException(
                     path,
                     position,
-                    "entry " + header.index() + " with offset " + header.baseOffset() + " stands in the place of entry "
+                    "entry " + header.index() + " with offset " + header.baseOffset() + " found instead of entry "
                             + expectedIndex + " with offset " + expectedOffset);
         }
         if (header.lengthBytes() > endPosition - position) {
-            throw new CorruptEntryException(path, position, "entry " + header.index() + " reaches beyond the end");
+            throw new CorruptEntryException(
+                    path, position, "entry " + header.index() + " extends beyond the end of the segment");
         }
         return header;
     }
 
-    /** Brings {@code bytes} bytes of the file into the buffer, from the buffer's position on. */
+    /** Buffers {@code bytes} bytes from file position {@code at} and positions the buffer there. */
     private void fill(long at, int bytes) throws IOException {
         long bufferStart = bufferEndPosition - buffer.limit();
         if (at >= bufferStart && at + bytes <= bufferEndPosition) {
@@ -205,7 +206,7 @@ final class FrameCursor implements AutoCloseable {
         buffer.flip();
         bufferEndPosition = at + read;
         if (read < bytes) {
-            throw new CorruptEntryException(path, at + read, "the file ends too early");
+            throw new CorruptEntryException(path, at + read, "unexpected end of file");
         }
     }
 }

@@ -6,7 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Sparse indexes of closed segments in memory, least recently used first to go. Any thread. */
+/** An LRU cache of the sparse indexes of closed segments. Thread-safe. */
 final class IndexCache {
     private record Key(SegmentDirectory owner, Path log) {}
 
@@ -31,12 +31,12 @@ final class IndexCache {
         }
     }
 
-    synchronized void forget(SegmentDirectory owner, Path log) {
-        SparseIndex forgotten = indexes.remove(new Key(owner, log));
-        bytes -= forgotten == null ? 0 : forgotten.sizeBytes();
+    synchronized void invalidate(SegmentDirectory owner, Path log) {
+        SparseIndex removed = indexes.remove(new Key(owner, log));
+        bytes -= removed == null ? 0 : removed.sizeBytes();
     }
 
-    synchronized void forgetAll(SegmentDirectory owner) {
+    synchronized void invalidateAll(SegmentDirectory owner) {
         for (Iterator<Map.Entry<Key, SparseIndex>> each = indexes.entrySet().iterator(); each.hasNext(); ) {
             Map.Entry<Key, SparseIndex> entry = each.next();
             if (entry.getKey().owner == owner) {

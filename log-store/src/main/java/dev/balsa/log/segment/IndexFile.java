@@ -8,36 +8,35 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sparse index and summary of a segment on disk, so that neither opening a log nor looking something up has to read
- * the segment. A closed segment has one that covers all of it; the active one may have one that covers its first part. A
- * {@link SealedBytes} with the letters {@code BALSAIDX} and this body: the {@link SegmentSummary}, rowCount u32, and the rows
- * of the {@link SparseIndex}.
+ * A segment's sparse index and summary on disk, so that recovery and lookups need not scan the segment. Covers all of a
+ * closed segment, or a prefix of the active one. A {@link ChecksumEnvelope} with magic {@code BALSAIDX} and this body:
+ * {@link SegmentSummary}, rowCount u32, {@link SparseIndex} rows.
  */
 record IndexFile(SegmentSummary summary, SparseIndex index) {
-    private static final long MAGIC = SealedBytes.magic("BALSAIDX");
+    private static final long MAGIC = ChecksumEnvelope.magic("BALSAIDX");
     private static final int VERSION = 2;
     private static final int MAX_BYTES = 256 << 20;
 
-    void write(FileIo io, Path path, SmallFile.Forced forced) throws IOException {
+    void write(FileIo io, Path path, SmallFile.Syncer syncer) throws IOException {
         byte[] encoded = summary.encode();
         int count = index.count();
-        ByteBuffer out = SealedBytes.allocate(encoded.length + 4 + count * SparseIndex.ROW_BYTES);
+        ByteBuffer out = ChecksumEnvelope.allocate(encoded.length + 4 + count * SparseIndex.ROW_BYTES);
         out.put(encoded).putInt(count);
         index.encode(out);
-        SmallFile.replace(io, path, SealedBytes.seal(out, MAGIC, VERSION), forced);
+        SmallFile.replace(io, path, ChecksumEnvelope.seal(out, MAGIC, VERSION), syncer);
     }
 
-    /** Null if the file is missing or damaged: it can be made again. */
+    /** Returns null if the file is missing or corrupt; it can be rebuilt. */
     static @Nullable IndexFile read(FileIo io, Path path) throws IOException {
         try {
-            ByteBuffer in = SealedBytes.open(SmallFile.read(io, path, MAX_BYTES), MAGIC, VERSION);
+            ByteBuffer in = ChecksumEnvelope.open(SmallFile.read(io, path, MAX_BYTES), MAGIC, VERSION);
             SegmentSummary summary = SegmentSummary.decode(in);
             if (in.remaining() < 4) {
-                throw new UnreadableException("it is cut short");
+                throw new CorruptMetadataException("truncated index file");
             }
             int count = in.getInt();
             return new IndexFile(summary, SparseIndex.decode(in, count));
-        } catch (NoSuchFileException | UnreadableException worthless) {
+        } catch (NoSuchFileException | CorruptMetadataException unusable) {
             return null;
         }
     }

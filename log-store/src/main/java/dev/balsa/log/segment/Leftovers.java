@@ -6,9 +6,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Segments of which a crash has left more than counts. A replay writes the same entries over it, in place: to have the file system free
- * all of it first can take longer than the replay, since many disks are told of every file's free blocks, one after the other. Only the
- * writer comes here.
+ * Segment files in which a crash left data beyond the checkpoint. Replay overwrites that data in place: freeing it
+ * first can take longer than the replay, since many file systems discard (TRIM) blocks file by file. Writer only.
  */
 final class Leftovers {
     private final SegmentDirectory directory;
@@ -22,12 +21,12 @@ final class Leftovers {
         files.add(log);
     }
 
-    /** Whether it is one; whoever asks writes over it and cuts off what remains. */
-    boolean take(Path log) {
+    /** Returns whether the file has leftovers; the caller then overwrites them and truncates the rest. */
+    boolean claim(Path log) {
         return files.remove(log);
     }
 
-    /** Deletes those that nobody took; returns whether there were any. */
+    /** Deletes the unclaimed files; returns whether there were any. */
     boolean delete() throws IOException {
         for (Path log : files) {
             directory.delete(log);

@@ -10,7 +10,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All segments of a log at one moment, published by the writer as a whole.
+ * An immutable view of all segments of a log, published atomically by the writer.
  *
  * @param closed oldest first
  * @param active null before the first append
@@ -20,12 +20,11 @@ record LogView(List<ClosedSegment> closed, @Nullable ActiveView active, SegmentP
         closed = List.copyOf(closed);
     }
 
-    SegmentAnchor anchor() {
+    LogPrefix prefix() {
         ReadableSegment first = closed.isEmpty() ? active : closed.getFirst();
-        return first == null ? SegmentAnchor.BEGINNING : first.header().anchor();
+        return first == null ? LogPrefix.EMPTY : first.header().prefix();
     }
 
-    /** What control entries in the segments have said. */
     ControlState control() {
         return active == null ? ControlState.NONE : active.control();
     }
@@ -34,7 +33,7 @@ record LogView(List<ClosedSegment> closed, @Nullable ActiveView active, SegmentP
         return closed.size() + (active == null ? 0 : 1);
     }
 
-    /** Null if it was given up. */
+    /** Returns null if the segment was removed from the log. */
     @Nullable
     ReadableSegment segmentAt(Path path) {
         for (int i = 0; i < size(); i++) {
@@ -56,7 +55,7 @@ record LogView(List<ClosedSegment> closed, @Nullable ActiveView active, SegmentP
     }
 
     /** The segment in whose range this index falls; the log must not be empty and not begin after it. */
-    ReadableSegment holdingIndex(long index) {
+    ReadableSegment segmentForIndex(long index) {
         int low = 0;
         int high = size() - 1;
         while (low < high) {
@@ -71,7 +70,7 @@ record LogView(List<ClosedSegment> closed, @Nullable ActiveView active, SegmentP
     }
 
     /** The segment in whose range this offset falls; the log must not be empty and not begin after it. */
-    ReadableSegment holdingOffset(long offset) {
+    ReadableSegment segmentForOffset(long offset) {
         int low = 0;
         int high = size() - 1;
         while (low < high) {
@@ -89,7 +88,7 @@ record LogView(List<ClosedSegment> closed, @Nullable ActiveView active, SegmentP
         List<EntryId> terms = new ArrayList<>();
         for (int i = 0; i < size(); i++) {
             for (TermStart start : termsOf(segment(i))) {
-                // Every segment names the term of its first entry, which need not begin there.
+                // Every segment lists the term of its first entry, even if that term started earlier.
                 if (terms.isEmpty() || terms.getLast().term() != start.term()) {
                     terms.add(new EntryId(start.index(), start.term()));
                 }
@@ -131,7 +130,7 @@ record LogView(List<ClosedSegment> closed, @Nullable ActiveView active, SegmentP
                 .sum();
     }
 
-    /** @throws IllegalArgumentException if the entries do not follow what is there */
+    /** @throws IllegalArgumentException if the entries do not continue the log */
     void requireContinuation(List<Entry> entries, Path path) {
         long index = end.lastIndex();
         int term = end.lastTerm();

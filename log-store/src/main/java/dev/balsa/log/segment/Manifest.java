@@ -11,34 +11,33 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The list of a group's closed segments, so that opening a log reads one file and not all, and a closed segment can be
- * compared with what it was. A {@link SealedBytes} with the letters {@code BALSAMAN} and this body: group u64, startBaseOffset
- * u64, count u32, and a {@link SegmentSummary} for each closed segment, oldest first.
+ * Lists a group's closed segments, so that recovery reads a single file and segments can be verified. A {@link
+ * ChecksumEnvelope} with magic {@code BALSAMAN} and this body: group u64, startBaseOffset u64, count u32, and one {@link
+ * SegmentSummary} per closed segment, oldest first.
  *
- * @param startBaseOffset base offset of the oldest segment, which is the active one if there is no closed one; files of older ones
- *     are on their way out
+ * @param startBaseOffset base offset of the oldest segment, possibly the active one; older files are pending deletion
  */
 record Manifest(GroupId group, long startBaseOffset, List<SegmentSummary> closed) {
-    private static final long MAGIC = SealedBytes.magic("BALSAMAN");
+    private static final long MAGIC = ChecksumEnvelope.magic("BALSAMAN");
     private static final int VERSION = 2;
     private static final int MAX_BYTES = 256 << 20;
     private static final int FIXED_BODY_BYTES = 20;
 
-    void write(FileIo io, Path path, SmallFile.Forced forced) throws IOException {
+    void write(FileIo io, Path path, SmallFile.Syncer syncer) throws IOException {
         List<byte[]> encoded = closed.stream().map(SegmentSummary::encode).toList();
         int size = encoded.stream().mapToInt(bytes -> bytes.length).sum();
-        ByteBuffer out = SealedBytes.allocate(FIXED_BODY_BYTES + size);
+        ByteBuffer out = ChecksumEnvelope.allocate(FIXED_BODY_BYTES + size);
         out.putLong(group.value()).putLong(startBaseOffset).putInt(closed.size());
         encoded.forEach(out::put);
-        SmallFile.replace(io, path, SealedBytes.seal(out, MAGIC, VERSION), forced);
+        SmallFile.replace(io, path, ChecksumEnvelope.seal(out, MAGIC, VERSION), syncer);
     }
 
-    /** Null if the file is missing or damaged: it can be made again. */
+    /** Returns null if the file is missing or corrupt; it can be rebuilt. */
     static @Nullable Manifest read(FileIo io, Path path) throws IOException {
         try {
-            ByteBuffer in = SealedBytes.open(SmallFile.read(io, path, MAX_BYTES), MAGIC, VERSION);
+            ByteBuffer in = ChecksumEnvelope.open(SmallFile.read(io, path, MAX_BYTES), MAGIC, VERSION);
             if (in.remaining() < FIXED_BODY_BYTES) {
-                throw new UnreadableException("it is cut short");
+                throw new CorruptMetadataException("truncated manifest");
             }
             GroupId group = new GroupId(in.getLong());
             long startBaseOffset = in.getLong();
@@ -48,7 +47,7 @@ record Manifest(GroupId group, long startBaseOffset, List<SegmentSummary> closed
                 closed.add(SegmentSummary.decode(in));
             }
             return new Manifest(group, startBaseOffset, closed);
-        } catch (NoSuchFileException | UnreadableException | IllegalArgumentException worthless) {
+        } catch (NoSuchFileException | CorruptMetadataException | IllegalArgumentException unusable) {
             return null;
         }
     }

@@ -12,18 +12,18 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A bounded set of open files, shared by lease. A file is closed when it is not leased and the least recently used one too
- * many, or when it was forgotten and its last lease ends; so a reader is never left with a closed file. Any thread.
+ * A bounded LRU cache of open files, shared through leases. An evicted or invalidated file is closed only when it has
+ * no lease, so a reader never sees it close. Thread-safe.
  */
 final class OpenFiles {
     private final FileIo io;
     private final int maxOpen;
 
-    /** @param forBlocks as {@link FileIo#openForBlocks} opens it, which is a second file to the system */
-    private record Key(SegmentDirectory owner, Path path, boolean forBlocks) {}
+    /** @param direct opened with {@link FileIo#openDirect}, which needs a separate descriptor */
+    private record Key(SegmentDirectory owner, Path path, boolean direct) {}
 
     private final Map<Key, OpenFile> files = new LinkedHashMap<>(16, 0.75f, true);
-    /** Files of the map without a lease: when there are none, looking for one to close is in vain. */
+    /** Number of cached files without a lease; eviction is skipped when it is 0. */
     private int idle;
 
     OpenFiles(FileIo io, int maxOpen) {
@@ -31,7 +31,7 @@ final class OpenFiles {
         this.maxOpen = maxOpen;
     }
 
-    /** The right to use an open file until it is closed. */
+    /** Keeps a file open until the lease is closed. */
     final class Lease implements AutoCloseable {
         private final OpenFile file;
         private boolean ended;
@@ -53,7 +53,7 @@ final class OpenFiles {
                 }
                 ended = true;
                 file.leases--;
-                unused = file.leases > 0 ? List.of() : released(file);
+                unused = file.leases > 0 ? List.of() : onReleased(file);
             }
             closeAll(unused);
         }
@@ -62,7 +62,7 @@ final class OpenFiles {
     private static final class OpenFile {
         final FileHandle handle;
         int leases;
-        boolean forgotten;
+        boolean invalidated;
 
         OpenFile(FileHandle handle) {
             this.handle = handle;
@@ -74,46 +74,46 @@ final class OpenFiles {
         return lease(new Key(owner, path, false));
     }
 
-    /** The same for writes of whole blocks past the system's memory. */
-    Lease leaseForBlocks(SegmentDirectory owner, Path path) throws IOException {
+    /** Leases a file for direct I/O. */
+    Lease leaseDirect(SegmentDirectory owner, Path path) throws IOException {
         return lease(new Key(owner, path, true));
     }
 
     private Lease lease(Key key) throws IOException {
-        Lease known = leaseKnown(key);
+        Lease cached = leaseCached(key);
         // Opened outside the lock: one slow disk access must not stop every reader.
-        return known != null ? known : add(key, key.forBlocks ? io.openForBlocks(key.path) : io.open(key.path));
+        return cached != null ? cached : add(key, key.direct ? io.openDirect(key.path) : io.open(key.path));
     }
 
     /** Creates a file that must not exist. */
     Lease create(SegmentDirectory owner, Path path) throws IOException {
-        forget(owner, path);
+        invalidate(owner, path);
         return add(new Key(owner, path, false), io.create(path));
     }
 
-    /** Has to come before a file is deleted or replaced: the name will stand for another file from then on. */
-    void forget(SegmentDirectory owner, Path path) throws IOException {
+    /** Must be called before a file is deleted or replaced, since its name will then refer to another file. */
+    void invalidate(SegmentDirectory owner, Path path) throws IOException {
         List<FileHandle> unused = new ArrayList<>();
         synchronized (files) {
-            for (boolean forBlocks : new boolean[] {false, true}) {
-                OpenFile file = files.remove(new Key(owner, path, forBlocks));
+            for (boolean direct : new boolean[] {false, true}) {
+                OpenFile file = files.remove(new Key(owner, path, direct));
                 if (file != null) {
-                    forget(file, unused);
+                    invalidate(file, unused);
                 }
             }
         }
         closeAll(unused);
     }
 
-    /** Forgets every file of a log. */
-    void forgetAll(SegmentDirectory owner) throws IOException {
+    /** Invalidates every file of a log. */
+    void invalidateAll(SegmentDirectory owner) throws IOException {
         List<FileHandle> unused = new ArrayList<>();
         synchronized (files) {
             for (Iterator<Map.Entry<Key, OpenFile>> each = files.entrySet().iterator(); each.hasNext(); ) {
                 Map.Entry<Key, OpenFile> entry = each.next();
                 if (entry.getKey().owner == owner) {
                     each.remove();
-                    forget(entry.getValue(), unused);
+                    invalidate(entry.getValue(), unused);
                 }
             }
         }
@@ -123,19 +123,19 @@ final class OpenFiles {
     void close() throws IOException {
         List<FileHandle> unused = new ArrayList<>();
         synchronized (files) {
-            files.values().forEach(file -> forget(file, unused));
+            files.values().forEach(file -> invalidate(file, unused));
             files.clear();
         }
         closeAll(unused);
     }
 
-    private @Nullable Lease leaseKnown(Key key) {
+    private @Nullable Lease leaseCached(Key key) {
         synchronized (files) {
             OpenFile file = files.get(key);
             if (file == null) {
                 return null;
             }
-            return take(file);
+            return acquire(file);
         }
     }
 
@@ -150,29 +150,29 @@ final class OpenFiles {
                 files.put(key, file);
                 idle++;
             }
-            lease = take(file);
-            unused = first ? evicted() : List.of(opened);
+            lease = acquire(file);
+            unused = first ? evict() : List.of(opened);
         }
         closeAll(unused);
         return lease;
     }
 
-    private Lease take(OpenFile file) {
+    private Lease acquire(OpenFile file) {
         if (file.leases++ == 0) {
             idle--;
         }
         return new Lease(file);
     }
 
-    private List<FileHandle> released(OpenFile file) {
-        if (file.forgotten) {
+    private List<FileHandle> onReleased(OpenFile file) {
+        if (file.invalidated) {
             return List.of(file.handle);
         }
         idle++;
-        return evicted();
+        return evict();
     }
 
-    private List<FileHandle> evicted() {
+    private List<FileHandle> evict() {
         List<FileHandle> unused = new ArrayList<>();
         Iterator<OpenFile> each = files.values().iterator();
         while (files.size() > maxOpen && idle > 0) {
@@ -186,8 +186,8 @@ final class OpenFiles {
         return unused;
     }
 
-    private void forget(OpenFile file, List<FileHandle> unused) {
-        file.forgotten = true;
+    private void invalidate(OpenFile file, List<FileHandle> unused) {
+        file.invalidated = true;
         if (file.leases == 0) {
             idle--;
             unused.add(file.handle);

@@ -2,7 +2,7 @@ package dev.balsa.log.segment;
 
 import java.nio.file.Path;
 
-/** A segment as readers see it: immutable, so what was found in it stays true while it is read. */
+/** An immutable view of a segment for readers. */
 sealed interface ReadableSegment permits ClosedSegment, ActiveView {
     Path path();
 

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.List;
 
-/** Segments that are out of the log while their files are still there, oldest first. Writer's thread. */
+/** Segments removed from the log whose files await deletion, oldest first. Writer only. */
 final class RetiredSegments {
     private final SegmentDirectory directory;
     private final ArrayDeque<ClosedSegment> segments = new ArrayDeque<>();
@@ -18,15 +18,15 @@ final class RetiredSegments {
     }
 
     /**
-     * Deletes their files. Only once the manifest that does not list them is durable: a file that comes back after a crash is
-     * known by that.
+     * Deletes the files. The manifest that omits them must be durable, so that recovery recognizes files that reappear
+     * after a crash.
      *
-     * @return whether names were removed, so that the directory has to be synced some time
+     * @return whether the directory changed and needs a later fsync
      */
     boolean delete() throws IOException {
         boolean isChanged = false;
         for (ClosedSegment segment = segments.peek(); segment != null; segment = segments.peek()) {
-            directory.forgetIndex(segment.path());
+            directory.invalidateIndex(segment.path());
             directory.delete(segment.path());
             directory.delete(directory.index(segment.header().baseOffset()));
             segments.remove();

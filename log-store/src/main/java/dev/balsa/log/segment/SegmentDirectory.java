@@ -7,9 +7,8 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The directory of one log while it is open, with its share of the pool. What it keeps in the pool is kept under this object and
- * not only under a path: the same path may belong to another log later, which must never meet files or indexes of this
- * one. Any thread.
+ * The directory of an open log and its resources in the shared pool. They are keyed by this object as well as the path,
+ * so that a later log at the same path never sees stale files or indexes. Thread-safe.
  */
 final class SegmentDirectory {
     final SegmentPool pool;
@@ -21,12 +20,12 @@ final class SegmentDirectory {
     final Leftovers leftovers = new Leftovers(this);
 
     /**
-     * Whether what a crash has left may hold entries that the journal needs. That it says otherwise is not enough: the journal may itself have
-     * been read from memory that never reached the disk. Writer only.
+     * Whether crash leftovers may hold entries that the journal references. They are kept even if a later record
+     * discards them, since that record may exist only in the page cache. Writer only.
      */
-    boolean keepsPlaced;
+    boolean keepsDirectEntries;
 
-    /** Whether there are readers for what is written. */
+    /** Whether written data is expected to be read, and should stay in the page cache. */
     volatile boolean servesReaders = true;
 
     SegmentDirectory(SegmentPool pool, Path path) {
@@ -54,18 +53,18 @@ final class SegmentDirectory {
 
     /** Opens an existing file, or uses it if it is open already. */
     OpenFiles.Lease lease(Path file) throws IOException {
-        return whileOpen(pool.files.lease(this, file));
+        return invalidateIfClosed(pool.files.lease(this, file));
     }
 
-    /** For whole blocks that nobody will read soon; null if readers are expected. */
-    OpenFiles.@Nullable Lease leaseForBlocks(Path file) throws IOException {
-        return servesReaders ? null : whileOpen(pool.files.leaseForBlocks(this, file));
+    /** Leases a file for direct I/O; null if readers are expected. */
+    OpenFiles.@Nullable Lease leaseDirect(Path file) throws IOException {
+        return servesReaders ? null : invalidateIfClosed(pool.files.leaseDirect(this, file));
     }
 
-    private OpenFiles.Lease whileOpen(OpenFiles.Lease lease) throws IOException {
+    private OpenFiles.Lease invalidateIfClosed(OpenFiles.Lease lease) throws IOException {
         if (closed) {
-            // A reader that was overtaken by the close must not leave its file behind in the pool.
-            pool.files.forgetAll(this);
+            // A reader that raced with close() must not leak its file into the pool.
+            pool.files.invalidateAll(this);
         }
         return lease;
     }
@@ -74,15 +73,15 @@ final class SegmentDirectory {
         return pool.files.create(this, file);
     }
 
-    /** What a file holds is on disk now. */
-    void forced(FileHandle file) throws IOException {
+    /** Evicts an fsynced file from the page cache unless readers are expected. */
+    void onForced(FileHandle file) throws IOException {
         if (!servesReaders) {
-            file.uncache();
+            file.dropPageCache();
         }
     }
 
     void delete(Path file) throws IOException {
-        pool.files.forget(this, file);
+        pool.files.invalidate(this, file);
         io.delete(file);
     }
 
@@ -94,22 +93,22 @@ final class SegmentDirectory {
     void cacheIndex(Path log, SparseIndex index) {
         pool.indexes.put(this, log, index);
         if (closed) {
-            pool.indexes.forgetAll(this);
+            pool.indexes.invalidateAll(this);
         }
     }
 
-    void forgetIndex(Path log) {
-        pool.indexes.forget(this, log);
+    void invalidateIndex(Path log) {
+        pool.indexes.invalidate(this, log);
     }
 
     boolean isClosed() {
         return closed;
     }
 
-    /** Takes everything out of the pool. Leases that were given out stay good. */
+    /** Removes this log's resources from the pool. Outstanding leases stay valid. */
     void close() throws IOException {
         closed = true;
-        pool.indexes.forgetAll(this);
-        pool.files.forgetAll(this);
+        pool.indexes.invalidateAll(this);
+        pool.files.invalidateAll(this);
     }
 }

@@ -1,10 +1,10 @@
 package dev.balsa.log.segment;
 
 /**
- * What retention has to know of a segment.
+ * The properties of a segment that retention needs.
  *
  * @param nextOffset offset after its last record
- * @param sizeBytes of its file
+ * @param sizeBytes file size
  * @param firstAppendTimeMs append time of its first entry, 0 if it has none
  * @param lastAppendTimeMs append time of its last entry, 0 if it has none
  */

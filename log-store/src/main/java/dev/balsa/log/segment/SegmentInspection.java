@@ -12,8 +12,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The segments of one partition as they stand on disk, for people who look at them. Reads only; what lies beyond the checkpoint
- * is said to, since a start discards it.
+ * A read-only view of a partition's segments for diagnostic tools. Distinguishes data beyond the checkpoint, which
+ * recovery discards.
  */
 public final class SegmentInspection implements AutoCloseable {
     private static final int CHUNK_BYTES = 256 << 10;
@@ -22,46 +22,46 @@ public final class SegmentInspection implements AutoCloseable {
     private final SegmentDirectory directory;
     private final GroupId group;
     private final SegmentPosition checkpoint;
-    private final List<EntryPlaces> placed;
+    private final List<EntryRefs> directEntries;
 
     /**
-     * @param checkpoint the last one in the journal
-     * @param placed entries behind it that stand only here, each alone
+     * @param checkpoint the latest checkpoint in the journal
+     * @param directEntries one reference per direct-to-segment entry after it
      */
     public SegmentInspection(
-            FileIo io, Path path, GroupId group, SegmentPosition checkpoint, List<EntryPlaces> placed) {
+            FileIo io, Path path, GroupId group, SegmentPosition checkpoint, List<EntryRefs> directEntries) {
         this.pool = new SegmentPool(io, SegmentSettings.DEFAULT);
         this.directory = new SegmentDirectory(pool, path);
         this.group = group;
         this.checkpoint = checkpoint;
-        this.placed = placed;
+        this.directEntries = directEntries;
     }
 
     /**
      * One segment file.
      *
-     * @param anchor what its header says; null if the header is damaged
-     * @param countedBytes how much of the file counts
-     * @param indexRows rows of its index file, -1 if there is none that can be read
+     * @param prefix from its header; null if the header is corrupt
+     * @param countedBytes bytes covered by the checkpoint
+     * @param indexRows rows in its index file; -1 if that is missing or corrupt
      */
     public record Segment(
             Path file,
             long baseOffset,
             long sizeBytes,
             long countedBytes,
-            @Nullable SegmentAnchor anchor,
+            @Nullable LogPrefix prefix,
             int indexRows) {}
 
     /** A row of the sparse index. */
     public record IndexRow(long baseOffset, long index, long position, long maxTimestampBeforeMs) {}
 
-    /** Takes entries in order; the payload was verified. */
+    /** Receives verified entries in order. */
     @FunctionalInterface
     public interface EntryConsumer {
         void accept(Entry entry, long position) throws IOException;
     }
 
-    /** Oldest first. Those that begin beyond the checkpoint do not count at all. */
+    /** All segment files, oldest first, including those beyond the checkpoint. */
     public List<Segment> segments() throws IOException {
         List<Segment> segments = new ArrayList<>();
         for (String name : directory.io.list(directory.path())) {
@@ -81,15 +81,15 @@ public final class SegmentInspection implements AutoCloseable {
         try (FileHandle handle = directory.io.open(file)) {
             size = handle.size();
         }
-        long counted = baseOffset == checkpoint.segmentBaseOffset()
+        long checkpointed = baseOffset == checkpoint.segmentBaseOffset()
                 ? Math.min(size, checkpoint.filePosition())
                 : baseOffset < checkpoint.segmentBaseOffset() ? size : 0;
         return new Segment(
                 file,
                 baseOffset,
                 size,
-                counted,
-                header == null ? null : header.anchor(),
+                checkpointed,
+                header == null ? null : header.prefix(),
                 index == null ? -1 : index.index().count());
     }
 
@@ -98,16 +98,16 @@ public final class SegmentInspection implements AutoCloseable {
             ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(handle.size(), SegmentHeader.MAX_BYTES));
             handle.read(bytes, 0);
             bytes.flip();
-            int length = SealedBytes.claimedLength(bytes);
+            int length = ChecksumEnvelope.claimedLength(bytes);
             SegmentHeader header =
                     length < 0 || length > bytes.limit() ? null : SegmentHeader.decode(bytes.limit(length));
             return header != null && header.group().equals(group) ? header : null;
-        } catch (UnreadableException damaged) {
+        } catch (CorruptMetadataException corrupt) {
             return null;
         }
     }
 
-    /** Rows of a segment's index file; none if there is none that can be read. */
+    /** Rows of a segment's index file; empty if it is missing or corrupt. */
     public List<IndexRow> indexRows(Segment segment) throws IOException {
         IndexFile file = IndexFile.read(directory.io, directory.index(segment.baseOffset()));
         List<IndexRow> rows = new ArrayList<>();
@@ -119,16 +119,16 @@ public final class SegmentInspection implements AutoCloseable {
     }
 
     /**
-     * The entries of a segment from its beginning on, up to the first damage.
+     * Reads a segment's entries from the start.
      *
-     * @throws dev.balsa.log.entry.CorruptEntryException at the first damage
+     * @throws dev.balsa.log.entry.CorruptEntryException at the first corrupt entry
      */
     public void entries(Segment segment, EntryConsumer consumer) throws IOException {
-        SegmentAnchor anchor = segment.anchor();
-        if (anchor == null) {
+        LogPrefix prefix = segment.prefix();
+        if (prefix == null) {
             return;
         }
-        SegmentHeader header = new SegmentHeader(group, anchor);
+        SegmentHeader header = new SegmentHeader(group, prefix);
         try (FrameCursor cursor = new FrameCursor(
                 directory,
                 segment.file(),
@@ -146,61 +146,61 @@ public final class SegmentInspection implements AutoCloseable {
     }
 
     /** Reads entries that were written directly to a segment; the list ends before the first one that is not intact. */
-    public List<Entry> read(EntryPlaces places) throws IOException {
-        return PlacedEntries.read(directory, places, places.firstIndex());
+    public List<Entry> read(EntryRefs refs) throws IOException {
+        return DirectEntryReader.read(directory, refs, refs.firstIndex());
     }
 
-    /** Reads everything that counts, and says what is not as it should be: ranges of segments, indexes, manifest. */
+    /** Verifies segments, indexes and manifest; returns one message per problem. */
     public List<String> verify() throws IOException {
-        List<String> faults = new ArrayList<>();
-        List<Segment> counted =
+        List<String> problems = new ArrayList<>();
+        List<Segment> checkpointed =
                 segments().stream().filter(one -> one.countedBytes() > 0).toList();
-        for (int i = 0; i < counted.size(); i++) {
-            Segment segment = counted.get(i);
-            Segment next = i + 1 < counted.size() ? counted.get(i + 1) : null;
-            verify(segment, next, faults);
+        for (int i = 0; i < checkpointed.size(); i++) {
+            Segment segment = checkpointed.get(i);
+            Segment next = i + 1 < checkpointed.size() ? checkpointed.get(i + 1) : null;
+            verify(segment, next, problems);
         }
         long active = checkpoint.segmentBaseOffset();
-        if (active >= 0 && counted.stream().noneMatch(segment -> segment.baseOffset() == active)) {
-            faults.add(directory.log(active) + ": missing, although the journal says that entries up to index "
+        if (active >= 0 && checkpointed.stream().noneMatch(segment -> segment.baseOffset() == active)) {
+            problems.add(directory.log(active) + ": missing, although the journal says that entries up to index "
                     + checkpoint.lastIndex() + " end in it");
         }
         if (directory.io.exists(directory.manifest()) && Manifest.read(directory.io, directory.manifest()) == null) {
-            faults.add(directory.manifest() + ": damaged; it is made again at the next start");
+            problems.add(directory.manifest() + ": corrupt; it will be rebuilt at the next start");
         }
-        for (EntryPlaces entry : placed) {
-            if (PlacedEntries.read(directory, entry, entry.firstIndex()).isEmpty()) {
-                faults.add(directory.log(entry.segmentBaseOffset()) + " at byte " + entry.position() + ", entry "
-                        + entry.firstIndex() + ": damaged, and the journal says only that it stands there");
+        for (EntryRefs entry : directEntries) {
+            if (DirectEntryReader.read(directory, entry, entry.firstIndex()).isEmpty()) {
+                problems.add(directory.log(entry.segmentBaseOffset()) + " at byte " + entry.position() + ", entry "
+                        + entry.firstIndex() + ": corrupt, and the journal holds only a reference to it");
             }
         }
-        return faults;
+        return problems;
     }
 
-    private void verify(Segment segment, @Nullable Segment next, List<String> faults) throws IOException {
-        SegmentAnchor anchor = segment.anchor();
-        if (anchor == null) {
-            faults.add(segment.file() + " at byte 0: the segment header is damaged");
+    private void verify(Segment segment, @Nullable Segment next, List<String> problems) throws IOException {
+        LogPrefix prefix = segment.prefix();
+        if (prefix == null) {
+            problems.add(segment.file() + " at byte 0: the segment header is corrupt");
             return;
         }
         SegmentPosition end;
         if (segment.baseOffset() == checkpoint.segmentBaseOffset()) {
             end = checkpoint;
-        } else if (next != null && next.anchor() != null) {
-            end = new SegmentPosition(next.anchor(), 0, segment.baseOffset(), segment.countedBytes());
+        } else if (next != null && next.prefix() != null) {
+            end = new SegmentPosition(next.prefix(), 0, segment.baseOffset(), segment.countedBytes());
         } else {
-            faults.add(segment.file() + ": nothing tells where it has to end");
+            problems.add(segment.file() + ": cannot determine where the segment should end");
             return;
         }
-        SegmentTally tally =
-                new SegmentTally(new SegmentHeader(group, anchor), directory.settings.indexIntervalBytes());
-        for (DamagedRange range : new SegmentScan(directory, segment.file(), tally, end).run()) {
-            faults.add(range.file() + " at bytes " + range.position() + " to " + range.endPosition() + ", entries "
+        SegmentStats stats =
+                new SegmentStats(new SegmentHeader(group, prefix), directory.settings.indexIntervalBytes());
+        for (CorruptRange range : new SegmentScan(directory, segment.file(), stats, end).run()) {
+            problems.add(range.file() + " at bytes " + range.position() + " to " + range.endPosition() + ", entries "
                     + range.firstIndex() + " to " + range.lastIndex() + ": " + range.cause());
         }
         Path index = directory.index(segment.baseOffset());
         if (directory.io.exists(index) && segment.indexRows() < 0) {
-            faults.add(index + ": damaged; it is made again when it is missed");
+            problems.add(index + ": corrupt; it will be rebuilt on demand");
         }
     }
 

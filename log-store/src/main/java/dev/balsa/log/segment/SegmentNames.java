@@ -2,12 +2,12 @@ package dev.balsa.log.segment;
 
 import java.nio.file.Path;
 
-/** How the files of a group's segments are called. */
+/** File names in a group's directory. */
 final class SegmentNames {
     static final String MANIFEST = "manifest";
     static final String LOG_SUFFIX = ".log";
     static final String INDEX_SUFFIX = ".idx";
-    /** A file that is being written; worthless after a restart. */
+    /** Suffix of partly written files, which recovery deletes. */
     static final String UNFINISHED_SUFFIX = ".tmp";
 
     private static final int DIGITS = 20;

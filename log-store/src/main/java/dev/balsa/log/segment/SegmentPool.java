@@ -4,17 +4,17 @@ import dev.balsa.log.file.FileIo;
 import java.io.IOException;
 
 /**
- * What all segmented logs of one data directory share, so that thousands of them stay cheap: a bounded set of open
- * files, I/O buffers, and cached indexes of closed segments. Any thread.
+ * Resources shared by all segmented logs of a data directory, so that thousands of logs stay cheap: open files, I/O
+ * buffers and cached indexes. Thread-safe.
  */
 public final class SegmentPool implements AutoCloseable {
     private static final int READ_BUFFER_BYTES = 256 << 10;
     private static final int SPARE_READ_BUFFERS = 8;
 
-    /** What consumers ask of a partition at a time unless told otherwise. */
-    private static final int ANSWER_BYTES = 1 << 20;
+    /** The consumer's default fetch size per partition. */
+    private static final int FETCH_BUFFER_BYTES = 1 << 20;
 
-    private static final int SPARE_ANSWERS = 8;
+    private static final int SPARE_FETCH_BUFFERS = 8;
     private static final int MIN_WRITE_BUFFER_BYTES = 64 << 10;
     private static final int MAX_WRITE_BUFFER_BYTES = 1 << 20;
     private static final int SPARE_WRITE_BUFFERS = 2;
@@ -25,8 +25,8 @@ public final class SegmentPool implements AutoCloseable {
     final IndexCache indexes;
     final BufferPool readBuffers = BufferPool.direct(READ_BUFFER_BYTES, SPARE_READ_BUFFERS);
 
-    /** For entries that are read to be sent. */
-    final BufferPool answers = BufferPool.heap(ANSWER_BYTES, SPARE_ANSWERS);
+    /** Buffers for fetch responses. */
+    final BufferPool fetchBuffers = BufferPool.heap(FETCH_BUFFER_BYTES, SPARE_FETCH_BUFFERS);
 
     final BufferPool writeBuffers;
 
@@ -39,7 +39,7 @@ public final class SegmentPool implements AutoCloseable {
         this.indexes = new IndexCache(settings.indexCacheBytes());
     }
 
-    /** Closes every file. All logs of the pool must be closed before. */
+    /** Closes every file. Close the pool's logs first. */
     @Override
     public void close() throws IOException {
         files.close();

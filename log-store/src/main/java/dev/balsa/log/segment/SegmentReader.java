@@ -11,14 +11,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 
-/** Finds and reads entries in the segments of one log. Any thread. */
+/** Finds and reads entries in the segments of one log. Thread-safe. */
 final class SegmentReader {
     private static final long NO_OFFSET = -1;
 
     private final SegmentDirectory directory;
 
-    /** Indexes that had to be made again, by base offset, until the writer has put them on disk. */
-    private final ConcurrentSkipListMap<Long, IndexFile> remade = new ConcurrentSkipListMap<>();
+    /** Rebuilt indexes by base offset, until the writer persists them. */
+    private final ConcurrentSkipListMap<Long, IndexFile> rebuiltIndexes = new ConcurrentSkipListMap<>();
 
     SegmentReader(SegmentDirectory directory) {
         this.directory = directory;
@@ -33,11 +33,11 @@ final class SegmentReader {
             while (cursor.header().index() < index) {
                 cursor.skip();
             }
-            return take(cursor, maxBytes, cursor::entry);
+            return read(cursor, maxBytes, cursor::entry);
         }
     }
 
-    /** The same from the entry that holds {@code offset} on. */
+    /** Like {@link #fromIndex}, starting with the entry that contains {@code offset}. */
     StoredEntries fromOffset(ReadableSegment segment, long offset, int maxBytes) throws IOException {
         SparseIndex rows = rows(segment);
         int row = rows.rowForOffset(offset, rowCount(segment, rows));
@@ -46,17 +46,20 @@ final class SegmentReader {
             while (cursor.header().nextOffset() <= offset) {
                 cursor.skip();
             }
-            ReadMemory memory = new ReadMemory(directory.pool.answers, Math.min(maxBytes, cursor.bytesToEnd()));
-            return new StoredEntries(take(cursor, maxBytes, () -> cursor.entry(memory)), memory::giveBack);
+            ReadBuffers memory = new ReadBuffers(directory.pool.fetchBuffers, Math.min(maxBytes, cursor.bytesToEnd()));
+            return new StoredEntries(read(cursor, maxBytes, () -> cursor.entry(memory)), memory::release);
         }
     }
 
-    /** Base offset of the first batch that ends behind {@code fromOffset} and has a record of at least this timestamp, -1 if none. */
+    /**
+     * Base offset of the first batch that ends after {@code fromOffset} and has a record with at least this timestamp,
+     * or -1.
+     */
     long offsetForTimestamp(LogView log, long timestampMs, long fromOffset) throws IOException {
         long found = NO_OFFSET;
         for (int i = 0; i < log.size() && found == NO_OFFSET; i++) {
             ReadableSegment segment = log.segment(i);
-            // The records of a segment decide, not its place: producers' timestamps need not rise.
+            // Check every segment, since producer timestamps need not be monotonic.
             if (segment.maxTimestampMs() >= timestampMs
                     && segment.nextOffset()
                             > Math.max(fromOffset, segment.header().baseOffset())) {
@@ -86,38 +89,38 @@ final class SegmentReader {
     }
 
     /**
-     * Writes index files that were found missing or damaged. Called by the writer; returns whether any was written.
+     * Persists rebuilt indexes; returns whether any was written. Writer only.
      *
-     * @param startBaseOffset base offset of the oldest segment; those of older ones, which a late reader may have made, are not
-     *     written, since nobody would delete them
+     * @param startBaseOffset base offset of the oldest segment. Indexes that a late reader rebuilt for older ones are
+     *     dropped, since their files would leak
      */
-    boolean writeRemadeIndexes(long startBaseOffset, SmallFile.Forced forced) throws IOException {
-        remade.headMap(startBaseOffset).clear();
+    boolean writeRebuiltIndexes(long startBaseOffset, SmallFile.Syncer syncer) throws IOException {
+        rebuiltIndexes.headMap(startBaseOffset).clear();
         boolean written = false;
-        for (Map.Entry<Long, IndexFile> each : remade.entrySet()) {
-            each.getValue().write(directory.io, directory.index(each.getKey()), forced);
-            remade.remove(each.getKey(), each.getValue());
+        for (Map.Entry<Long, IndexFile> each : rebuiltIndexes.entrySet()) {
+            each.getValue().write(directory.io, directory.index(each.getKey()), syncer);
+            rebuiltIndexes.remove(each.getKey(), each.getValue());
             written = true;
         }
         return written;
     }
 
-    /** What the disk does not give back is as lost as what it gives back wrong, unless nobody wants it any more. */
-    IOException failure(IOException unreadable, boolean isGivenUp, String what) {
-        if (isGivenUp) {
-            return new IOException(what + " was given up while it was read", unreadable);
+    /** Treats an I/O error as corruption, unless the data was deleted concurrently. */
+    IOException translateFailure(IOException unreadable, boolean isDeleted, String subject) {
+        if (isDeleted) {
+            return new IOException(subject + " was deleted during the read", unreadable);
         }
         return unreadable instanceof CorruptEntryException found
                 ? found
-                : new CorruptEntryException(directory.path(), 0, "the disk does not read it: " + unreadable);
+                : new CorruptEntryException(directory.path(), 0, "read failed: " + unreadable);
     }
 
     @FunctionalInterface
-    private interface Next<T> {
-        T take() throws IOException;
+    private interface EntrySource<T> {
+        T read() throws IOException;
     }
 
-    private static <T> List<T> take(FrameCursor cursor, int maxBytes, Next<T> next) throws IOException {
+    private static <T> List<T> read(FrameCursor cursor, int maxBytes, EntrySource<T> next) throws IOException {
         List<T> entries = new ArrayList<>();
         long bytes = 0;
         while (!cursor.atEnd()) {
@@ -126,9 +129,9 @@ final class SegmentReader {
                 if (bytes > maxBytes && !entries.isEmpty()) {
                     break;
                 }
-                entries.add(next.take());
+                entries.add(next.read());
             } catch (CorruptEntryException corrupt) {
-                // What stands before the damage is good; who asks for what comes next meets it.
+                // Return the valid entries before the corruption; the next read reports it.
                 if (entries.isEmpty()) {
                     throw corrupt;
                 }
@@ -161,33 +164,34 @@ final class SegmentReader {
 
     private SparseIndex rows(ReadableSegment segment) throws IOException {
         return switch (segment) {
-            case ClosedSegment closed -> closed.unwrittenIndex() != null ? closed.unwrittenIndex() : loaded(closed);
+            case ClosedSegment closed -> closed.unwrittenIndex() != null ? closed.unwrittenIndex() : loadIndex(closed);
             case ActiveView view -> view.index();
         };
     }
 
-    private SparseIndex loaded(ClosedSegment segment) throws IOException {
+    private SparseIndex loadIndex(ClosedSegment segment) throws IOException {
         SparseIndex cached = directory.cachedIndex(segment.path());
         if (cached != null) {
             return cached;
         }
         long baseOffset = segment.header().baseOffset();
         IndexFile file = IndexFile.read(directory.io, directory.index(baseOffset));
-        SparseIndex index = file != null && file.summary().equals(segment.summary()) ? file.index() : remake(segment);
+        SparseIndex index =
+                file != null && file.summary().equals(segment.summary()) ? file.index() : rebuildIndex(segment);
         directory.cacheIndex(segment.path(), index);
         return index;
     }
 
-    private SparseIndex remake(ClosedSegment segment) throws IOException {
+    private SparseIndex rebuildIndex(ClosedSegment segment) throws IOException {
         SegmentSummary summary = segment.summary();
-        SegmentTally tally = new SegmentTally(summary.header(), directory.settings.indexIntervalBytes());
-        boolean sound = new SegmentScan(directory, segment.path(), tally, summary.end())
+        SegmentStats stats = new SegmentStats(summary.header(), directory.settings.indexIntervalBytes());
+        boolean intact = new SegmentScan(directory, segment.path(), stats, summary.end())
                 .run()
                 .isEmpty();
-        // An index over a damaged segment lacks rows; on disk it would pass for a good one after the repair.
-        if (sound) {
-            remade.put(summary.header().baseOffset(), new IndexFile(summary, tally.index()));
+        // The index of a corrupt segment lacks rows; if persisted, it would appear valid after the repair.
+        if (intact) {
+            rebuiltIndexes.put(summary.header().baseOffset(), new IndexFile(summary, stats.index()));
         }
-        return tally.index();
+        return stats.index();
     }
 }

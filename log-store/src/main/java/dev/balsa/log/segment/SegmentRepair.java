@@ -8,28 +8,28 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts entries that a peer still has into the place where they stood. Committed entries are the same bytes on every replica, so
- * nothing but these very bytes can fit. Writer's thread.
+ * Overwrites corrupt entries with copies from a peer. Committed entries are byte-identical on all replicas, so the
+ * copies must fit exactly. Writer only.
  */
 final class SegmentRepair {
     private SegmentRepair() {}
 
     /**
-     * Writes the first entries of a damaged range, and the segment header if the range begins with it.
+     * Writes the first entries of a corrupt range, and the segment header if the range includes it.
      *
-     * @return what is left of the range, null if nothing is
-     * @throws IllegalArgumentException if these cannot be the entries that stood there
+     * @return the remaining range, or null if it is fully repaired
+     * @throws IllegalArgumentException if the entries do not match the range
      */
-    static @Nullable DamagedRange write(
+    static @Nullable CorruptRange write(
             SegmentDirectory directory,
             ReadableSegment segment,
-            DamagedRange range,
+            CorruptRange range,
             List<Entry> entries,
-            SmallFile.Forced forced)
+            SmallFile.Syncer syncer)
             throws IOException {
-        boolean isWithHeader = range.position() == 0;
-        long at = isWithHeader ? segment.header().encodedBytes() : range.position();
-        boolean isEndOpen = isLengthUntold(segment) && range.lastIndex() == segment.lastIndex();
+        boolean includesHeader = range.position() == 0;
+        long at = includesHeader ? segment.header().encodedBytes() : range.position();
+        boolean isEndOpen = isLengthUnknown(segment) && range.lastIndex() == segment.lastIndex();
         long end = requireFit(range, entries, at, isEndOpen);
         long next = range.firstIndex() + entries.size();
         boolean isComplete = next > range.lastIndex();
@@ -39,7 +39,7 @@ final class SegmentRepair {
         }
         try (OpenFiles.Lease lease = directory.lease(range.file())) {
             FileHandle file = lease.handle();
-            if (isWithHeader) {
+            if (includesHeader) {
                 file.write(segment.header().encode(), 0);
             }
             for (Entry entry : entries) {
@@ -49,45 +49,46 @@ final class SegmentRepair {
             if (isEndOpen && isComplete) {
                 file.truncate(end);
             }
-            forced.force(file);
+            syncer.force(file);
         }
         return isComplete
                 ? null
-                : new DamagedRange(
+                : new CorruptRange(
                         range.file(), end, Math.max(end, range.endPosition()), next, range.lastIndex(), range.cause());
     }
 
-    /** The segment as long as its file has become by a repair. */
-    static ReadableSegment inFullLength(SegmentDirectory directory, ReadableSegment segment) throws IOException {
-        if (!isLengthUntold(segment) || !(segment instanceof ClosedSegment closed)) {
+    /** Returns the segment with its file length after a repair. */
+    static ReadableSegment withActualLength(SegmentDirectory directory, ReadableSegment segment) throws IOException {
+        if (!isLengthUnknown(segment) || !(segment instanceof ClosedSegment closed)) {
             return segment;
         }
         try (OpenFiles.Lease lease = directory.lease(closed.path())) {
             return new ClosedSegment(
-                    closed.path(), closed.summary().ofFile(lease.handle().size(), 0), null);
+                    closed.path(), closed.summary().withFile(lease.handle().size(), 0), null);
         }
     }
 
-    /** Whether only the file itself said how long the segment is, which may have lost its end before anybody looked. */
-    private static boolean isLengthUntold(ReadableSegment segment) {
+    /** Whether the segment's length comes only from its file, which may have been truncated. */
+    private static boolean isLengthUnknown(ReadableSegment segment) {
         return segment instanceof ClosedSegment closed && closed.summary().logChecksum() == 0;
     }
 
-    private static long requireFit(DamagedRange range, List<Entry> entries, long from, boolean isEndOpen) {
+    private static long requireFit(CorruptRange range, List<Entry> entries, long from, boolean isEndOpen) {
         long index = range.firstIndex();
         long end = from;
         for (Entry entry : entries) {
             if (entry.index() != index) {
-                throw new IllegalArgumentException("entry " + entry + " cannot stand in the place of entry " + index);
+                throw new IllegalArgumentException("entry " + entry + " cannot replace entry " + index);
             }
             index++;
             end += entry.sizeBytes();
         }
         boolean isComplete = index > range.lastIndex();
-        boolean isRoom = isEndOpen || (isComplete ? end == range.endPosition() : end <= range.endPosition());
-        if (index > range.lastIndex() + 1 || !isRoom) {
+        boolean fits = isEndOpen || (isComplete ? end == range.endPosition() : end <= range.endPosition());
+        if (index > range.lastIndex() + 1 || !fits) {
             throw new IllegalArgumentException("entries " + range.firstIndex() + " to " + (index - 1) + " end at byte "
-                    + end + " of " + range.file() + ", but the damage goes to entry " + range.lastIndex() + " and byte "
+                    + end + " of " + range.file() + ", but the corrupt range ends at entry " + range.lastIndex()
+                    + " and byte "
                     + range.endPosition());
         }
         return end;

@@ -11,100 +11,101 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a segment, or the rest of one, from front to back and verifies every byte. Damage does not stop it: it goes on at the
- * next sound entry and reports what lies between.
+ * Verifies every byte of a segment or its remainder. After corruption it resumes at the next valid entry and reports
+ * the skipped range.
  */
 final class SegmentScan {
     private static final int CHUNK_BYTES = 256 << 10;
 
     private final SegmentDirectory directory;
     private final Path path;
-    private final SegmentTally tally;
+    private final SegmentStats stats;
     private final SegmentPosition end;
     private final EntryId last;
-    private final List<DamagedRange> damage = new ArrayList<>();
+    private final List<CorruptRange> corruption = new ArrayList<>();
 
     /**
-     * @param tally of the part before, continued by the scan
-     * @param end where the last entry has to end, and what has to be known there
+     * @param stats state of the preceding part, updated by the scan
+     * @param end the expected end position and log state
      */
-    SegmentScan(SegmentDirectory directory, Path path, SegmentTally tally, SegmentPosition end) {
+    SegmentScan(SegmentDirectory directory, Path path, SegmentStats stats, SegmentPosition end) {
         this.directory = directory;
         this.path = path;
-        this.tally = tally;
+        this.stats = stats;
         this.end = end;
-        this.last = end.anchor().previous();
+        this.last = end.prefix().previous();
     }
 
     /**
-     * Runs to the end.
+     * Scans to the end.
      *
-     * @return what could not be read, oldest first
+     * @return the corrupt ranges, oldest first
      */
-    List<DamagedRange> run() throws IOException {
-        if (tally.position() < end.filePosition()) {
+    List<CorruptRange> run() throws IOException {
+        if (stats.position() < end.filePosition()) {
             try (FrameCursor cursor = cursor()) {
                 while (!cursor.atEnd()) {
                     step(cursor);
                 }
             }
         }
-        boolean complete = tally.lastIndex() == last.index()
-                && tally.lastTerm() == last.term()
-                && tally.nextOffset() == end.nextOffset();
+        boolean complete = stats.lastIndex() == last.index()
+                && stats.lastTerm() == last.term()
+                && stats.nextOffset() == end.nextOffset();
         if (!complete) {
-            String cause = "the file holds entries up to " + tally.lastIndex() + "@" + tally.lastTerm() + " and offset "
-                    + tally.nextOffset() + ", not up to " + last + " and offset " + end.nextOffset();
+            String cause = "the file holds entries up to " + stats.lastIndex() + "@" + stats.lastTerm() + " and offset "
+                    + stats.nextOffset() + ", not up to " + last + " and offset " + end.nextOffset();
             skipTo(end.filePosition(), last, end.nextOffset(), cause);
         }
-        tally.endAt(end);
-        return damage;
+        stats.endAt(end);
+        return corruption;
     }
 
     private FrameCursor cursor() throws IOException {
         return new FrameCursor(
                 directory,
                 path,
-                tally.position(),
+                stats.position(),
                 end.filePosition(),
-                tally.lastIndex() + 1,
-                tally.nextOffset(),
+                stats.lastIndex() + 1,
+                stats.nextOffset(),
                 CHUNK_BYTES);
     }
 
     private void step(FrameCursor cursor) throws IOException {
         try {
             EntryHeader header = cursor.header();
-            if (header.term() < tally.lastTerm() || header.index() > last.index()) {
-                throw new CorruptEntryException(path, cursor.position(), "the term decreases or the log ends before");
+            if (header.term() < stats.lastTerm() || header.index() > last.index()) {
+                throw new CorruptEntryException(
+                        path, cursor.position(), "the term decreases or the index is beyond the log end");
             }
             Entry entry = cursor.entry();
-            tally.add(entry);
+            stats.add(entry);
         } catch (CorruptEntryException corrupt) {
-            goOnBehindDamage(cursor, String.valueOf(corrupt.getMessage()));
+            skipCorruption(cursor, String.valueOf(corrupt.getMessage()));
         }
     }
 
-    private void goOnBehindDamage(FrameCursor cursor, String cause) throws IOException {
-        long from = tally.position();
-        EntryHeader damaged = soundHeaderAt(cursor, from);
-        boolean payloadOnly = damaged != null
-                && damaged.index() == tally.lastIndex() + 1
-                && damaged.index() <= last.index()
-                && damaged.baseOffset() == tally.nextOffset()
-                && damaged.term() >= tally.lastTerm();
-        if (damaged != null && payloadOnly) {
-            long behind = from + damaged.lengthBytes();
-            skipTo(behind, new EntryId(damaged.index(), damaged.term()), damaged.nextOffset(), cause);
-            cursor.moveTo(behind, damaged.index() + 1, damaged.nextOffset());
+    private void skipCorruption(FrameCursor cursor, String cause) throws IOException {
+        long from = stats.position();
+        EntryHeader corrupt = validHeaderAt(cursor, from);
+        boolean payloadOnly = corrupt != null
+                && corrupt.index() == stats.lastIndex() + 1
+                && corrupt.index() <= last.index()
+                && corrupt.baseOffset() == stats.nextOffset()
+                && corrupt.term() >= stats.lastTerm();
+        if (corrupt != null && payloadOnly) {
+            long resumePosition = from + corrupt.lengthBytes();
+            skipTo(resumePosition, new EntryId(corrupt.index(), corrupt.term()), corrupt.nextOffset(), cause);
+            cursor.moveTo(resumePosition, corrupt.index() + 1, corrupt.nextOffset());
             return;
         }
         long searchEnd = cursor.readableEnd();
         for (long at = from + 1; at < searchEnd; at++) {
-            EntryHeader header = soundHeaderAt(cursor, at);
-            if (header != null && continuesAfterDamage(cursor, at, header)) {
+            EntryHeader header = validHeaderAt(cursor, at);
+            if (header != null && isResyncPoint(cursor, at, header)) {
                 // Whether a term began inside the range is unknown; the range is unreadable in any case.
-                skipTo(at, new EntryId(header.index() - 1, tally.lastTerm()), header.baseOffset(), cause);
+                skipTo(at, new EntryId(header.index() - 1, stats.lastTerm()), header.baseOffset(), cause);
                 cursor.moveTo(at, header.index(), header.baseOffset());
                 return;
             }
@@ -114,16 +115,16 @@ final class SegmentScan {
     }
 
     /**
-     * A payload may hold bytes that look like entries, made on purpose even. So a place is believed only if at least one entry
-     * is missing before it and headers follow each other from there to the very end; entries in a payload would have to be
-     * followed by the entry behind the one that holds them, whose index is too low for that.
+     * A payload may contain bytes that resemble entries, even deliberately. A position is therefore accepted only if it
+     * skips at least one entry and valid headers chain from it to the end. Embedded entries fail this check, because
+     * the next real entry's index is too low to continue them.
      */
-    private boolean continuesAfterDamage(FrameCursor cursor, long at, EntryHeader first) throws IOException {
-        if (first.index() <= tally.lastIndex() + 1 || first.baseOffset() < tally.nextOffset()) {
+    private boolean isResyncPoint(FrameCursor cursor, long at, EntryHeader first) throws IOException {
+        if (first.index() <= stats.lastIndex() + 1 || first.baseOffset() < stats.nextOffset()) {
             return false;
         }
         cursor.moveTo(at, first.index(), first.baseOffset());
-        int term = tally.lastTerm();
+        int term = stats.lastTerm();
         try {
             while (!cursor.atEnd()) {
                 EntryHeader header = cursor.header();
@@ -139,16 +140,17 @@ final class SegmentScan {
         }
     }
 
-    private @Nullable EntryHeader soundHeaderAt(FrameCursor cursor, long at) throws IOException {
+    private @Nullable EntryHeader validHeaderAt(FrameCursor cursor, long at) throws IOException {
         try {
-            return cursor.soundHeaderAt(at);
+            return cursor.validHeaderAt(at);
         } catch (CorruptEntryException fileEndsEarly) {
             return null;
         }
     }
 
-    private void skipTo(long behind, EntryId skipped, long nextOffset, String cause) {
-        damage.add(new DamagedRange(path, tally.position(), behind, tally.lastIndex() + 1, skipped.index(), cause));
-        tally.skipTo(behind, skipped.index(), skipped.term(), nextOffset);
+    private void skipTo(long resumePosition, EntryId skipped, long nextOffset, String cause) {
+        corruption.add(new CorruptRange(
+                path, stats.position(), resumePosition, stats.lastIndex() + 1, skipped.index(), cause));
+        stats.skipTo(resumePosition, skipped.index(), skipped.term(), nextOffset);
     }
 }

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the segments of a log again, piece by piece, and says which ranges are not what was written. Writer's thread. */
+/** Verifies a log's segments incrementally and locates corrupt ranges. Writer only. */
 final class SegmentScrub {
     private final SegmentDirectory directory;
     private long segmentBaseOffset;
@@ -21,33 +21,33 @@ final class SegmentScrub {
         this.directory = directory;
     }
 
-    void begin() {
+    void rewind() {
         segmentBaseOffset = 0;
         position = 0;
     }
 
     /**
-     * @param bytes that were read; 0 if all segments have been read since the pass began, and the next one begins
-     * @param damaged the segment that was found damaged, null if none was
+     * @param bytes bytes read; 0 at the end of a pass
+     * @param corrupt the segment found corrupt, or null
      */
-    record Step(long bytes, @Nullable ReadableSegment damaged) {}
+    record Step(long bytes, @Nullable ReadableSegment corrupt) {}
 
-    /** Goes on for about so many bytes. Segments with known damage are left out. */
-    Step step(LogView view, KnownDamage known, int maxBytes) throws IOException {
+    /** Verifies about {@code maxBytes}, skipping segments already known to be corrupt. */
+    Step step(LogView view, CorruptRanges known, int maxBytes) throws IOException {
         for (int i = 0; i < view.size(); i++) {
             ReadableSegment segment = view.segment(i);
-            if (segment.header().baseOffset() < segmentBaseOffset || known.isIn(segment.path())) {
+            if (segment.header().baseOffset() < segmentBaseOffset || known.affects(segment.path())) {
                 continue;
             }
             try {
                 return read(segment, maxBytes);
             } catch (IOException unreadable) {
-                // Also an error of the disk: what it does not give back is as lost as what it gives back wrong.
-                moveBehind(segment);
+                // An I/O error counts as corruption too.
+                advancePast(segment);
                 return new Step(1, segment);
             }
         }
-        begin();
+        rewind();
         return new Step(0, null);
     }
 
@@ -58,9 +58,9 @@ final class SegmentScrub {
             position = header.encodedBytes();
             nextIndex = header.baseIndex();
             nextOffset = header.baseOffset();
-            // An open file can be read although its name is gone; the next start would miss it.
+            // An open file stays readable after it is unlinked, but would be missing after a restart.
             if (!directory.io.exists(segment.path()) || !isHeaderIntact(segment)) {
-                moveBehind(segment);
+                advancePast(segment);
                 return new Step(header.encodedBytes(), segment);
             }
         }
@@ -78,12 +78,12 @@ final class SegmentScrub {
                 return new Step(bytes, null);
             }
         }
-        boolean isWhole = nextIndex == segment.lastIndex() + 1 && nextOffset == segment.nextOffset();
-        moveBehind(segment);
-        return new Step(Math.max(1, bytes), isWhole ? null : segment);
+        boolean isComplete = nextIndex == segment.lastIndex() + 1 && nextOffset == segment.nextOffset();
+        advancePast(segment);
+        return new Step(Math.max(1, bytes), isComplete ? null : segment);
     }
 
-    private void moveBehind(ReadableSegment segment) {
+    private void advancePast(ReadableSegment segment) {
         segmentBaseOffset = segment.header().baseOffset() + 1;
         position = 0;
     }
@@ -106,49 +106,49 @@ final class SegmentScrub {
     }
 
     /**
-     * Every damaged range of a segment, oldest first; one that has all of it if the disk does not even read it.
+     * Returns a segment's corrupt ranges, oldest first; the whole segment after an I/O error.
      *
-     * @param tally of no entry yet; what can be read is counted in it
-     * @param end of the log, which is that of the active segment
+     * @param stats initially empty; accumulates the readable entries
+     * @param end the end of the log, used for the active segment
      */
-    static List<DamagedRange> locate(
-            SegmentDirectory directory, ReadableSegment segment, SegmentTally tally, SegmentPosition end)
+    static List<CorruptRange> locate(
+            SegmentDirectory directory, ReadableSegment segment, SegmentStats stats, SegmentPosition end)
             throws IOException {
         if (!directory.io.exists(segment.path())) {
-            return List.of(whole(segment, "the file is missing"));
+            return List.of(wholeSegment(segment, "the file is missing"));
         }
         try {
-            return locateIn(directory, segment, tally, end);
+            return locateIn(directory, segment, stats, end);
         } catch (IOException unreadable) {
-            return List.of(whole(segment, String.valueOf(unreadable.getMessage())));
+            return List.of(wholeSegment(segment, String.valueOf(unreadable.getMessage())));
         }
     }
 
-    private static DamagedRange whole(ReadableSegment segment, String cause) {
-        return new DamagedRange(
+    private static CorruptRange wholeSegment(ReadableSegment segment, String cause) {
+        return new CorruptRange(
                 segment.path(), 0, segment.endPosition(), segment.header().baseIndex(), segment.lastIndex(), cause);
     }
 
-    private static List<DamagedRange> locateIn(
-            SegmentDirectory directory, ReadableSegment segment, SegmentTally tally, SegmentPosition end)
+    private static List<CorruptRange> locateIn(
+            SegmentDirectory directory, ReadableSegment segment, SegmentStats stats, SegmentPosition end)
             throws IOException {
-        List<DamagedRange> damage = new ArrayList<>();
+        List<CorruptRange> corruption = new ArrayList<>();
         SegmentHeader header = segment.header();
         Path path = segment.path();
         if (!isHeaderIntact(directory, path, header)) {
-            damage.add(new DamagedRange(
+            corruption.add(new CorruptRange(
                     path,
                     0,
                     header.encodedBytes(),
                     header.baseIndex(),
                     header.baseIndex() - 1,
-                    "the segment header is damaged"));
+                    "the segment header is corrupt"));
         }
         SegmentPosition endOfSegment = switch (segment) {
             case ClosedSegment closed -> closed.summary().end();
             case ActiveView ignored -> end;
         };
-        damage.addAll(new SegmentScan(directory, path, tally, endOfSegment).run());
-        return damage;
+        corruption.addAll(new SegmentScan(directory, path, stats, endOfSegment).run());
+        return corruption;
     }
 }

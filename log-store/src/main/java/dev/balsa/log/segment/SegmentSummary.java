@@ -8,11 +8,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * All that has to be known of a segment, or of its first {@code logBytes} bytes, without reading it. Derived from the
- * entries alone, so it can always be made again. Encoded big-endian:
+ * Metadata of a segment, or of its first {@code logBytes} bytes, that saves scanning it. Derived from the
+ * entries alone, so it can always be rebuilt. Encoded big-endian:
  *
  * <pre>
- *  0 headerLength u32, then the segment header as it stands in the file
+ *  0 headerLength u32, then the segment header as stored in the file
  *    lastIndex u64 | lastTerm u32 | lastKind u8 | 3 reserved
  *    nextOffset u64 | logBytes u64 | logChecksum u32 | termCount u32
  *    maxTimestampMs i64 | firstAppendTimeMs i64 | lastAppendTimeMs i64
@@ -23,10 +23,10 @@ import java.util.List;
  *
  * @param lastKind code of the last entry's kind, 0 if there is no entry
  * @param logBytes size of the segment file, or of the part described
- * @param logChecksum CRC32C over those bytes; 0 while a segment is not closed, and for a damaged one
+ * @param logChecksum CRC32C over those bytes; 0 while a segment is not closed, and for a corrupt one
  * @param maxTimestampMs largest record timestamp, -1 if there is none
  * @param firstAppendTimeMs of the first entry, 0 if there is none
- * @param control as of its end
+ * @param control the control state at its end
  * @param terms begins with the term of the first entry, whether the term began with it or before
  */
 record SegmentSummary(
@@ -51,8 +51,8 @@ record SegmentSummary(
         configurations = List.copyOf(configurations);
     }
 
-    /** Of a file that is known to be so long and to have this checksum, 0 if it has none. */
-    SegmentSummary ofFile(long bytes, int checksum) {
+    /** Returns a copy with this file size and checksum (0 for none). */
+    SegmentSummary withFile(long bytes, int checksum) {
         return new SegmentSummary(
                 header,
                 lastIndex,
@@ -77,9 +77,8 @@ record SegmentSummary(
                 && header.group().equals(next.group());
     }
 
-    /** Where it ends. */
     SegmentPosition end() {
-        return new SegmentTally(this, new SparseIndex(), 1).end();
+        return new SegmentStats(this, new SparseIndex(), 1).end();
     }
 
     byte[] encode() {
@@ -109,9 +108,9 @@ record SegmentSummary(
         return out.array();
     }
 
-    /** Takes the next summary; the bytes are verified already, so only their form is checked. */
-    static SegmentSummary decode(ByteBuffer in) throws UnreadableException {
-        SegmentHeader header = SegmentHeader.decode(take(in, SegmentHeader.MAX_BYTES));
+    /** Reads the next summary. The checksum is already verified, so only the structure is checked. */
+    static SegmentSummary decode(ByteBuffer in) throws CorruptMetadataException {
+        SegmentHeader header = SegmentHeader.decode(readSized(in, SegmentHeader.MAX_BYTES));
         require(in, FIXED_BYTES);
         long lastIndex = in.getLong();
         int lastTerm = in.getInt();
@@ -131,7 +130,7 @@ record SegmentSummary(
                 || logStartOffset < 0
                 || segmentBytes < 0
                 || lastKind > EntryKind.MARKER.code()) {
-            throw new UnreadableException("numbers out of range");
+            throw new CorruptMetadataException("summary field out of range");
         }
         return new SegmentSummary(
                 header,
@@ -149,9 +148,9 @@ record SegmentSummary(
                 configurations(in));
     }
 
-    private static List<TermStart> terms(ByteBuffer in, int count) throws UnreadableException {
+    private static List<TermStart> terms(ByteBuffer in, int count) throws CorruptMetadataException {
         if (count < 0 || count > in.remaining() / TERM_BYTES) {
-            throw new UnreadableException("claims " + count + " terms in " + in.remaining() + " bytes");
+            throw new CorruptMetadataException("claims " + count + " terms in " + in.remaining() + " bytes");
         }
         List<TermStart> terms = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
@@ -162,31 +161,31 @@ record SegmentSummary(
         return terms;
     }
 
-    private static List<ConfigurationAt> configurations(ByteBuffer in) throws UnreadableException {
+    private static List<ConfigurationAt> configurations(ByteBuffer in) throws CorruptMetadataException {
         require(in, 4);
         int count = in.getInt();
         if (count < 0 || count > in.remaining() / 12) {
-            throw new UnreadableException("claims " + count + " configurations in " + in.remaining() + " bytes");
+            throw new CorruptMetadataException("claims " + count + " configurations in " + in.remaining() + " bytes");
         }
         List<ConfigurationAt> configurations = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
             require(in, 8);
             long index = in.getLong();
-            ByteBuffer configuration = take(in, SegmentHeader.MAX_BYTES);
+            ByteBuffer configuration = readSized(in, SegmentHeader.MAX_BYTES);
             try {
                 configurations.add(new ConfigurationAt(index, Configuration.decode(configuration)));
             } catch (IllegalArgumentException malformed) {
-                throw new UnreadableException(String.valueOf(malformed.getMessage()));
+                throw new CorruptMetadataException(String.valueOf(malformed.getMessage()));
             }
         }
         return configurations;
     }
 
-    private static ByteBuffer take(ByteBuffer in, int maxBytes) throws UnreadableException {
+    private static ByteBuffer readSized(ByteBuffer in, int maxBytes) throws CorruptMetadataException {
         require(in, 4);
         int length = in.getInt();
         if (length < 0 || length > maxBytes) {
-            throw new UnreadableException("claims a part of " + length + " bytes");
+            throw new CorruptMetadataException("claims a part of " + length + " bytes");
         }
         require(in, length);
         ByteBuffer part = in.slice(in.position(), length);
@@ -194,9 +193,9 @@ record SegmentSummary(
         return part;
     }
 
-    private static void require(ByteBuffer in, int bytes) throws UnreadableException {
+    private static void require(ByteBuffer in, int bytes) throws CorruptMetadataException {
         if (in.remaining() < bytes) {
-            throw new UnreadableException("it is cut short");
+            throw new CorruptMetadataException("truncated segment summary");
         }
     }
 }

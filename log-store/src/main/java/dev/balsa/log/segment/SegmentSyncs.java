@@ -5,7 +5,10 @@ import dev.balsa.log.file.SyncFailedException;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** The syncs of one log. After one that failed it is unknown what is on disk, so that nothing may go on. Writer only. */
+/**
+ * Performs a log's fsyncs and remembers a failure, after which the disk state is unknown and writes must stop. Writer
+ * only.
+ */
 final class SegmentSyncs {
     private final SegmentDirectory directory;
     private @Nullable IOException failure;
@@ -17,14 +20,14 @@ final class SegmentSyncs {
     void force(FileHandle file) throws IOException {
         try {
             file.force();
-            directory.forced(file);
+            directory.onForced(file);
         } catch (IOException failed) {
             failure = new SyncFailedException("a file of " + directory.path() + " cannot be synced", failed);
             throw failure;
         }
     }
 
-    void forceNames() throws IOException {
+    void forceDirectory() throws IOException {
         try {
             directory.io.syncDirectory(directory.path());
         } catch (IOException failed) {

@@ -14,9 +14,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The segments of one group: committed entries only, so nothing here is ever taken back while it runs. {@link #append},
- * {@link #force} and {@link #close} belong to one thread at a time; everything else may be called from any thread, while
- * that one writes. Nothing is durable before {@link #force}.
+ * The segments of one group. They hold only committed entries, so an open log is never truncated. One writer thread at
+ * a time calls mutating methods such as {@link #append}, {@link #force} and {@link #close}; any thread may read
+ * concurrently. Nothing is durable before {@link #force}.
  */
 public final class SegmentedLog implements AutoCloseable {
     private final SegmentDirectory directory;
@@ -24,7 +24,7 @@ public final class SegmentedLog implements AutoCloseable {
     private final SegmentSyncs syncs;
     private final SegmentReader reader;
     private final SegmentScrub scrub;
-    private final KnownDamage damage;
+    private final CorruptRanges corruption;
     private final RetiredSegments retired;
 
     /** Rolled but not forced, oldest first. Writer only, as is everything below but {@code view}. */
@@ -36,14 +36,14 @@ public final class SegmentedLog implements AutoCloseable {
 
     private volatile LogView view;
 
-    private SegmentedLog(SegmentDirectory directory, GroupId group, SegmentOpening.Opened opened, SegmentPosition end) {
+    private SegmentedLog(SegmentDirectory directory, GroupId group, SegmentLoader.Result opened, SegmentPosition end) {
         this.directory = directory;
         this.group = group;
         this.syncs = new SegmentSyncs(directory);
         this.reader = new SegmentReader(directory);
         this.scrub = new SegmentScrub(directory);
         this.retired = new RetiredSegments(directory);
-        this.damage = new KnownDamage(opened.damage());
+        this.corruption = new CorruptRanges(opened.corruption());
         this.active = opened.active();
         this.directoryChanged = opened.directoryChanged();
         this.manifestStale = opened.manifestStale();
@@ -51,11 +51,11 @@ public final class SegmentedLog implements AutoCloseable {
     }
 
     /**
-     * Opens the segments of a directory, which must exist, and discards every byte beyond {@code checkpoint}, which is all
-     * that is known to be durable. Damage before it is not cut but reported by {@link #damage}.
+     * Opens the segments in an existing directory and discards all data beyond {@code checkpoint}, the last position
+     * known to be durable. Earlier corruption is reported by {@link #corruption}, not truncated.
      *
      * @param checkpoint {@link SegmentPosition#EMPTY} for a log that has never been forced
-     * @throws IOException if the files cannot be read at all or belong to another group
+     * @throws IOException if the files are unreadable or belong to another group
      */
     public static SegmentedLog open(SegmentPool pool, GroupId group, Path directory, SegmentPosition checkpoint)
             throws IOException {
@@ -64,98 +64,100 @@ public final class SegmentedLog implements AutoCloseable {
         return log;
     }
 
-    /** As {@link #open}, but until {@link #endReplay} files may be longer than what they hold: the rest is going to be appended once more. */
+    /**
+     * Like {@link #open}, but keeps data beyond the checkpoint until {@link #endReplay}, for the replay to overwrite.
+     */
     public static SegmentedLog openToReplay(SegmentPool pool, GroupId group, Path directory, SegmentPosition checkpoint)
             throws IOException {
         SegmentDirectory files = new SegmentDirectory(pool, directory);
-        SegmentOpening.Opened opened = new SegmentOpening(files, group, checkpoint).run();
+        SegmentLoader.Result opened = new SegmentLoader(files, group, checkpoint).run();
         return new SegmentedLog(files, group, opened, checkpoint);
     }
 
     /**
-     * Begins a log at an anchor in a directory that exists, in the place of whatever segments there are, which are deleted. What
-     * tells the next start to do this again has to be durable before.
+     * Deletes all segments in an existing directory and starts an empty log after the prefix. The reset record must
+     * already be durable, so that recovery repeats an interrupted reset.
      */
-    public static SegmentedLog beginAt(SegmentPool pool, GroupId group, Path directory, SegmentAnchor anchor)
+    public static SegmentedLog resetTo(SegmentPool pool, GroupId group, Path directory, LogPrefix prefix)
             throws IOException {
         SegmentDirectory files = new SegmentDirectory(pool, directory);
-        new SegmentOpening(files, group, SegmentPosition.EMPTY).run();
+        new SegmentLoader(files, group, SegmentPosition.EMPTY).run();
         files.leftovers.delete();
-        ActiveSegment active = ActiveSegment.create(files, new SegmentHeader(group, anchor));
-        SegmentOpening.Opened opened = new SegmentOpening.Opened(List.of(), active, List.of(), true, true);
+        ActiveSegment active = ActiveSegment.create(files, new SegmentHeader(group, prefix));
+        SegmentLoader.Result opened = new SegmentLoader.Result(List.of(), active, List.of(), true, true);
         return new SegmentedLog(files, group, opened, active.end());
     }
 
     /**
      * Appends contiguous committed entries to the page cache, rolling as needed.
      *
-     * @throws IOException if not all could be written; {@link #end} tells how many were, and the rest may be tried again
+     * @throws IOException after a partial write; {@link #end} shows the progress, and the rest may be retried
      * @throws IllegalArgumentException if the entries do not continue the log
      */
     public void append(List<Entry> entries) throws IOException {
         add(entries, ActiveSegment::append);
     }
 
-    /** As {@link #append}, for entries that a {@link PlaceWriter} has written and made durable. */
+    /** As {@link #append}, for entries that a {@link DirectSegmentWriter} has written and made durable. */
     public void adopt(List<Entry> entries) throws IOException {
         add(entries, ActiveSegment::adopt);
     }
 
-    private interface Addition {
-        void to(ActiveSegment segment, List<Entry> entries) throws IOException;
+    private interface Appender {
+        void append(ActiveSegment segment, List<Entry> entries) throws IOException;
     }
 
-    private void add(List<Entry> entries, Addition addition) throws IOException {
+    private void add(List<Entry> entries, Appender appender) throws IOException {
         requireUsable();
         view.requireContinuation(entries, directory.path());
         int from = 0;
         while (from < entries.size()) {
             ActiveSegment segment = active;
-            int count = segment == null ? 0 : segment.fitting(entries, from);
+            int count = segment == null ? 0 : segment.countFitting(entries, from);
             if (segment == null || count == 0) {
                 roll();
                 continue;
             }
-            addition.to(segment, entries.subList(from, from + count));
+            appender.append(segment, entries.subList(from, from + count));
             view = new LogView(view.closed(), segment.view(), segment.end());
             from += count;
         }
     }
 
-    /** For entries that are not committed yet; null if there is no segment to put them into. Any thread. */
-    public @Nullable PlaceWriter placesBehindEnd() throws IOException {
-        return PlaceWriter.behind(view, directory);
+    /** Opens a writer for uncommitted entries after the log end; null if there is no segment. Thread-safe. */
+    public @Nullable DirectSegmentWriter openDirectWriter() throws IOException {
+        return DirectSegmentWriter.atEndOf(view, directory);
     }
 
-    /** Entries from {@code fromIndex} on that a {@link PlaceWriter} has written, up to the first one that is not there any more. */
-    public List<Entry> read(EntryPlaces places, long fromIndex) throws IOException {
-        return PlacedEntries.read(directory, places, fromIndex);
+    /** Reads direct-to-segment entries from {@code fromIndex} on, stopping at the first missing one. */
+    public List<Entry> read(EntryRefs refs, long fromIndex) throws IOException {
+        return DirectEntryReader.read(directory, refs, fromIndex);
     }
 
-    /** Says that a replay will read such entries, and that a crash of it must leave them. */
-    public void keepPlaced() {
-        directory.keepsPlaced = true;
+    /** Preserves direct-to-segment entries beyond the checkpoint, so that they survive a crash during replay. */
+    public void keepDirectEntries() {
+        directory.keepsDirectEntries = true;
     }
 
-    /** Discards what a crash has left and nothing was written over. */
+    /** Discards crash leftovers that the replay did not overwrite. */
     public void endReplay() throws IOException {
         if (active != null) {
-            active.cutLeftovers();
+            active.truncateLeftovers();
         }
         directoryChanged |= directory.leftovers.delete();
     }
 
-    /** Has the system begin with what the next {@link #force} will wait for. */
-    public void beginForce() {
+    /** Starts asynchronous writeback, to shorten the next {@link #force}. */
+    public void startWriteback() {
         if (active != null) {
-            active.beginForce();
+            active.startWriteback();
         }
     }
 
     /**
-     * Makes everything appended before the call durable, directory included.
+     * Makes all appended entries and the directory durable.
      *
-     * @throws IOException if it could not; after a failed sync what is on disk is unknown, so every later call fails as well
+     * @throws IOException on failure; after a failed fsync the disk state is unknown, so all later calls fail too
      */
     public void force() throws IOException {
         requireUsable();
@@ -166,39 +168,39 @@ public final class SegmentedLog implements AutoCloseable {
         ActiveSegment segment = active;
         if (segment != null) {
             segment.force(syncs::force);
-            // Where no earlier segment tells what is behind, the header must not be the only thing that does.
-            boolean isAlone = view.closed().isEmpty() && segment.lacksIndexBehindAnchor();
-            if (isAlone || segment.isIndexBehind(directory.settings.indexRenewalBytes())) {
+            // With no earlier segment, the index file is the only backup of the header.
+            boolean needsHeaderBackup = view.closed().isEmpty() && segment.needsHeaderBackup();
+            if (needsHeaderBackup || segment.isIndexBehind(directory.settings.indexFlushBytes())) {
                 segment.writeIndex(segment.summary(), syncs::force);
                 directoryChanged = true;
             }
         }
-        if (reader.writeRemadeIndexes(view.anchor().startOffset(), syncs::force)) {
+        if (reader.writeRebuiltIndexes(view.prefix().startOffset(), syncs::force)) {
             directoryChanged = true;
         }
         if (manifestStale) {
             List<SegmentSummary> summaries =
                     view.closed().stream().map(ClosedSegment::summary).toList();
-            new Manifest(group, view.anchor().startOffset(), summaries)
+            new Manifest(group, view.prefix().startOffset(), summaries)
                     .write(directory.io, directory.manifest(), syncs::force);
             manifestStale = false;
             directoryChanged = true;
         }
         if (directoryChanged) {
-            syncs.forceNames();
+            syncs.forceDirectory();
             directoryChanged = false;
         }
         directoryChanged = retired.delete();
     }
 
     /**
-     * Takes segments out of the front of the log; the next {@link #force} deletes their files. Only whole closed segments that were
-     * forced go, and only those below all three bounds.
+     * Removes closed, fsynced segments below all three bounds from the front of the log. The next {@link #force}
+     * deletes their files.
      *
-     * @param startOffset records before it are not needed
-     * @param startIndex entries before it are not needed
-     * @param checkpointBaseOffset base offset of the segment in which the last durable checkpoint lies, which has to stay
-     * @return whether any was taken out
+     * @param startOffset first offset to keep
+     * @param startIndex first index to keep
+     * @param checkpointBaseOffset base offset of the segment with the last durable checkpoint, which must be kept
+     * @return whether any segment was removed
      */
     public boolean retire(long startOffset, long startIndex, long checkpointBaseOffset) throws IOException {
         requireUsable();
@@ -213,15 +215,16 @@ public final class SegmentedLog implements AutoCloseable {
         if (count == 0) {
             return false;
         }
-        List<ClosedSegment> gone = closed.subList(0, count);
-        retired.add(gone);
-        damage.forget(range -> gone.stream().anyMatch(segment -> segment.path().equals(range.file())));
+        List<ClosedSegment> removed = closed.subList(0, count);
+        retired.add(removed);
+        corruption.removeIf(
+                range -> removed.stream().anyMatch(segment -> segment.path().equals(range.file())));
         view = new LogView(closed.subList(count, closed.size()), view.active(), view.end());
         manifestStale = true;
         return true;
     }
 
-    /** Whether {@link #retire} would take something out if only a later checkpoint were durable. */
+    /** Whether {@link #retire} would remove a segment if a later checkpoint were durable. */
     public boolean awaitsCheckpointToRetire(long startOffset, long startIndex) {
         List<ClosedSegment> closed = view.closed();
         return !closed.isEmpty()
@@ -229,15 +232,15 @@ public final class SegmentedLog implements AutoCloseable {
                 && closed.getFirst().lastIndex() < startIndex;
     }
 
-    /** What control entries in the segments have said. */
+    /** The control state at the log end. */
     public ControlState control() {
         return view.control();
     }
 
-    /** The size at which segments end now. */
-    public long segmentBytesInForce() {
-        long said = view.control().segmentBytes();
-        return said > 0 ? said : directory.settings.segmentBytes();
+    /** The current roll size. */
+    public long effectiveSegmentBytes() {
+        long configured = view.control().segmentBytes();
+        return configured > 0 ? configured : directory.settings.segmentBytes();
     }
 
     /** Bounds, sizes and times of every segment, oldest first, the active one last. */
@@ -245,69 +248,69 @@ public final class SegmentedLog implements AutoCloseable {
         return view.extents();
     }
 
-    /** Of the segments but the last that hold nothing from this offset on. */
+    /** Total size of the closed segments entirely below this offset. */
     public long bytesBefore(long offset) {
         return view.bytesBefore(offset);
     }
 
-    /** Where {@link #append} has come to. */
+    /** The position after the last appended entry. */
     public SegmentPosition end() {
         return view.end();
     }
 
-    /** Whether what is written from now on should stay in memory behind the next {@link #force}, for readers. Writer only. */
-    public void serveReaders(boolean now) {
-        directory.servesReaders = now;
+    /** Sets whether written data stays in the page cache after {@link #force}. Writer only. */
+    public void setServesReaders(boolean enabled) {
+        directory.servesReaders = enabled;
     }
 
     /** Index of the oldest entry, or the one the first entry will have. */
     public long firstIndex() {
-        return view.anchor().previous().index() + 1;
+        return view.prefix().previous().index() + 1;
     }
 
     /** Offset of the oldest record, or the one the first record will have. */
     public long startOffset() {
-        return view.anchor().startOffset();
+        return view.prefix().startOffset();
     }
 
-    /** What came before {@link #firstIndex}. */
-    public SegmentAnchor anchor() {
-        return view.anchor();
+    /** Summary of the entries before {@link #firstIndex}. */
+    public LogPrefix prefix() {
+        return view.prefix();
     }
 
-    /** Ranges that were found unreadable and have not been repaired; empty in health. */
-    public List<DamagedRange> damage() {
-        return damage.ranges();
+    /** The unrepaired corrupt ranges; empty if healthy. */
+    public List<CorruptRange> corruption() {
+        return corruption.ranges();
     }
 
     /**
-     * Reads on through the segments and verifies what it reads; damage is added to {@link #damage}. Headers that are damaged
-     * are written again at once, since everything in them is known.
+     * Verifies the next chunk of the log and adds findings to {@link #corruption}. Corrupt segment headers are rewritten
+     * immediately from memory.
      *
-     * @return about how many bytes were read; 0 at the end of a pass over all segments
+     * @return approximate bytes read; 0 at the end of a pass
      */
     public long scrub(int maxBytes) throws IOException {
         requireUsable();
-        SegmentScrub.Step step = scrub.step(view, damage, maxBytes);
-        ReadableSegment found = step.damaged();
+        SegmentScrub.Step step = scrub.step(view, corruption, maxBytes);
+        ReadableSegment found = step.corrupt();
         if (found != null) {
-            damage.add(SegmentScrub.locate(directory, found, tally(found), view.end()));
+            corruption.add(SegmentScrub.locate(directory, found, newStats(found), view.end()));
         }
         repairHeaders();
         return step.bytes();
     }
 
-    /** Has {@link #scrub} begin at the front. */
-    public void beginScrub() {
-        scrub.begin();
+    /** Restarts {@link #scrub} at the first segment. */
+    public void restartScrub() {
+        scrub.rewind();
     }
 
-    private SegmentTally tally(ReadableSegment segment) {
-        return new SegmentTally(segment.header(), directory.settings.indexIntervalBytes());
+    private SegmentStats newStats(ReadableSegment segment) {
+        return new SegmentStats(segment.header(), directory.settings.indexIntervalBytes());
     }
 
     private void repairHeaders() throws IOException {
-        for (DamagedRange range : damage.ranges()) {
+        for (CorruptRange range : corruption.ranges()) {
             if (range.position() == 0 && range.lastIndex() < range.firstIndex()) {
                 repair(range, List.of());
             }
@@ -315,62 +318,62 @@ public final class SegmentedLog implements AutoCloseable {
     }
 
     /**
-     * Writes entries that a peer has sent into the place where they stood, and seals the segment again when nothing of it is
-     * damaged any more. Durable on return.
+     * Durably overwrites corrupt entries with copies from a peer. Rebuilds the segment's summary and index once it is
+     * fully repaired.
      *
-     * @param entries verified; the first ones of a range of {@link #damage}, or all of it
-     * @return what is still damaged
-     * @throws IllegalArgumentException if no damaged range begins with these entries, or they do not fit into it
+     * @param entries verified entries: a prefix of a range in {@link #corruption}, or all of it
+     * @return the remaining corrupt ranges
+     * @throws IllegalArgumentException if the entries match no corrupt range
      */
-    public List<DamagedRange> repair(List<Entry> entries) throws IOException {
+    public List<CorruptRange> repair(List<Entry> entries) throws IOException {
         requireUsable();
         long firstIndex = entries.isEmpty() ? 0 : entries.getFirst().index();
-        for (DamagedRange range : damage.ranges()) {
+        for (CorruptRange range : corruption.ranges()) {
             if (range.firstIndex() == firstIndex && range.lastIndex() >= firstIndex) {
                 repair(range, entries);
-                return damage.ranges();
+                return corruption.ranges();
             }
         }
         throw new IllegalArgumentException(
-                "no damaged range of " + directory.path() + " begins at index " + firstIndex);
+                "no corrupt range of " + directory.path() + " begins at index " + firstIndex);
     }
 
-    private void repair(DamagedRange range, List<Entry> entries) throws IOException {
+    private void repair(CorruptRange range, List<Entry> entries) throws IOException {
         ReadableSegment segment = view.segmentAt(range.file());
         if (segment == null) {
-            damage.forget(range::equals);
+            corruption.removeIf(range::equals);
             return;
         }
         if (active != null && active.path().equals(range.file())) {
             active.force(syncs::force);
         }
-        damage.repaired(range, SegmentRepair.write(directory, segment, range, entries, syncs::force));
-        if (!damage.isIn(range.file())) {
-            reseal(segment);
+        corruption.onRepaired(range, SegmentRepair.write(directory, segment, range, entries, syncs::force));
+        if (!corruption.affects(range.file())) {
+            rebuildAfterRepair(segment);
         }
     }
 
-    /** Reads all of a repaired segment and takes over what it amounts to, as if it had never been damaged. */
-    private void reseal(ReadableSegment segment) throws IOException {
-        SegmentTally tally = tally(segment);
-        List<DamagedRange> found =
-                SegmentScrub.locate(directory, SegmentRepair.inFullLength(directory, segment), tally, view.end());
+    /** Rescans a repaired segment and rebuilds its summary and index. */
+    private void rebuildAfterRepair(ReadableSegment segment) throws IOException {
+        SegmentStats stats = newStats(segment);
+        List<CorruptRange> found =
+                SegmentScrub.locate(directory, SegmentRepair.withActualLength(directory, segment), stats, view.end());
         if (!found.isEmpty()) {
-            damage.add(found);
+            corruption.add(found);
             return;
         }
         switch (segment) {
             case ActiveView ignored -> {
-                ActiveSegment repaired = ActiveSegment.reopened(directory, segment.path(), tally, 0);
+                ActiveSegment repaired = ActiveSegment.reopened(directory, segment.path(), stats, 0);
                 active = repaired;
                 view = new LogView(view.closed(), repaired.view(), view.end());
             }
             case ClosedSegment closed -> {
-                SegmentSummary summary = tally.summary()
-                        .ofFile(tally.position(), FileChecksum.of(directory, segment.path(), tally.position()));
-                new IndexFile(summary, tally.index())
+                SegmentSummary summary = stats.summary()
+                        .withFile(stats.position(), FileChecksum.of(directory, segment.path(), stats.position()));
+                new IndexFile(summary, stats.index())
                         .write(directory.io, directory.index(segment.header().baseOffset()), syncs::force);
-                directory.cacheIndex(segment.path(), tally.index());
+                directory.cacheIndex(segment.path(), stats.index());
                 List<ClosedSegment> segments = new ArrayList<>(view.closed());
                 segments.set(segments.indexOf(closed), new ClosedSegment(segment.path(), summary, null));
                 view = new LogView(segments, view.active(), view.end());
@@ -381,7 +384,7 @@ public final class SegmentedLog implements AutoCloseable {
         }
     }
 
-    /** Where each term begins, oldest first; the first one at {@link #firstIndex}, even if it began before. */
+    /** The first entry of each term, oldest first, starting at {@link #firstIndex} even if its term began earlier. */
     public List<EntryId> terms() {
         return view.terms();
     }
@@ -392,24 +395,24 @@ public final class SegmentedLog implements AutoCloseable {
     }
 
     /**
-     * At least one entry from {@code fromIndex} on, up to {@code maxBytes}; every entry is verified. May end early, at the end
-     * of a file or before damage.
+     * Reads verified entries from {@code fromIndex} on: at least one, up to {@code maxBytes}. May stop early at a
+     * segment boundary or at corruption.
      *
-     * @throws CorruptEntryException if the first entry asked for cannot be read
+     * @throws CorruptEntryException if the first entry is unreadable
      * @throws IOException if {@code fromIndex} is not in the segments, or the disk fails
      */
     public List<Entry> readFromIndex(long fromIndex, int maxBytes) throws IOException {
-        LogView now = readable();
-        if (fromIndex <= now.anchor().previous().index()
-                || fromIndex > now.end().lastIndex()) {
+        LogView current = readable();
+        if (fromIndex <= current.prefix().previous().index()
+                || fromIndex > current.end().lastIndex()) {
             throw new IOException("entry " + fromIndex + " is not in the segments of " + directory.path()
-                    + ", which hold " + (now.anchor().previous().index() + 1) + " to "
-                    + now.end().lastIndex());
+                    + ", which hold " + (current.prefix().previous().index() + 1) + " to "
+                    + current.end().lastIndex());
         }
         try {
-            return reader.fromIndex(now.holdingIndex(fromIndex), fromIndex, maxBytes);
+            return reader.fromIndex(current.segmentForIndex(fromIndex), fromIndex, maxBytes);
         } catch (IOException unreadable) {
-            throw reader.failure(unreadable, fromIndex < firstIndex(), "entry " + fromIndex);
+            throw reader.translateFailure(unreadable, fromIndex < firstIndex(), "entry " + fromIndex);
         }
     }
 
@@ -420,27 +423,30 @@ public final class SegmentedLog implements AutoCloseable {
      * @throws IOException if {@code offset} lies before the log's start, or the disk fails
      */
     public StoredEntries readFromOffset(long offset, int maxBytes) throws IOException {
-        LogView now = readable();
-        if (offset >= now.end().nextOffset()) {
+        LogView current = readable();
+        if (offset >= current.end().nextOffset()) {
             return StoredEntries.NONE;
         }
-        if (offset < now.anchor().startOffset()) {
+        if (offset < current.prefix().startOffset()) {
             throw new IOException("offset " + offset + " lies before the start of " + directory.path() + " at "
-                    + now.anchor().startOffset());
+                    + current.prefix().startOffset());
         }
         try {
-            return reader.fromOffset(now.holdingOffset(offset), offset, maxBytes);
+            return reader.fromOffset(current.segmentForOffset(offset), offset, maxBytes);
         } catch (IOException unreadable) {
-            throw reader.failure(unreadable, offset < startOffset(), "offset " + offset);
+            throw reader.translateFailure(unreadable, offset < startOffset(), "offset " + offset);
         }
     }
 
-    /** Base offset of the first batch that ends behind {@code fromOffset} and has a record of at least this timestamp, -1 if none. */
+    /**
+     * Base offset of the first batch that ends after {@code fromOffset} and has a record with at least this timestamp,
+     * or -1.
+     */
     public long offsetForTimestamp(long timestampMs, long fromOffset) throws IOException {
         return reader.offsetForTimestamp(readable(), timestampMs, fromOffset);
     }
 
-    /** Ends the use of the files; what was not forced may be lost. Reads that have begun go on. */
+    /** Releases the files; unsynced data may be lost. Reads in flight complete normally. */
     @Override
     public void close() throws IOException {
         while (!rolled.isEmpty()) {
@@ -455,11 +461,11 @@ public final class SegmentedLog implements AutoCloseable {
     private void roll() throws IOException {
         ActiveSegment full = active;
         ActiveSegment next = ActiveSegment.create(
-                directory, new SegmentHeader(group, view.end().anchor()));
+                directory, new SegmentHeader(group, view.end().prefix()));
         directoryChanged = true;
         List<ClosedSegment> segments = view.closed();
         if (full != null) {
-            full.cut();
+            full.truncateToEnd();
             rolled.addLast(full);
             segments = new ArrayList<>(segments);
             segments.add(full.closedView());
@@ -468,11 +474,11 @@ public final class SegmentedLog implements AutoCloseable {
         view = new LogView(segments, next.view(), next.end());
     }
 
-    /** Makes a rolled segment durable and gives it its index file, unless it is damaged. */
+    /** Fsyncs a rolled segment and, unless it is corrupt, writes its index file. */
     private void finish(ActiveSegment segment) throws IOException {
         segment.force(syncs::force);
         manifestStale = true;
-        if (segment.isDamaged()) {
+        if (segment.isCorrupt()) {
             return;
         }
         SegmentSummary summary = segment.finalSummary();

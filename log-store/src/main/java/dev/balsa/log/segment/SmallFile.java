@@ -11,25 +11,25 @@ final class SmallFile {
     private SmallFile() {}
 
     /**
-     * Puts a new file in the place of the old one, so that a crash leaves one of the two. The content is durable on return,
-     * the name once the directory was synced. {@code path} must not be open in a pool.
+     * Replaces a file atomically. The content is durable on return, the name after a directory fsync. {@code path} must
+     * not be open in a pool.
      */
-    static void replace(FileIo io, Path path, ByteBuffer content, Forced forced) throws IOException {
+    static void replace(FileIo io, Path path, ByteBuffer content, Syncer syncer) throws IOException {
         Path unfinished = path.resolveSibling(path.getFileName() + SegmentNames.UNFINISHED_SUFFIX);
         io.delete(unfinished);
         try (FileHandle file = io.create(unfinished)) {
             file.write(content, 0);
-            forced.force(file);
+            syncer.force(file);
         }
         io.rename(unfinished, path);
     }
 
-    /** The whole file. Allocates by its real size, which is bounded. */
+    /** Reads the whole file, rejecting one larger than {@code maxBytes}. */
     static ByteBuffer read(FileIo io, Path path, int maxBytes) throws IOException {
         try (FileHandle file = io.open(path)) {
             long size = file.size();
             if (size > maxBytes) {
-                throw new UnreadableException(path + " has " + size + " bytes");
+                throw new CorruptMetadataException(path + " has " + size + " bytes");
             }
             ByteBuffer content = ByteBuffer.allocate((int) size);
             file.read(content, 0);
@@ -37,8 +37,8 @@ final class SmallFile {
         }
     }
 
-    /** How files are forced: the caller remembers a failure, after which nothing may be forced again. */
-    interface Forced {
+    /** Fsyncs a file on behalf of a caller that tracks fsync failures. */
+    interface Syncer {
         void force(FileHandle file) throws IOException;
     }
 }

@@ -4,12 +4,11 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * Places in a segment from which a scan may start: one entry about every {@link SegmentSettings#indexIntervalBytes}. Which
- * entries get a row depends on their bytes alone. One writer appends; readers use the rows up to a count that was
- * published to them after those rows were added.
+ * A segment's sparse index, with one row about every {@link SegmentSettings#indexIntervalBytes}. The rows depend only
+ * on the entries. One writer appends; readers use rows up to a count published after those rows were added.
  *
- * <p>A row is four numbers of 8 bytes: base offset, index and position of an entry, and the largest record timestamp of
- * all entries before it in the segment (-1 if none).
+ * <p>A row is four 8-byte numbers: an entry's base offset, index and position, and the largest record timestamp before
+ * it in the segment (-1 if none).
  */
 final class SparseIndex {
     static final int ROW_BYTES = 4 * Long.BYTES;
@@ -20,7 +19,7 @@ final class SparseIndex {
     private static final int POSITION = 2;
     private static final int TIMESTAMP = 3;
 
-    // Volatile: a reader may meet a grown array before the publication that counts its new rows.
+    // Volatile, because a reader may see a grown array before the new row count is published.
     private volatile long[] rows;
     private volatile int count;
 
@@ -92,16 +91,16 @@ final class SparseIndex {
         }
     }
 
-    static SparseIndex decode(ByteBuffer in, int count) throws UnreadableException {
+    static SparseIndex decode(ByteBuffer in, int count) throws CorruptMetadataException {
         if (count < 0 || in.remaining() / ROW_BYTES != count || in.remaining() % ROW_BYTES != 0) {
-            throw new UnreadableException("claims " + count + " rows in " + in.remaining() + " bytes");
+            throw new CorruptMetadataException("claims " + count + " rows in " + in.remaining() + " bytes");
         }
         long[] rows = new long[Math.max(1, count) * WIDTH];
         in.asLongBuffer().get(rows, 0, count * WIDTH);
         return new SparseIndex(rows, count);
     }
 
-    /** Columns never decrease. The first row stands for everything before the second, so it is never missed. */
+    /** Binary search over a non-decreasing column; returns row 0 if no row matches. */
     private int lastAtMost(int column, long value, int rowCount) {
         long[] searched = rows;
         int low = 0;

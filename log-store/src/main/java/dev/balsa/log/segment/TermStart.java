@@ -1,4 +1,4 @@
 package dev.balsa.log.segment;
 
-/** Where a term begins: its first entry, and the offset the first record of the term has or will get. */
+/** The index of a term's first entry and the offset of its first record. */
 record TermStart(long index, int term, long offset) {}

@@ -1,6 +1,6 @@
 /**
- * Committed entries in files, byte-identical on all replicas, written lazily. Behind the last of them others may wait in their
- * place. Nothing here knows the journal.
+ * Segment files of committed entries, written lazily and byte-identical on all replicas. Uncommitted direct-to-segment
+ * writes may follow the last entry. Independent of the journal.
  */
 @NullMarked
 package dev.balsa.log.segment;

@@ -21,7 +21,7 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The simulated disk must be cruel enough: everything POSIX allows it to lose has to be seen lost, nothing else ever. */
+/** Tests that the simulated disk exhibits every loss that POSIX allows, and no other. */
 class CrashFsTest {
     private static final int CUTS = 400;
     private static final int PAGE = PowerCut.PAGE_BYTES;
@@ -40,7 +40,7 @@ class CrashFsTest {
     }
 
     @Test
-    void what_was_forced_survives_every_cut() throws IOException {
+    void synced_data_survives_every_cut() throws IOException {
         FileHandle file = durableFile(a, page(1), page(2));
         write(file, 5, page(3));
         file.force();
@@ -49,7 +49,7 @@ class CrashFsTest {
     }
 
     @Test
-    void what_was_not_forced_may_be_lost_and_may_stay() throws IOException {
+    void unsynced_data_may_or_may_not_survive() throws IOException {
         FileHandle file = durableFile(a, page(1));
         write(file, 0, page(2));
         assertArrayEquals(
@@ -59,7 +59,7 @@ class CrashFsTest {
     }
 
     @Test
-    void overwritten_blocks_come_back_old_one_by_one() throws IOException {
+    void overwritten_blocks_revert_independently() throws IOException {
         FileHandle file = durableFile(a, page(1), page(1), page(1));
         for (int i = 0; i < 3; i++) {
             write(file, i * PAGE, page(2));
@@ -176,7 +176,7 @@ class CrashFsTest {
     }
 
     @Test
-    void a_rename_happens_wholly_or_not_at_all() throws IOException {
+    void rename_is_atomic() throws IOException {
         durableFile(a, page(1));
         durableFile(b, page(2));
         disk.rename(a, b);
@@ -226,7 +226,7 @@ class CrashFsTest {
     }
 
     @Test
-    void a_failed_force_loses_pages_for_good() throws IOException {
+    void failed_fsync_loses_pages_permanently() throws IOException {
         FileHandle file = durableFile(a, page(1), page(1), page(1), page(1));
         for (int i = 0; i < 4; i++) {
             write(file, i * PAGE, page(2));
@@ -235,7 +235,7 @@ class CrashFsTest {
         assertThrows(IOException.class, file::force);
         byte[] seen = disk.content(a);
         for (int i = 0; i < 4; i++) {
-            assertEquals(2, seen[i * PAGE], "programs go on seeing the lost pages");
+            assertEquals(2, seen[i * PAGE], "the lost pages stay visible");
         }
         file.force();
         byte[] left = disk.afterPowerCut(EVERYTHING, new SplittableRandom(1)).content(a);
@@ -247,7 +247,7 @@ class CrashFsTest {
     }
 
     @Test
-    void faults_hit_what_they_name_as_often_as_they_say() throws IOException {
+    void faults_respect_predicate_and_count() throws IOException {
         FileHandle first = durableFile(a, page(1));
         FileHandle second = durableFile(b, page(1));
         disk.fail(
@@ -290,9 +290,9 @@ class CrashFsTest {
     }
 
     @Test
-    void a_lying_drive_loses_what_was_forced() throws IOException {
+    void ignored_fsync_loses_data() throws IOException {
         FileHandle file = durableFile(a, page(1));
-        disk.lieAboutForce();
+        disk.ignoreForce();
         write(file, 0, page(2));
         file.force();
         assertArrayEquals(
@@ -300,7 +300,7 @@ class CrashFsTest {
     }
 
     @Test
-    void rot_is_seen_before_and_after_a_cut() throws IOException {
+    void corruption_is_visible_before_and_after_a_cut() throws IOException {
         durableFile(a, page(1));
         disk.flipBit(a, 17, 3);
         assertEquals(1 ^ 8, disk.content(a)[17]);
@@ -308,7 +308,7 @@ class CrashFsTest {
     }
 
     @Test
-    void work_is_counted() throws IOException {
+    void operations_are_counted() throws IOException {
         long forces = disk.count(DiskOperation.FORCE);
         try (FileHandle file = disk.create(a)) {
             assertEquals(1, disk.openHandles());
@@ -320,7 +320,7 @@ class CrashFsTest {
         assertEquals(0, disk.openHandles());
     }
 
-    /** One seed must be one history, or a failing seed cannot be looked at again. */
+    /** Determinism is required to reproduce a failing seed. */
     @Test
     void the_same_seed_gives_the_same_disk() {
         for (int seed = 0; seed < 50; seed++) {

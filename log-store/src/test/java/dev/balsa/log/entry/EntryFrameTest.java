@@ -103,7 +103,7 @@ class EntryFrameTest {
             byte[] frame = entry.frame().clone();
             for (int bit = 0; bit < frame.length * 8; bit++) {
                 frame[bit >>> 3] ^= (byte) (1 << (bit & 7));
-                // Followed by more bytes, so that a longer length is not given away by the end of the buffer.
+                // Pad the buffer, so that an increased length is not caught merely by the bounds check.
                 ByteBuffer in = ByteBuffer.allocate(frame.length * 4).put(0, frame);
                 int flipped = bit;
                 assertThrows(
@@ -116,7 +116,7 @@ class EntryFrameTest {
     }
 
     @Test
-    void every_cut_is_detected() {
+    void every_truncation_is_detected() {
         Entry entry = TestEntries.data(4, 2, 8, 2, 9, 50, random);
         for (int length = 0; length < entry.sizeBytes(); length++) {
             ByteBuffer in = ByteBuffer.wrap(entry.frame(), 0, length);
@@ -125,7 +125,7 @@ class EntryFrameTest {
     }
 
     @Test
-    void random_bytes_throw_nothing_else() {
+    void random_bytes_throw_only_corrupt_entry() {
         for (int round = 0; round < 20_000; round++) {
             byte[] noise = new byte[random.nextInt(200)];
             random.nextBytes(noise);
@@ -133,9 +133,9 @@ class EntryFrameTest {
         }
     }
 
-    /** A header may be forged with a right checksum: ranges are checked all the same, and before anything is allocated. */
+    /** A forged header can have a valid checksum, so ranges are checked too, before any allocation. */
     @Test
-    void forged_headers_are_refused() {
+    void forged_headers_are_rejected() {
         Entry data = TestEntries.data(4, 2, 8, 2, 9, 50, random);
         Entry noop = TestEntries.noop(4, 2, 8);
         record Forgery(Entry entry, int at, long value, int bytes) {}
@@ -177,7 +177,7 @@ class EntryFrameTest {
     }
 
     @Test
-    void encoding_refuses_batches_that_are_not_what_is_claimed() {
+    void encoding_rejects_inconsistent_batches() {
         ByteBuffer batch = TestEntries.batch(3, 5, 10, random);
         IntStream.of(2, 4, 0, -1)
                 .forEach(count -> assertThrows(
@@ -198,7 +198,7 @@ class EntryFrameTest {
     }
 
     @Test
-    void header_alone_steps_over_a_damaged_payload() throws Exception {
+    void header_allows_skipping_a_corrupt_payload() throws Exception {
         Entry first = TestEntries.data(4, 2, 8, 2, 9, 50, random);
         Entry second = TestEntries.noop(5, 2, 10);
         ByteBuffer both = ByteBuffer.allocate(first.sizeBytes() + second.sizeBytes());

@@ -11,11 +11,11 @@ import java.util.UUID;
 import java.util.random.RandomGenerator;
 import java.util.zip.CRC32C;
 
-/** Makes entries for tests: well-formed, with contents drawn from the given generator. */
+/** Creates well-formed test entries with random contents. */
 public final class TestEntries {
     private TestEntries() {}
 
-    /** The same entries in arrays of their own, encoded anew; what was read is given back, and used for the next read. */
+    /** Re-encodes the entries into their own arrays and releases the read buffers for reuse. */
     public static List<Entry> copies(StoredEntries read) {
         try (read) {
             return read.list().stream().map(TestEntries::copy).toList();
@@ -40,7 +40,7 @@ public final class TestEntries {
                 header.kind(), header.index(), header.term(), header.baseOffset(), header.appendTimeMs(), payload);
     }
 
-    /** A RecordBatch v2 with a right CRC around {@code bodyBytes} random bytes in place of its records. */
+    /** A RecordBatch v2 with a valid CRC and {@code bodyBytes} random bytes instead of records. */
     public static ByteBuffer batch(int recordCount, long maxTimestampMs, int bodyBytes, RandomGenerator random) {
         byte[] body = new byte[bodyBytes];
         random.nextBytes(body);
@@ -97,7 +97,7 @@ public final class TestEntries {
         return Configuration.ofVoters(voters);
     }
 
-    /** Any entry that may follow; data three times out of four, the term rises now and then. */
+    /** A random next entry: 75% are data, and the term occasionally increases. */
     public static Entry next(
             long index, int previousTerm, long nextOffset, long timestampMs, int maxBodyBytes, RandomGenerator random) {
         int term = Math.max(1, previousTerm) + (random.nextInt(12) == 0 ? 1 + random.nextInt(3) : 0);

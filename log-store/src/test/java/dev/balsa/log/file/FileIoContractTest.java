@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What every implementation of the seam does alike; what the simulated disk promises must be what the real one does. */
+/** Checks that the real and the simulated {@link FileIo} behave alike. */
 class FileIoContractTest {
     @TempDir
     static Path temporary;
@@ -61,12 +61,12 @@ class FileIoContractTest {
 
     @ParameterizedTest
     @MethodSource("implementations")
-    void blocks_that_go_past_memory_are_read_like_others(FileIo io) throws IOException {
+    void direct_io_writes_are_visible_to_buffered_reads(FileIo io) throws IOException {
         Path path = fresh(io).resolve("file");
         ByteBuffer memory = ByteBuffer.allocateDirect(3 * FileIo.BLOCK_BYTES).alignedSlice(FileIo.BLOCK_BYTES);
         ByteBuffer block = memory.limit(FileIo.BLOCK_BYTES).put(5, (byte) 8);
         try (FileHandle file = io.create(path);
-                FileHandle blocks = io.openForBlocks(path)) {
+                FileHandle blocks = io.openDirect(path)) {
             file.write(ByteBuffer.allocate(3 * FileIo.BLOCK_BYTES).put(1, (byte) 7), 0);
             blocks.write(block, FileIo.BLOCK_BYTES);
             blocks.force();
@@ -132,7 +132,7 @@ class FileIoContractTest {
 
     @ParameterizedTest
     @MethodSource("implementations")
-    void a_closed_file_refuses_everything(FileIo io) throws IOException {
+    void a_closed_file_rejects_all_operations(FileIo io) throws IOException {
         FileHandle file = io.create(fresh(io).resolve("file"));
         file.close();
         file.close();
@@ -147,7 +147,7 @@ class FileIoContractTest {
         Path path = fresh(io).resolve("lock");
         Closeable first = Objects.requireNonNull(io.tryLock(path));
         assertNull(io.tryLock(path));
-        assertNull(io.tryLock(path), "a refused attempt must not take the lock away");
+        assertNull(io.tryLock(path), "a failed attempt must not release the lock");
         first.close();
         Objects.requireNonNull(io.tryLock(path)).close();
     }

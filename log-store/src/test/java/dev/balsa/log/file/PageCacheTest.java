@@ -15,17 +15,17 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Asks the system, with {@code fincore} of util-linux, how much of a file it has in memory. */
+/** Measures page cache residency with util-linux's {@code fincore}. */
 @EnabledOnOs(OS.LINUX)
 class PageCacheTest {
     private static final int SIZE_BYTES = 1 << 20;
 
-    // Not below /tmp, which may be a file system that has nothing but memory.
+    // Not under /tmp, which may be a tmpfs.
     @TempDir(factory = BuildDirectory.class)
     Path directory;
 
     @Test
-    void whatIsOnDiskLeavesMemoryAndCanBeReadAgain() throws Exception {
+    void syncedPagesAreEvictedAndStayReadable() throws Exception {
         Path path = directory.resolve("file");
         byte[] content = new byte[SIZE_BYTES];
         content[SIZE_BYTES - 1] = 7;
@@ -33,7 +33,7 @@ class PageCacheTest {
             file.write(ByteBuffer.wrap(content), 0);
             file.force();
             assertTrue(cachedBytes(path) >= SIZE_BYTES);
-            file.uncache();
+            file.dropPageCache();
             assertEquals(0, cachedBytes(path));
             ByteBuffer last = ByteBuffer.allocate(1);
             assertEquals(1, file.read(last, SIZE_BYTES - 1));
@@ -41,29 +41,29 @@ class PageCacheTest {
         }
     }
 
-    /** Whoever writes on into a block that is not in memory has to wait for the disk. */
+    /** Appending to an uncached page would have to read it from disk first. */
     @Test
-    void aBlockThatIsNotFullStaysInMemory() throws Exception {
+    void partialLastPageStaysCached() throws Exception {
         Path path = directory.resolve("file");
         try (FileHandle file = new NioFileIo().create(path)) {
             file.write(ByteBuffer.allocate(SIZE_BYTES + 100), 0);
             file.force();
-            file.uncache();
-            long kept = cachedBytes(path); // The system has pages of 4 KiB and larger ones.
+            file.dropPageCache();
+            long kept = cachedBytes(path); // The kernel may use pages larger than 4 KiB.
             assertTrue(kept > 0 && kept < SIZE_BYTES / 2, kept + " bytes in memory");
         }
     }
 
-    /** The journal is read by nobody but the next start. */
+    /** The journal is read only during recovery, so it should not be cached. */
     @Test
-    void blocksOfTheJournalTakeNoMemory() throws Exception {
+    void directIoBypassesPageCache() throws Exception {
         Path path = directory.resolve("file");
         ByteBuffer content = ByteBuffer.allocateDirect(SIZE_BYTES + FileIo.BLOCK_BYTES)
                 .alignedSlice(FileIo.BLOCK_BYTES)
                 .limit(SIZE_BYTES);
         NioFileIo disk = new NioFileIo();
         disk.create(path).close();
-        try (FileHandle file = disk.openForBlocks(path)) {
+        try (FileHandle file = disk.openDirect(path)) {
             file.write(content, 0);
             file.force();
             assertEquals(SIZE_BYTES, file.size());
@@ -72,13 +72,13 @@ class PageCacheTest {
     }
 
     @Test
-    void whatIsWrittenEarlyStaysAsItIs() throws Exception {
+    void writebackPreservesContent() throws Exception {
         Path path = directory.resolve("file");
         byte[] content = new byte[SIZE_BYTES];
         new Random(1).nextBytes(content);
         try (FileHandle file = new NioFileIo().create(path)) {
             file.write(ByteBuffer.wrap(content), 0);
-            file.beginForce();
+            file.startWriteback();
             file.force();
         }
         assertArrayEquals(content, Files.readAllBytes(path));
@@ -88,7 +88,7 @@ class PageCacheTest {
         Process fincore = new ProcessBuilder("fincore", "--bytes", "--noheadings", "--output", "RES", path.toString())
                 .redirectErrorStream(true)
                 .start();
-        String answer = new String(fincore.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
-        return Long.parseLong(answer);
+        String output = new String(fincore.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
+        return Long.parseLong(output);
     }
 }

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
-import dev.balsa.log.journal.JournalPictures.Picture;
+import dev.balsa.log.journal.JournalCrashImages.CrashImage;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -18,192 +18,192 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** Mutates pictures of journals and compares every verdict with what an onlooker who knows the original would allow. */
+/** Mutates journal crash images and checks each classification against an oracle that knows the original. */
 class JournalClassifierTest {
-    private static final int PICTURES = 60;
-    private static final int MUTATIONS = Integer.getInteger("balsa.classifier.mutations", 100_000) / PICTURES;
+    private static final int IMAGES = 60;
+    private static final int MUTATIONS = Integer.getInteger("balsa.classifier.mutations", 100_000) / IMAGES;
 
-    private final ByteBuffer chunk = FileScan.chunk(JournalPictures.FILE_BLOCKS);
+    private final ByteBuffer chunk = FileScan.allocateChunk(JournalCrashImages.FILE_BLOCKS);
     private int torn;
-    private int rotten;
-    private int whole;
+    private int corrupt;
+    private int intact;
     private int undecidable;
 
-    /** A block's place. */
-    private record Place(long generation, int block) {}
+    private record BlockAddress(long generation, int block) {}
 
-    /** The unharmed journal: its frames, what each holds, and what must survive. */
-    private record Original(Picture picture, List<FrameSeen> frames, Map<Long, byte[]> bodies) {
-        FrameSeen last() {
+    /** The unmodified journal with its frames and their bodies. */
+    private record Original(CrashImage crashImage, List<ScannedFrame> frames, Map<Long, byte[]> bodies) {
+        ScannedFrame last() {
             return frames.getLast();
         }
 
-        Place place(FrameSeen frame, int i) {
-            return new Place(frame.file().generation(), frame.firstBlock() + i);
+        BlockAddress address(ScannedFrame frame, int i) {
+            return new BlockAddress(frame.file().generation(), frame.firstBlock() + i);
         }
     }
 
     @Test
-    void noMutationIsTakenForATornTailUnlessItCouldBeOne() throws IOException {
-        for (int i = 0; i < PICTURES; i++) {
-            judgeMutations(7_000_000L + i, MUTATIONS);
+    void corruptionIsNeverMistakenForTornWrite() throws IOException {
+        for (int i = 0; i < IMAGES; i++) {
+            checkMutations(7_000_000L + i, MUTATIONS);
         }
         System.out.printf(
-                "Classifier: %d pictures: %d torn, %d rotten, %d whole, of them %d undecidable%n",
-                PICTURES * MUTATIONS, torn, rotten, whole, undecidable);
-        assertTrue(torn > 1000 && rotten > 1000 && whole > 1000, "every verdict must be exercised");
-        assertTrue(
-                undecidable > 100 && undecidable < PICTURES * MUTATIONS / 4,
-                "the case of decision D3 that is not decidable");
+                "Classifier: %d images: %d torn, %d corrupt, %d intact, of them %d undecidable%n",
+                IMAGES * MUTATIONS, torn, corrupt, intact, undecidable);
+        assertTrue(torn > 1000 && corrupt > 1000 && intact > 1000, "every classification must be exercised");
+        assertTrue(undecidable > 100 && undecidable < IMAGES * MUTATIONS / 4, "the undecidable case of decision D3");
     }
 
-    /** Takes the picture of one seed and judges so many mutations of it. */
-    void judgeMutations(long seed, int mutations) throws IOException {
+    /** Checks random mutations of one seed's crash image. */
+    void checkMutations(long seed, int mutations) throws IOException {
         SplittableRandom random = new SplittableRandom(seed);
-        Original original = original(JournalPictures.random(random));
+        Original original = original(JournalCrashImages.random(random));
         for (int j = 0; j < mutations; j++) {
             Mutation mutation = new Mutation(original, random);
             mutation.mutate();
             try {
-                judge(original, mutation);
+                check(original, mutation);
             } catch (AssertionError | RuntimeException e) {
                 throw new AssertionError(
-                        "seed " + seed + ", mutation " + j + ": " + mutation.done + " of " + original.frames(), e);
+                        "seed " + seed + ", mutation " + j + ": " + mutation.description + " of " + original.frames(),
+                        e);
             }
         }
     }
 
     @Test
-    void unharmedJournalIsWholeAndProvenUpToTheLastFrame() throws IOException {
+    void unmodifiedJournalIsIntact() throws IOException {
         for (int i = 0; i < 30; i++) {
-            Original original = original(JournalPictures.random(new SplittableRandom(i)));
-            JournalVerdict verdict = original.picture().image(chunk).classify();
-            assertInstanceOf(JournalVerdict.Whole.class, verdict);
-            assertEquals(original.last().lsn() - 1, verdict.provenLsn());
-            assertEquals(original.last().lsn() + 1, verdict.endLsn());
+            Original original = original(JournalCrashImages.random(new SplittableRandom(i)));
+            JournalScanResult scanResult = original.crashImage().image(chunk).classify();
+            assertInstanceOf(JournalScanResult.Intact.class, scanResult);
+            assertEquals(original.last().lsn() - 1, scanResult.provenLsn());
+            assertEquals(original.last().lsn() + 1, scanResult.endLsn());
         }
     }
 
     @Test
-    void blockOfAnotherDirectoryIsDamage() throws IOException {
-        Original original = original(JournalPictures.random(new SplittableRandom(1)));
-        FrameSeen first = original.frames().getFirst();
-        byte[] content = original.picture().file(first.file().generation()).clone();
+    void blockOfAnotherDirectoryIsCorruption() throws IOException {
+        Original original = original(JournalCrashImages.random(new SplittableRandom(1)));
+        ScannedFrame first = original.frames().getFirst();
+        byte[] content = original.crashImage().file(first.file().generation()).clone();
         ByteBuffer foreign = ByteBuffer.wrap(content);
-        JournalBlock.stamp(
+        JournalBlock.writeHeader(
                 foreign,
                 first.firstBlock() * JournalBlock.BYTES,
-                JournalPictures.OWNER + 1,
-                first.stamp(),
-                JournalPictures.FILE_BLOCKS,
+                JournalCrashImages.OWNER + 1,
+                first.header(),
+                JournalCrashImages.FILE_BLOCKS,
                 first.firstBlock(),
                 0,
                 JournalFormat.LATEST);
-        JournalVerdict verdict = original.picture()
+        JournalScanResult scanResult = original.crashImage()
                 .with(first.file().generation(), content)
                 .image(chunk)
                 .classify();
-        assertInstanceOf(JournalVerdict.Rotten.class, verdict);
+        assertInstanceOf(JournalScanResult.Corrupt.class, scanResult);
     }
 
     @Test
-    void damageNamesFilePlaceFramesAndGroups() throws IOException {
-        Original original = original(JournalPictures.random(new SplittableRandom(11)));
-        FrameSeen harmed = original.frames().get(original.frames().size() / 2);
-        byte[] content = original.picture().file(harmed.file().generation()).clone();
-        int position = harmed.firstBlock() * JournalBlock.BYTES;
+    void corruptionReportsFilePositionFramesAndGroups() throws IOException {
+        Original original = original(JournalCrashImages.random(new SplittableRandom(11)));
+        ScannedFrame corrupted = original.frames().get(original.frames().size() / 2);
+        byte[] content =
+                original.crashImage().file(corrupted.file().generation()).clone();
+        int position = corrupted.firstBlock() * JournalBlock.BYTES;
         content[position + 1000] ^= 4;
-        JournalVerdict verdict = original.picture()
-                .with(harmed.file().generation(), content)
+        JournalScanResult scanResult = original.crashImage()
+                .with(corrupted.file().generation(), content)
                 .image(chunk)
                 .classify();
-        JournalDamage damage =
-                assertInstanceOf(JournalVerdict.Rotten.class, verdict).damage().getFirst();
-        assertEquals(JournalFile.name(harmed.file().generation()), damage.file());
-        assertEquals(position, damage.position());
-        assertEquals(harmed.lsn(), damage.firstLsn());
-        assertEquals(harmed.lsn(), damage.lastLsn());
+        JournalCorruption corruption = assertInstanceOf(JournalScanResult.Corrupt.class, scanResult)
+                .corruption()
+                .getFirst();
+        assertEquals(JournalFile.name(corrupted.file().generation()), corruption.file());
+        assertEquals(position, corruption.position());
+        assertEquals(corrupted.lsn(), corruption.firstLsn());
+        assertEquals(corrupted.lsn(), corruption.lastLsn());
         List<JournalRecord> lost =
-                RecordCodec.decode(ByteBuffer.wrap(original.bodies().get(harmed.lsn())));
+                RecordCodec.decode(ByteBuffer.wrap(original.bodies().get(corrupted.lsn())));
         assertEquals(
                 lost.stream().map(record -> record.group().value()).distinct().toList(),
-                damage.groups(),
+                corruption.groups(),
                 "the next frame names the groups when the list of the frame itself is gone");
     }
 
-    private Original original(Picture picture) throws IOException {
-        JournalImage image = picture.image(chunk);
-        JournalVerdict verdict = image.classify();
-        if (!(verdict instanceof JournalVerdict.Whole)) {
-            fail("an unharmed journal: " + verdict);
+    private Original original(CrashImage crashImage) throws IOException {
+        JournalImage image = crashImage.image(chunk);
+        JournalScanResult scanResult = image.classify();
+        if (!(scanResult instanceof JournalScanResult.Intact)) {
+            fail("unmodified journal classified as " + scanResult);
         }
         Map<Long, byte[]> bodies = new TreeMap<>();
-        for (FrameSeen frame : verdict.frames()) {
+        for (ScannedFrame frame : scanResult.frames()) {
             bodies.put(frame.lsn(), image.body(frame));
         }
-        return new Original(picture, verdict.frames(), bodies);
+        return new Original(crashImage, scanResult.frames(), bodies);
     }
 
-    private void judge(Original original, Mutation mutation) throws IOException {
-        JournalImage image = mutation.picture().image(chunk);
-        JournalVerdict verdict = image.classify();
+    private void check(Original original, Mutation mutation) throws IOException {
+        JournalImage image = mutation.crashImage().image(chunk);
+        JournalScanResult scanResult = image.classify();
         long provable = 0;
         boolean provenIsLost = false;
-        for (FrameSeen frame : original.frames()) {
+        for (ScannedFrame frame : original.frames()) {
             if (mutation.survivors(frame) > 0) {
-                provable = Math.max(provable, frame.stamp().durableLsn());
+                provable = Math.max(provable, frame.header().durableLsn());
             }
         }
-        for (FrameSeen frame : original.frames()) {
+        for (ScannedFrame frame : original.frames()) {
             provenIsLost |= frame.lsn() <= provable
-                    && mutation.survivors(frame) < frame.stamp().blockCount();
+                    && mutation.survivors(frame) < frame.header().blockCount();
         }
-        if (verdict instanceof JournalVerdict.Rotten) {
-            rotten++;
-            assertTrue(mutation.mayBeCalledRot(), "nothing that counts was damaged, and yet: " + verdict);
+        if (scanResult instanceof JournalScanResult.Corrupt) {
+            corrupt++;
+            assertTrue(mutation.mayBeReportedCorrupt(), "no live block was corrupted, but got " + scanResult);
             return;
         }
-        assertFalse(provenIsLost, () -> "a surviving later frame proves the loss, and yet: " + verdict);
-        assertTrue(verdict.endLsn() > provable, "proven frames were cut");
+        assertFalse(provenIsLost, () -> "a surviving later frame proves the loss, but got " + scanResult);
+        assertTrue(scanResult.endLsn() > provable, "proven frames were discarded");
         long lsn = original.frames().getFirst().lsn();
-        for (FrameSeen frame : verdict.frames()) {
+        for (ScannedFrame frame : scanResult.frames()) {
             assertEquals(lsn++, frame.lsn());
             assertTrue(Arrays.equals(original.bodies().get(frame.lsn()), image.body(frame)), "wrong content");
         }
-        assertEquals(verdict.endLsn(), lsn);
-        assertTrue(verdict.provenLsn() <= provable, "a frame was believed without proof");
-        switch (verdict) {
-            case JournalVerdict.Torn ignored -> torn++;
-            case JournalVerdict.Whole ignored -> whole++;
-            case JournalVerdict.Rotten ignored -> throw new AssertionError();
+        assertEquals(scanResult.endLsn(), lsn);
+        assertTrue(scanResult.provenLsn() <= provable, "a frame was considered durable without proof");
+        switch (scanResult) {
+            case JournalScanResult.Torn ignored -> torn++;
+            case JournalScanResult.Intact ignored -> intact++;
+            case JournalScanResult.Corrupt ignored -> throw new AssertionError();
         }
-        if (verdict.endLsn() <= original.last().lsn()) {
-            FrameSeen cut = original.frames()
-                    .get((int) (verdict.endLsn() - original.frames().getFirst().lsn()));
-            assertTrue(mutation.staleBlocks(cut) > 0, "a frame was cut without a sign of an interrupted write");
-            if (mutation.staleBlocks(cut) == cut.stamp().blockCount()) {
+        if (scanResult.endLsn() <= original.last().lsn()) {
+            ScannedFrame cut = original.frames().get((int)
+                    (scanResult.endLsn() - original.frames().getFirst().lsn()));
+            assertTrue(mutation.staleBlocks(cut) > 0, "a frame was discarded without evidence of a torn write");
+            if (mutation.staleBlocks(cut) == cut.header().blockCount()) {
                 undecidable++;
             }
         }
     }
 
-    /** One or several things done to a picture; remembers which places hold valid older content and which hold none. */
+    /** Random changes to a crash image; tracks which blocks became stale or corrupt. */
     private static final class Mutation {
         private final Original original;
         private final SplittableRandom random;
         private final Map<Long, byte[]> files = new TreeMap<>();
-        private final Set<Place> stale = new HashSet<>();
-        private final Set<Place> damaged = new HashSet<>();
-        private String done = "";
+        private final Set<BlockAddress> stale = new HashSet<>();
+        private final Set<BlockAddress> corruptBlocks = new HashSet<>();
+        private String description = "";
 
         Mutation(Original original, SplittableRandom random) {
             this.original = original;
             this.random = random;
-            files.putAll(original.picture().files());
+            files.putAll(original.crashImage().files());
         }
 
-        Picture picture() {
-            return new Picture(files);
+        CrashImage crashImage() {
+            return new CrashImage(files);
         }
 
         void mutate() {
@@ -222,60 +222,60 @@ class JournalClassifierTest {
         }
 
         private void tearLast() {
-            FrameSeen last = original.last();
-            int blocks = last.stamp().blockCount();
+            ScannedFrame last = original.last();
+            int blocks = last.header().blockCount();
             int mask = random.nextInt(1, Math.max(2, (1 << Math.min(blocks, 20)) - 1));
             for (int i = 0; i < blocks; i++) {
                 if ((mask >> i % 20 & 1) != 0) {
-                    makeStale(original.place(last, i));
+                    makeStale(original.address(last, i));
                 }
             }
-            done += " tear-last:" + Integer.toBinaryString(mask);
+            description += " tear-last:" + Integer.toBinaryString(mask);
         }
 
         private void loseLast() {
             if (random.nextInt(4) == 0) {
-                FrameSeen last = original.last();
-                for (int i = 0; i < last.stamp().blockCount(); i++) {
-                    makeStale(original.place(last, i));
+                ScannedFrame last = original.last();
+                for (int i = 0; i < last.header().blockCount(); i++) {
+                    makeStale(original.address(last, i));
                 }
-                done += " lose-last";
+                description += " lose-last";
             } else {
-                flipIn(original.place(
-                        original.last(), random.nextInt(original.last().stamp().blockCount())));
+                flipIn(original.address(
+                        original.last(), random.nextInt(original.last().header().blockCount())));
             }
         }
 
         private void flipBits() {
             if (random.nextBoolean()) {
-                FrameSeen frame =
+                ScannedFrame frame =
                         original.frames().get(random.nextInt(original.frames().size()));
-                flipIn(original.place(frame, random.nextInt(frame.stamp().blockCount())));
+                flipIn(original.address(frame, random.nextInt(frame.header().blockCount())));
             } else {
-                flipIn(anyPlace());
+                flipIn(randomAddress());
             }
         }
 
-        private void flipIn(Place place) {
-            byte[] content = changed(place.generation());
-            int at = place.block() * JournalBlock.BYTES;
+        private void flipIn(BlockAddress address) {
+            byte[] content = changed(address.generation());
+            int at = address.block() * JournalBlock.BYTES;
             if (at + JournalBlock.BYTES > content.length) {
                 return;
             }
             int flips = random.nextInt(1, 4);
             for (int i = 0; i < flips; i++) {
-                // Stamps more often than their share: there the mistakes would be.
+                // Favor block headers, where bugs are most likely.
                 int reach = random.nextBoolean() ? JournalBlock.HEADER_BYTES : JournalBlock.BYTES;
                 content[at + random.nextInt(reach)] ^= (byte) (1 << random.nextInt(8));
             }
-            markDamaged(place);
-            done += " flip:" + place;
+            markCorrupt(address);
+            description += " flip:" + address;
         }
 
         private void zeros() {
-            Place place = anyPlace();
-            byte[] content = changed(place.generation());
-            int from = Math.min(content.length, place.block() * JournalBlock.BYTES + 512 * random.nextInt(8));
+            BlockAddress address = randomAddress();
+            byte[] content = changed(address.generation());
+            int from = Math.min(content.length, address.block() * JournalBlock.BYTES + 512 * random.nextInt(8));
             int to = Math.min(content.length, from + 512 * random.nextInt(1, 30));
             byte[] before = content.clone();
             Arrays.fill(content, from, to, (byte) 0);
@@ -283,34 +283,35 @@ class JournalClassifierTest {
                 int at = block * JournalBlock.BYTES;
                 int end = Math.min(content.length, at + JournalBlock.BYTES);
                 if (!Arrays.equals(before, at, end, content, at, end)) {
-                    markDamaged(new Place(place.generation(), block));
+                    markCorrupt(new BlockAddress(address.generation(), block));
                 }
             }
-            done += " zeros:" + place + "+" + (to - from);
+            description += " zeros:" + address + "+" + (to - from);
         }
 
         private void staleSomewhere() {
-            FrameSeen frame =
+            ScannedFrame frame =
                     original.frames().get(random.nextInt(original.frames().size()));
-            Place place = original.place(frame, random.nextInt(frame.stamp().blockCount()));
-            makeStale(place);
-            done += " stale:" + place;
+            BlockAddress address =
+                    original.address(frame, random.nextInt(frame.header().blockCount()));
+            makeStale(address);
+            description += " stale:" + address;
         }
 
         private void truncate() {
-            Place place = anyPlace();
-            byte[] content = picture().file(place.generation());
+            BlockAddress address = randomAddress();
+            byte[] content = crashImage().file(address.generation());
             int length = random.nextInt(content.length + 1);
-            files.put(place.generation(), Arrays.copyOf(content, length));
-            for (int block = length / JournalBlock.BYTES; block < JournalPictures.FILE_BLOCKS; block++) {
-                markDamaged(new Place(place.generation(), block));
+            files.put(address.generation(), Arrays.copyOf(content, length));
+            for (int block = length / JournalBlock.BYTES; block < JournalCrashImages.FILE_BLOCKS; block++) {
+                markCorrupt(new BlockAddress(address.generation(), block));
             }
-            done += " truncate:" + place.generation() + "@" + length;
+            description += " truncate:" + address.generation() + "@" + length;
         }
 
         private void swap() {
-            Place one = anyPlace();
-            Place other = anyPlace();
+            BlockAddress one = randomAddress();
+            BlockAddress other = randomAddress();
             byte[] first = changed(one.generation());
             byte[] second = changed(other.generation());
             int at = one.block() * JournalBlock.BYTES;
@@ -323,106 +324,106 @@ class JournalClassifierTest {
             System.arraycopy(kept, 0, second, otherAt, JournalBlock.BYTES);
             markSwapped(one);
             markSwapped(other);
-            done += " swap:" + one + "," + other;
+            description += " swap:" + one + "," + other;
         }
 
-        /** A block of an earlier generation that was moved along its column of places is valid older content there. */
-        private void markSwapped(Place place) {
-            ByteBuffer content = ByteBuffer.wrap(picture().file(place.generation()));
-            int at = place.block() * JournalBlock.BYTES;
-            boolean older = JournalBlock.isValid(content, at, JournalPictures.OWNER, place.block())
-                    && JournalBlock.generation(content, at) < place.generation();
+        /** An older-generation block moved to the same position in another file is stale rather than corrupt. */
+        private void markSwapped(BlockAddress address) {
+            ByteBuffer content = ByteBuffer.wrap(crashImage().file(address.generation()));
+            int at = address.block() * JournalBlock.BYTES;
+            boolean older = JournalBlock.isValid(content, at, JournalCrashImages.OWNER, address.block())
+                    && JournalBlock.generation(content, at) < address.generation();
             if (older) {
-                stale.add(place);
-                damaged.remove(place);
+                stale.add(address);
+                corruptBlocks.remove(address);
             } else {
-                markDamaged(place);
+                markCorrupt(address);
             }
         }
 
-        private void makeStale(Place place) {
-            byte[] content = changed(place.generation());
-            int at = place.block() * JournalBlock.BYTES;
+        private void makeStale(BlockAddress address) {
+            byte[] content = changed(address.generation());
+            int at = address.block() * JournalBlock.BYTES;
             if (at + JournalBlock.BYTES > content.length) {
                 return;
             }
-            long generation = random.nextLong(place.generation());
+            long generation = random.nextLong(address.generation());
             byte[] payload = new byte[JournalBlock.PAYLOAD_BYTES];
             random.nextBytes(payload);
             System.arraycopy(payload, 0, content, at + JournalBlock.HEADER_BYTES, payload.length);
-            JournalBlock.stamp(
+            JournalBlock.writeHeader(
                     ByteBuffer.wrap(content),
                     at,
-                    JournalPictures.OWNER,
-                    new JournalBlock.Frame(generation, random.nextLong(1, 50), 0, 3, 9000, 0),
-                    JournalPictures.FILE_BLOCKS,
-                    place.block(),
+                    JournalCrashImages.OWNER,
+                    new JournalBlock.FrameHeader(generation, random.nextLong(1, 50), 0, 3, 9000, 0),
+                    JournalCrashImages.FILE_BLOCKS,
+                    address.block(),
                     random.nextInt(3),
                     JournalFormat.LATEST);
-            stale.add(place);
-            damaged.remove(place);
+            stale.add(address);
+            corruptBlocks.remove(address);
         }
 
-        private void markDamaged(Place place) {
-            damaged.add(place);
-            stale.remove(place);
+        private void markCorrupt(BlockAddress address) {
+            corruptBlocks.add(address);
+            stale.remove(address);
         }
 
         private byte[] changed(long generation) {
-            byte[] copy = picture().file(generation).clone();
+            byte[] copy = crashImage().file(generation).clone();
             files.put(generation, copy);
             return copy;
         }
 
-        private Place anyPlace() {
+        private BlockAddress randomAddress() {
             Long[] generations = files.keySet().toArray(new Long[0]);
-            return new Place(
-                    generations[random.nextInt(generations.length)], random.nextInt(JournalPictures.FILE_BLOCKS));
+            return new BlockAddress(
+                    generations[random.nextInt(generations.length)], random.nextInt(JournalCrashImages.FILE_BLOCKS));
         }
 
-        /** Blocks of a frame that are as they were. */
-        int survivors(FrameSeen frame) {
+        /** Counts the frame's unchanged blocks. */
+        int survivors(ScannedFrame frame) {
             int count = 0;
-            for (int i = 0; i < frame.stamp().blockCount(); i++) {
-                Place place = original.place(frame, i);
-                count += isUnchanged(place) ? 1 : 0;
+            for (int i = 0; i < frame.header().blockCount(); i++) {
+                BlockAddress address = original.address(frame, i);
+                count += isUnchanged(address) ? 1 : 0;
             }
             return count;
         }
 
-        private boolean isUnchanged(Place place) {
-            byte[] now = picture().file(place.generation());
-            byte[] before = original.picture().file(place.generation());
-            int from = place.block() * JournalBlock.BYTES;
+        private boolean isUnchanged(BlockAddress address) {
+            byte[] now = crashImage().file(address.generation());
+            byte[] before = original.crashImage().file(address.generation());
+            int from = address.block() * JournalBlock.BYTES;
             int to = from + JournalBlock.BYTES;
             return to <= now.length && Arrays.equals(now, from, to, before, from, to);
         }
 
-        int staleBlocks(FrameSeen frame) {
+        int staleBlocks(ScannedFrame frame) {
             int count = 0;
-            for (int i = 0; i < frame.stamp().blockCount(); i++) {
-                count += stale.contains(original.place(frame, i)) ? 1 : 0;
+            for (int i = 0; i < frame.header().blockCount(); i++) {
+                count += stale.contains(original.address(frame, i)) ? 1 : 0;
             }
             return count;
         }
 
         /**
-         * Rot may be seen where a frame that counts lost a block to anything but an interrupted write, and where a frame that
-         * does not exist could have begun.
+         * Corruption may be reported if a live frame lost a block other than by a torn write, or if a block where
+         * another frame could start is invalid.
          */
-        boolean mayBeCalledRot() {
-            FrameSeen last = original.last();
-            for (FrameSeen frame : original.frames()) {
-                for (int i = 0; i < frame.stamp().blockCount(); i++) {
-                    Place place = original.place(frame, i);
-                    if (damaged.contains(place) || (frame.lsn() != last.lsn() && stale.contains(place))) {
+        boolean mayBeReportedCorrupt() {
+            ScannedFrame last = original.last();
+            for (ScannedFrame frame : original.frames()) {
+                for (int i = 0; i < frame.header().blockCount(); i++) {
+                    BlockAddress address = original.address(frame, i);
+                    if (corruptBlocks.contains(address) || (frame.lsn() != last.lsn() && stale.contains(address))) {
                         return true;
                     }
                 }
             }
             int count = original.frames().size();
             long before = original.frames().get(Math.max(0, count - 3)).file().generation();
-            return damaged.stream().anyMatch(place -> place.block() == 0 || place.generation() >= before);
+            return corruptBlocks.stream().anyMatch(address -> address.block() == 0 || address.generation() >= before);
         }
     }
 }

@@ -10,7 +10,7 @@ import dev.balsa.log.crash.DiskOperation;
 import dev.balsa.log.crash.PowerCut;
 import dev.balsa.log.crash.PowerCutException;
 import dev.balsa.log.file.FileHandle;
-import dev.balsa.log.file.SideBySide;
+import dev.balsa.log.file.ParallelIo;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -20,17 +20,21 @@ import java.util.SplittableRandom;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 
-/** Recovery that is itself cut short, at every operation, again and again. */
+/** Interrupts journal recovery repeatedly, at every operation. */
 class JournalRecoveryTest {
     private static JournalRecovery open(CrashFs disk) throws IOException {
         return JournalRecovery.open(
-                disk, JournalPictures.DIRECTORY, JournalPictures.SETTINGS, JournalPictures.OWNER, SideBySide.inOrder());
+                disk,
+                JournalCrashImages.DIRECTORY,
+                JournalCrashImages.SETTINGS,
+                JournalCrashImages.OWNER,
+                ParallelIo.sequential());
     }
 
-    /** With a directory that is there for good; that is the store's part, not the journal's. */
+    /** A disk with a durable journal directory, which the store normally provides. */
     private static CrashFs disk(long seed) throws IOException {
         CrashFs disk = new CrashFs(seed);
-        disk.createDirectories(JournalPictures.DIRECTORY);
+        disk.createDirectories(JournalCrashImages.DIRECTORY);
         disk.syncDirectory(Path.of("/"));
         disk.syncDirectory(Path.of("/data"));
         return disk;
@@ -50,18 +54,19 @@ class JournalRecoveryTest {
     }
 
     @Test
-    void interruptedRecoveryLosesNothingAndNeverLooksLikeRot() throws IOException {
+    void interruptedRecoveryLosesNothingAndIsNotCorruption() throws IOException {
         int cuts = 0;
         for (int seed = 0; seed < 150; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             CrashFs disk = disk(seed);
             Journal journal = open(disk).resume();
-            List<Long> told = new ArrayList<>();
+            List<Long> acknowledged = new ArrayList<>();
             for (int i = 0; i < 3; i++) {
-                told.add(JournalPictures.append(journal, JournalPictures.records(1 + 3 * i, random)));
+                acknowledged.add(JournalCrashImages.append(journal, JournalCrashImages.records(1 + 3 * i, random)));
             }
             for (int operation = 1; operation < 14; operation++) {
-                // Killed, so that the last frame may be in the page cache only; then cut while it is written anew.
+                // Kill, so that the last frame may exist only in the page cache; then cut the power while it is
+                // rewritten.
                 CrashFs at = disk.afterKill();
                 at.cutAtOperation(at.operations() + operation);
                 try {
@@ -71,24 +76,24 @@ class JournalRecoveryTest {
                 }
                 CrashFs after = at.afterPowerCut(random);
                 JournalRecovery recovery = open(after);
-                assertEquals(told, frames(recovery), "seed " + seed + ", operation " + operation);
+                assertEquals(acknowledged, frames(recovery), "seed " + seed + ", operation " + operation);
                 recovery.resume();
-                assertEquals(told, frames(open(after.afterPowerCut(random))));
+                assertEquals(acknowledged, frames(open(after.afterPowerCut(random))));
             }
         }
         assertTrue(cuts > 500, "cuts " + cuts);
     }
 
-    /** A broker that dies while it starts, again and again, with a journal that has no spare left. */
+    /** A broker crashes repeatedly during startup, with no spare journal file. */
     @Test
-    void recoveriesThatAreCutShortOneAfterTheOtherDoNotFillTheDisk() throws IOException {
+    void crashLoopDoesNotFillDisk() throws IOException {
         for (int operation = 1; operation < 14; operation++) {
             SplittableRandom random = new SplittableRandom(operation);
             CrashFs disk = disk(operation);
             Journal journal = open(disk).resume();
-            long told = 0;
+            long acknowledged = 0;
             for (int i = 0; i < 3; i++) {
-                told = JournalPictures.append(journal, JournalPictures.records(1 + 3 * i, random));
+                acknowledged = JournalCrashImages.append(journal, JournalCrashImages.records(1 + 3 * i, random));
             }
             for (int start = 0; start < 20; start++) {
                 disk = random.nextBoolean() ? disk.afterKill() : disk.afterPowerCut(random);
@@ -99,54 +104,54 @@ class JournalRecoveryTest {
                     assertTrue(disk.isCut());
                 }
                 disk = disk.afterKill();
-                int files = disk.list(JournalPictures.DIRECTORY).size();
+                int files = disk.list(JournalCrashImages.DIRECTORY).size();
                 assertTrue(
-                        files <= JournalPictures.SETTINGS.files() + 3,
+                        files <= JournalCrashImages.SETTINGS.files() + 3,
                         files + " files after " + start + " starts cut at operation " + operation);
             }
-            assertEquals(told, frames(open(disk)).getLast());
+            assertEquals(acknowledged, frames(open(disk)).getLast());
         }
     }
 
     @Test
-    void whatIsReplayedFromThePageCacheIsDurableBeforeAnybodyMayBelieveIt() throws IOException {
+    void resumeMakesReplayedFramesDurable() throws IOException {
         CrashFs disk = disk(1);
         SplittableRandom random = new SplittableRandom(1);
         Journal journal = open(disk).resume();
-        JournalPictures.append(journal, JournalPictures.records(1, random));
+        JournalCrashImages.append(journal, JournalCrashImages.records(1, random));
         long lsn = journal.nextLsn();
         disk.fail("killed here", 1, attempt -> attempt.operation() == DiskOperation.FORCE);
         try {
-            JournalPictures.append(journal, JournalPictures.records(4, random));
+            JournalCrashImages.append(journal, JournalCrashImages.records(4, random));
         } catch (IOException expected) {
             assertTrue(String.valueOf(expected.getMessage()).contains("killed here"));
         }
         CrashFs killed = disk.afterKill();
         JournalRecovery recovery = open(killed);
-        assertTrue(frames(recovery).contains(lsn), "programs still see it");
+        assertTrue(frames(recovery).contains(lsn), "the frame is still in the page cache");
         recovery.resume();
         CrashFs after = killed.afterPowerCut(new PowerCut(4096, PowerCut.Style.NOTHING), random);
-        assertTrue(frames(open(after)).contains(lsn), "it was replayed, so it must be there for ever");
+        assertTrue(frames(open(after)).contains(lsn), "a replayed frame must be durable");
     }
 
     @Test
-    void lastSpareIsKeptForThoseWhoFreeFiles() throws IOException {
+    void lastSpareIsReservedForCheckpoints() throws IOException {
         CrashFs disk = disk(1);
         SplittableRandom random = new SplittableRandom(1);
         Journal journal = open(disk).resume();
-        JournalPictures.prepare(journal);
+        JournalCrashImages.prepare(journal);
         int frames = 0;
-        while (journal.capacity(JournalUse.DATA) > 20_000) {
-            JournalPictures.append(journal, JournalPictures.records(1 + 3 * frames++, random));
+        while (journal.capacity(FramePriority.DATA) > 20_000) {
+            JournalCrashImages.append(journal, JournalCrashImages.records(1 + 3 * frames++, random));
         }
-        assertTrue(journal.isShort());
-        assertEquals(journal.maxBodyBytes(), journal.capacity(JournalUse.CHECKPOINT));
+        assertTrue(journal.isLowOnSpares());
+        assertEquals(journal.maxBodyBytes(), journal.capacity(FramePriority.CHECKPOINT));
         long live = journal.currentFirstLsn();
-        JournalPictures.append(journal, List.of(new JournalRecord.Checkpoint(live, 0)));
+        JournalCrashImages.append(journal, List.of(new JournalRecord.Checkpoint(live, 0)));
         assertTrue(journal.release(live));
         assertFalse(journal.release(live));
-        assertTrue(journal.prepareFreed());
-        assertFalse(journal.isShort());
+        assertTrue(journal.recycleFreed());
+        assertFalse(journal.isLowOnSpares());
         assertEquals(4, journal.fileCount());
     }
 
@@ -155,9 +160,9 @@ class JournalRecoveryTest {
         CrashFs disk = disk(1);
         SplittableRandom random = new SplittableRandom(1);
         Journal journal = open(disk).resume();
-        long first = JournalPictures.append(journal, JournalPictures.records(1, random));
+        long first = JournalCrashImages.append(journal, JournalCrashImages.records(1, random));
         journal.useFormat(JournalFormat.V4);
-        long second = JournalPictures.append(journal, JournalPictures.records(1, random));
+        long second = JournalCrashImages.append(journal, JournalCrashImages.records(1, random));
 
         assertEquals(List.of(first, second), frames(open(disk.afterKill())));
     }
@@ -166,8 +171,8 @@ class JournalRecoveryTest {
     void newerFormatIsNotReportedAsCorruption() throws IOException {
         CrashFs disk = disk(1);
         open(disk).resume().close();
-        try (FileHandle file = disk.open(JournalPictures.DIRECTORY.resolve(
-                disk.list(JournalPictures.DIRECTORY).getFirst()))) {
+        try (FileHandle file = disk.open(JournalCrashImages.DIRECTORY.resolve(
+                disk.list(JournalCrashImages.DIRECTORY).getFirst()))) {
             ByteBuffer block = ByteBuffer.allocate(JournalBlock.BYTES);
             file.read(block, 0);
             block.putShort(62, (short) 99);

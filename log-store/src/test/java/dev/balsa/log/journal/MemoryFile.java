@@ -3,7 +3,7 @@ package dev.balsa.log.journal;
 import dev.balsa.log.file.FileHandle;
 import java.nio.ByteBuffer;
 
-/** A file that cannot be written, over an array. */
+/** A read-only file backed by an array. */
 final class MemoryFile implements FileHandle {
     private final byte[] content;
 

@@ -9,11 +9,11 @@ import java.util.Map;
 import java.util.function.LongFunction;
 
 /**
- * A bug.
+ * A deliberately injected bug.
  *
- * @param name for people and reports
- * @param sourceFile under the module's source root
- * @param probe finds it within some seeds: says what is wrong, or nothing
+ * @param name used in reports
+ * @param sourceFile relative to the module's source root
+ * @param probe detects the bug for some seed; returns the failure, or an empty string
  */
 record Mutant(String name, String sourceFile, Class<? extends LongFunction<String>> probe, List<Edit> edits) {
     Map<String, byte[]> compile() throws IOException {

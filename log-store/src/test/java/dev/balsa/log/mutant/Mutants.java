@@ -1,12 +1,12 @@
 package dev.balsa.log.mutant;
 
 import dev.balsa.log.HistoryProbe;
-import dev.balsa.log.LogRestartCut;
+import dev.balsa.log.LogResetProbe;
 import dev.balsa.log.journal.ClassifierProbe;
 import dev.balsa.mutation.MutantCompiler.Edit;
 import java.util.List;
 
-/** The catalogue: what a log store gets wrong most easily, and worst. */
+/** The catalogue of mutants: the most likely and most harmful log store bugs. */
 final class Mutants {
     private static final String LOG = "dev/balsa/log/";
     private static final String JOURNAL = "dev/balsa/log/journal/";
@@ -30,36 +30,36 @@ final class Mutants {
                                     "        journal.append(plan.groups(), plan.records(), plan.bytes());\n"
                                             + "        if (!controlInPlan.isEmpty()"))),
             new Mutant(
-                    "entries-placed-without-a-sync",
-                    LOG + "PlacedSyncs.java",
+                    "direct-write-without-fsync",
+                    LOG + "DirectWriteSyncer.java",
                     HistoryProbe.class,
                     List.of(new Edit("writer.force();", ""))),
             new Mutant(
-                    "entries-placed-where-no-start-looks",
-                    LOG + "InPlaceWrites.java",
+                    "direct-write-to-uncheckpointed-segment",
+                    LOG + "DirectSegmentWrites.java",
                     HistoryProbe.class,
-                    List.of(new Edit("places.baseOffset() == checkpointedSegment", "places.baseOffset() >= 0"))),
+                    List.of(new Edit("direct.baseOffset() == checkpointedSegment", "direct.baseOffset() >= 0"))),
             new Mutant(
-                    "placed-entries-written-over-before-they-are-read",
+                    "direct-entries-overwritten-before-replay",
                     LOG + "segment/ActiveSegment.java",
                     HistoryProbe.class,
-                    List.of(new Edit("directory.keepsPlaced || ", ""))),
+                    List.of(new Edit("directory.keepsDirectEntries || ", ""))),
             new Mutant(
-                    "placed-entries-cut-on-the-word-of-an-unsynced-frame",
+                    "direct-entries-truncated-by-unsynced-frame",
                     LOG + "segment/ActiveSegment.java",
                     HistoryProbe.class,
-                    List.of(new Edit(" && !directory.keepsPlaced", ""))),
+                    List.of(new Edit(" && !directory.keepsDirectEntries", ""))),
             new Mutant(
                     "file-reused-before-the-segment-sync",
                     LOG + "Checkpointer.java",
                     HistoryProbe.class,
                     List.of(new Edit("segmentWriter.force(group);", ""))),
             new Mutant(
-                    "hurried-checkpoint-without-sync",
+                    "late-checkpoint-without-sync",
                     LOG + "Checkpointer.java",
                     HistoryProbe.class,
                     List.of(
-                            new Edit("store.forceTogether(some);", ""),
+                            new Edit("store.forceInParallel(groups);", ""),
                             new Edit(
                                     "segmentWriter.force(group);",
                                     "if (!isForced) {\n            segmentWriter.force(group);\n        }"))),
@@ -87,31 +87,32 @@ final class Mutants {
                     List.of(
                             new Edit(
                                     "            } else if (lsn <= provenLsn) {\n"
-                                            + "                lsn = lost(lsn, provenLsn, \"a later frame proves that this was synced\");\n",
+                                            + "                lsn = recordLoss(lsn, provenLsn, \"a later frame proves that this was synced\");\n",
                                     ""),
-                            new Edit("if (!damage.isEmpty()) {", "if (lsn < 0) {"))),
+                            new Edit("if (!corruption.isEmpty()) {", "if (lsn < 0) {"))),
             new Mutant(
-                    "log-begins-anew-before-the-journal-says-so",
+                    "log-reset-before-its-record-is-durable",
                     LOG + "StoreRecovery.java",
-                    LogRestartCut.class,
+                    LogResetProbe.class,
                     List.of(new Edit(
                             "SegmentedLog segments = null;",
-                            "SegmentedLog segments = restart == null ? null"
-                                    + " : SegmentedLog.beginAt(pool, descriptor.group(), directory, restart);"))),
+                            "SegmentedLog segments = reset == null ? null : SegmentedLog.resetTo(pool, "
+                                    + "descriptor.group(), directory, reset);"))),
             new Mutant(
                     "segments-deleted-before-a-newer-checkpoint",
-                    LOG + "GroupStorage.java",
+                    LOG + "ReplicaLog.java",
                     HistoryProbe.class,
-                    List.of(new Edit(
-                            "segments.retire(known.logStartOffset(), heldFromIndex, known.baseOffset());",
-                            "segments.retire(segments.control().logStartOffset(), heldFromIndex, Long.MAX_VALUE);"))),
+                    List.of(
+                            new Edit(
+                                    "segments.retire(bounds.logStartOffset(), retainedFromIndex, bounds.baseOffset());",
+                                    "segments.retire(segments.control().logStartOffset(), retainedFromIndex, Long.MAX_VALUE);"))),
             new Mutant(
-                    "term-forgotten-when-a-log-begins-anew",
+                    "term-lost-on-log-reset",
                     LOG + "PendingWrite.java",
                     HistoryProbe.class,
                     List.of(new Edit(
-                            "state == null ? of.hardState() : state, restart",
-                            "state == null ? HardState.INITIAL : state, restart"))));
+                            "state == null ? log.hardState() : state, reset",
+                            "state == null ? HardState.INITIAL : state, reset"))));
 
     private Mutants() {}
 }

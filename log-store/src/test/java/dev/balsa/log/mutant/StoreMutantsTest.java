@@ -16,22 +16,22 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * The tests of the store find every bug of the catalogue within some seeds. {@code -Dbalsa.mutants=<regular expression>} names
- * some of them.
+ * Checks that the store's tests detect every mutant within a seed budget. {@code -Dbalsa.mutants=<regular expression>}
+ * selects mutants.
  */
 class StoreMutantsTest {
     private static final int SEED_BUDGET = 150;
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("mutants")
-    void isFound(Mutant mutant) throws Exception {
+    void mutantIsDetected(Mutant mutant) throws Exception {
         long startedNs = System.nanoTime();
         try (MutantLoader loader = new MutantLoader(mutant.compile())) {
             LongFunction<?> probe = (LongFunction<?>) loader.newInstance(mutant.probe());
             for (long seed = 1; seed <= SEED_BUDGET; seed++) {
-                String wrong = String.valueOf(probe.apply(seed));
-                if (!wrong.isEmpty()) {
-                    report(mutant, seed, startedNs, wrong);
+                String failure = String.valueOf(probe.apply(seed));
+                if (!failure.isEmpty()) {
+                    report(mutant, seed, startedNs, failure);
                     return;
                 }
             }
@@ -39,9 +39,9 @@ class StoreMutantsTest {
         fail("no seed of " + SEED_BUDGET + " finds the mutant " + mutant);
     }
 
-    /** Otherwise a mutant could be found by what the loading itself breaks. */
+    /** Guards against failures caused by the class loading rather than the mutant. */
     @Test
-    void unchangedStoreIsNotFound() throws Exception {
+    void unmutatedStorePasses() throws Exception {
         try (MutantLoader loader = new MutantLoader(Map.of())) {
             for (var type : List.of(HistoryProbe.class, ClassifierProbe.class)) {
                 LongFunction<?> probe = (LongFunction<?>) loader.newInstance(type);
@@ -59,7 +59,7 @@ class StoreMutantsTest {
                 .toList();
     }
 
-    private static void report(Mutant mutant, long seed, long startedNs, String wrong) {
+    private static void report(Mutant mutant, long seed, long startedNs, String failure) {
         double seconds = (System.nanoTime() - startedNs) / 1e9;
         System.out.printf(
                 Locale.ROOT,
@@ -67,7 +67,7 @@ class StoreMutantsTest {
                 mutant,
                 seed,
                 seconds,
-                wrong.substring(0, Math.min(wrong.length(), 160))
+                failure.substring(0, Math.min(failure.length(), 160))
                         .lines()
                         .findFirst()
                         .orElse(""));

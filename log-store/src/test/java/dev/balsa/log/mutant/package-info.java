@@ -1,7 +1,4 @@
-/**
- * Stores with a bug put into them on purpose, and the tests that find it. The bugs are made here, from the text of the
- * sources, and exist nowhere else.
- */
+/** Mutation tests for the log store. Mutants are compiled from edited source text and exist only in these tests. */
 @NullMarked
 package dev.balsa.log.mutant;
 

@@ -73,9 +73,9 @@ class OpenFilesTest {
     }
 
     @Test
-    void a_forgotten_file_lives_until_its_last_lease_ends() throws IOException {
+    void invalidated_file_stays_open_until_last_lease_ends() throws IOException {
         OpenFiles.Lease old = lease("a");
-        files.forget(owner, DIRECTORY.resolve("a"));
+        files.invalidate(owner, DIRECTORY.resolve("a"));
         disk.delete(DIRECTORY.resolve("a"));
         OpenFiles.Lease fresh = files.create(owner, DIRECTORY.resolve("a"));
         fresh.handle().write(ByteBuffer.wrap(new byte[] {1}), 0);
@@ -86,13 +86,13 @@ class OpenFilesTest {
         assertEquals(1, disk.openHandles());
     }
 
-    /** One opened for blocks is another file to the system, and would go on writing into what was deleted. */
+    /** A direct I/O handle is a separate descriptor and would keep writing to the deleted file. */
     @Test
-    void a_name_is_forgotten_however_it_was_opened() throws IOException {
+    void invalidation_covers_direct_io_handles() throws IOException {
         lease("a").close();
-        files.leaseForBlocks(owner, DIRECTORY.resolve("a")).close();
+        files.leaseDirect(owner, DIRECTORY.resolve("a")).close();
         assertEquals(2, disk.openHandles());
-        files.forget(owner, DIRECTORY.resolve("a"));
+        files.invalidate(owner, DIRECTORY.resolve("a"));
         assertEquals(0, disk.openHandles());
     }
 
@@ -107,7 +107,7 @@ class OpenFilesTest {
     }
 
     @Test
-    void a_reader_that_is_overtaken_by_the_close_leaves_nothing_behind() throws IOException {
+    void lease_after_close_leaks_no_handle() throws IOException {
         owner.close();
         OpenFiles.Lease late = owner.lease(DIRECTORY.resolve("a"));
         late.handle().read(ByteBuffer.allocate(1), 0);
@@ -116,7 +116,7 @@ class OpenFilesTest {
     }
 
     @Test
-    void a_file_that_cannot_be_opened_leaves_nothing_behind() throws IOException {
+    void failed_open_leaks_no_handle() throws IOException {
         assertThrows(NoSuchFileException.class, () -> lease("none"));
         files.close();
         assertEquals(0, disk.openHandles());

@@ -23,7 +23,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Readers at work while the writer appends, rolls and forces, on a real disk, with fewer open files than segments. */
+/**
+ * Reads concurrently while the writer appends, rolls and fsyncs, on a real disk with fewer open files than segments.
+ */
 class SegmentConcurrencyTest {
     private static final GroupId GROUP = new GroupId(9);
     private static final int COUNT = 4_000;
@@ -35,14 +37,14 @@ class SegmentConcurrencyTest {
     private final AtomicBoolean done = new AtomicBoolean();
 
     @Test
-    void readers_see_only_whole_and_right_entries() throws Exception {
+    void readers_see_only_complete_and_correct_entries() throws Exception {
         makeEntries();
         SegmentSettings settings = new SegmentSettings(20_000, 1_000, 2, 2_000, 5_000);
         try (SegmentPool pool = new SegmentPool(new NioFileIo(), settings);
                 ExecutorService readers = Executors.newFixedThreadPool(2)) {
             SegmentedLog log = SegmentedLog.open(pool, GROUP, directory, SegmentPosition.EMPTY);
             List<Future<Integer>> reads =
-                    List.of(readers.submit(() -> readAround(log, 1)), readers.submit(() -> readAround(log, 2)));
+                    List.of(readers.submit(() -> readRandomly(log, 1)), readers.submit(() -> readRandomly(log, 2)));
             SplittableRandom random = new SplittableRandom(3);
             try {
                 for (int from = 0; from < COUNT; ) {
@@ -73,7 +75,7 @@ class SegmentConcurrencyTest {
         log.force();
         try (ExecutorService readers = Executors.newFixedThreadPool(2)) {
             List<Future<Integer>> reads =
-                    List.of(readers.submit(() -> readAround(log, 1)), readers.submit(() -> readAround(log, 2)));
+                    List.of(readers.submit(() -> readRandomly(log, 1)), readers.submit(() -> readRandomly(log, 2)));
             log.close();
             for (Future<Integer> read : reads) {
                 ExecutionException ended = assertThrows(ExecutionException.class, read::get);
@@ -84,7 +86,7 @@ class SegmentConcurrencyTest {
         pool.close();
     }
 
-    private int readAround(SegmentedLog log, long seed) throws IOException {
+    private int readRandomly(SegmentedLog log, long seed) throws IOException {
         SplittableRandom random = new SplittableRandom(seed);
         int reads = 0;
         while (!done.get()) {

@@ -22,54 +22,55 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** With the entries of a peer, a damaged log becomes what it was, byte for byte. */
-class SegmentRepairTest extends DamagedLog {
+/** Tests that a peer's entries restore a corrupt log byte for byte. */
+class SegmentRepairTest extends CorruptibleLogFixture {
     private static final int MAX_PASSES = 20;
 
     @Test
-    void a_log_with_many_damages_becomes_what_it_was() throws IOException {
-        var sound = disk.afterKill();
-        Map<Path, byte[]> before = sound.contents();
+    void repair_restores_multiple_corruptions() throws IOException {
+        var intact = disk.afterKill();
+        Map<Path, byte[]> before = intact.contents();
         List<EntryId> terms = log.terms();
-        int refused = 0;
-        int joined = 0;
+        int rejected = 0;
+        int merged = 0;
         for (int seed = 0; seed < 1_000; seed++) {
             SplittableRandom chaos = new SplittableRandom(seed);
-            disk = sound.afterKill();
-            String done = "seed " + seed + damageSome(chaos, 5);
+            disk = intact.afterKill();
+            String context = "seed " + seed + corruptFiles(chaos, 5);
             try {
                 reopen();
-            } catch (CorruptEntryException nothingTellsTheHeader) {
-                refused++;
+            } catch (CorruptEntryException headerLost) {
+                rejected++;
                 continue;
             }
             int segments = log.extents().size();
-            repairAll(chaos, done);
+            repairAll(chaos, context);
             assertReadsAll();
-            assertEquals(terms, log.terms(), done);
+            assertEquals(terms, log.terms(), context);
             if (segments
                     < before.keySet().stream().filter(SegmentRepairTest::isLog).count()) {
-                // Nothing told any more what a header had said, and the segment's entries joined those before.
-                joined++;
+                // A header could not be reconstructed, so its entries were merged into the previous segment.
+                merged++;
                 continue;
             }
             for (Map.Entry<Path, byte[]> file : before.entrySet()) {
                 if (isLog(file.getKey())) {
-                    assertArrayEquals(file.getValue(), disk.content(file.getKey()), () -> done + ": " + file.getKey());
+                    assertArrayEquals(
+                            file.getValue(), disk.content(file.getKey()), () -> context + ": " + file.getKey());
                 }
             }
         }
-        assertTrue(refused < 50, refused + " logs could not be opened");
-        assertTrue(joined < 50, joined + " logs lost a header");
+        assertTrue(rejected < 50, rejected + " logs could not be opened");
+        assertTrue(merged < 50, merged + " logs lost a header");
     }
 
     @ParameterizedTest
     @EnumSource(
             value = EntryKind.class,
             names = {"LOG_START", "ROLL"})
-    void what_is_written_behind_damage_is_what_other_replicas_write(EntryKind last) throws IOException {
+    void appends_after_corruption_match_other_replicas(EntryKind last) throws IOException {
         appendControl(last, last == EntryKind.ROLL ? ControlPayload.roll(2_000) : ControlPayload.logStart(2));
-        var sound = disk.afterKill();
+        var intact = disk.afterKill();
         SegmentPosition end = checkpoint;
         append(60);
         List<Entry> more = entries.subList((int) end.lastIndex(), entries.size());
@@ -77,7 +78,7 @@ class SegmentRepairTest extends DamagedLog {
         checkpoint = end;
         int compared = 0;
         for (int seed = 0; seed < 1_000; seed++) {
-            disk = sound.afterKill();
+            disk = intact.afterKill();
             Path file = activeFile();
             disk.delete(indexOf(file));
             SplittableRandom chaos = new SplittableRandom(seed);
@@ -85,15 +86,15 @@ class SegmentRepairTest extends DamagedLog {
             try (FileHandle cut = disk.open(file)) {
                 cut.truncate(position);
             }
-            String done = "seed " + seed + ", cut at " + position;
+            String context = "seed " + seed + ", cut at " + position;
             reopen();
             log.append(more);
             log.force();
-            repairAll(chaos, done);
+            repairAll(chaos, context);
             for (Map.Entry<Path, byte[]> one : expected.entrySet()) {
                 if (isLog(one.getKey())) {
                     compared++;
-                    assertArrayEquals(one.getValue(), disk.content(one.getKey()), () -> done + ": " + one.getKey());
+                    assertArrayEquals(one.getValue(), disk.content(one.getKey()), () -> context + ": " + one.getKey());
                 }
             }
         }
@@ -101,7 +102,7 @@ class SegmentRepairTest extends DamagedLog {
     }
 
     @Test
-    void a_segment_that_lost_its_end_and_all_that_told_of_it_is_whole_again() throws IOException {
+    void repairs_truncated_segment_without_index_or_manifest() throws IOException {
         Path file = closedFile(2);
         byte[] before = disk.content(file);
         disk.delete(indexOf(file));
@@ -113,15 +114,15 @@ class SegmentRepairTest extends DamagedLog {
         repairAll(random, "cut");
         assertArrayEquals(before, disk.content(file));
         reopen();
-        assertEquals(List.of(), log.damage());
+        assertEquals(List.of(), log.corruption());
         assertReadsAll();
     }
 
     @Test
-    void a_header_that_only_the_manifest_tells_is_believed() throws IOException {
-        // Damage that is known makes the next start look at every file instead of relying on the manifest.
-        Place known = places.values().stream()
-                .filter(place -> place.file().equals(closedFile(1)))
+    void header_is_restored_from_manifest() throws IOException {
+        // Known corruption makes recovery check every file instead of trusting the manifest.
+        Location known = locations.values().stream()
+                .filter(location -> location.file().equals(closedFile(1)))
                 .skip(1)
                 .findFirst()
                 .orElseThrow();
@@ -142,17 +143,17 @@ class SegmentRepairTest extends DamagedLog {
     }
 
     @Test
-    void damage_goes_with_its_segment() throws IOException {
+    void retiring_a_segment_clears_its_corruption() throws IOException {
         disk.delete(closedFile(0));
         reopen();
-        assertFalse(log.damage().isEmpty());
+        assertFalse(log.corruption().isEmpty());
         SegmentExtent second = log.extents().get(1);
         assertTrue(log.retire(second.baseOffset(), Long.MAX_VALUE, checkpoint.segmentBaseOffset()));
-        assertEquals(List.of(), log.damage());
+        assertEquals(List.of(), log.corruption());
     }
 
     @Test
-    void an_index_whose_deletion_was_interrupted_goes_at_the_next_start() throws IOException {
+    void recovery_deletes_orphaned_index() throws IOException {
         Path index = indexOf(closedFile(0));
         byte[] left = disk.content(index);
         log.retire(log.extents().get(1).baseOffset(), Long.MAX_VALUE, checkpoint.segmentBaseOffset());
@@ -174,28 +175,28 @@ class SegmentRepairTest extends DamagedLog {
                 DIRECTORY, SegmentNames.baseOffset(log.getFileName().toString(), SegmentNames.LOG_SUFFIX));
     }
 
-    /** As peers do: a few entries at a time, until a whole pass over the log finds nothing more. */
-    private void repairAll(SplittableRandom chaos, String what) throws IOException {
+    /** Repairs a few entries at a time, as a peer would, until a full scrub finds nothing. */
+    private void repairAll(SplittableRandom chaos, String context) throws IOException {
         int passes = 0;
         do {
-            assertTrue(passes++ < MAX_PASSES, () -> what + " is never repaired: " + log.damage());
+            assertTrue(passes++ < MAX_PASSES, () -> context + " is never repaired: " + log.corruption());
             repairKnown(chaos);
-            log.beginScrub();
+            log.restartScrub();
             while (log.scrub(1 << 20) > 0) {
                 repairKnown(chaos);
             }
-        } while (!log.damage().isEmpty());
+        } while (!log.corruption().isEmpty());
     }
 
     private void repairKnown(SplittableRandom chaos) throws IOException {
-        for (DamagedRange range = withEntries(); range != null; range = withEntries()) {
+        for (CorruptRange range = withEntries(); range != null; range = withEntries()) {
             long count = 1 + chaos.nextLong(range.lastIndex() - range.firstIndex() + 1);
             log.repair(entries.subList((int) range.firstIndex() - 1, (int) (range.firstIndex() - 1 + count)));
         }
     }
 
-    private @Nullable DamagedRange withEntries() {
-        return log.damage().stream()
+    private @Nullable CorruptRange withEntries() {
+        return log.corruption().stream()
                 .filter(range -> range.lastIndex() >= range.firstIndex())
                 .findFirst()
                 .orElse(null);

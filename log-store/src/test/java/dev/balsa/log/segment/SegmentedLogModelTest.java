@@ -27,9 +27,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * A segmented log against a list, while the machine loses its power, processes are killed and derived files vanish. Whatever
- * happens, a log opened at the last checkpoint holds exactly the entries up to it, and its files are byte for byte those of
- * a log that was written in one go.
+ * Checks a segmented log against a list under power cuts, kills and loss of derived files. A log opened at the last
+ * checkpoint must hold exactly the entries up to it, in files byte-identical to those of a fault-free run.
  */
 class SegmentedLogModelTest {
     private static final GroupId GROUP = new GroupId(3);
@@ -42,7 +41,7 @@ class SegmentedLogModelTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
-    void survives_whatever_happens(long seed) throws IOException {
+    void survives_random_faults(long seed) throws IOException {
         SplittableRandom random = new SplittableRandom(seed);
         SegmentSettings settings = new SegmentSettings(
                 400 + random.nextInt(4_000),
@@ -50,18 +49,19 @@ class SegmentedLogModelTest {
                 1 + random.nextInt(4),
                 random.nextInt(3) * 1_000,
                 300 + random.nextInt(3_000));
-        new Run(new World(settings, 250, random), random, "seed " + seed).go();
+        new Run(new Scenario(settings, 250, random), random, "seed " + seed).go();
     }
 
-    /** One short history, cut at each of its operations, and looked at in several states the cut may have left. */
+    /** Cuts the power at each operation of a short history and checks several crash images for each. */
     @Test
     void survives_a_cut_at_every_operation() throws IOException {
-        World world = new World(new SegmentSettings(2_500, 400, 2, 1_000, 1_000), 110, new SplittableRandom(77));
+        Scenario scenario =
+                new Scenario(new SegmentSettings(2_500, 400, 2, 1_000, 1_000), 110, new SplittableRandom(77));
         for (long operation = 1; ; operation++) {
             boolean reached = false;
             for (int outcome = 0; outcome < 4; outcome++) {
                 SplittableRandom random = new SplittableRandom(operation * 31 + outcome);
-                Run run = new Run(world, random, "operation " + operation + ", outcome " + outcome);
+                Run run = new Run(scenario, random, "operation " + operation + ", outcome " + outcome);
                 reached |= run.cutAt(operation);
             }
             if (!reached) {
@@ -71,14 +71,14 @@ class SegmentedLogModelTest {
         }
     }
 
-    /** Settings, the log that will be written, and the files it must give. */
-    private static final class World {
+    /** Settings, the entries to write and the expected files. */
+    private static final class Scenario {
         final SegmentSettings settings;
         final List<Entry> entries = new ArrayList<>();
         final Map<Path, byte[]> files;
         final boolean losesDerivedFiles;
 
-        World(SegmentSettings settings, int count, SplittableRandom random) throws IOException {
+        Scenario(SegmentSettings settings, int count, SplittableRandom random) throws IOException {
             this.settings = settings;
             this.losesDerivedFiles = random.nextBoolean();
             for (int i = 0; i < count; i++) {
@@ -94,7 +94,7 @@ class SegmentedLogModelTest {
             files = replica(random);
         }
 
-        /** Another replica gets the same entries in other portions, syncs at other times, and nothing happens to it. */
+        /** Writes the same entries on a fault-free replica, with different batching and fsync timing. */
         private Map<Path, byte[]> replica(SplittableRandom random) throws IOException {
             CrashFs disk = new CrashFs(1);
             disk.createDirectories(DIRECTORY);
@@ -115,7 +115,7 @@ class SegmentedLogModelTest {
     }
 
     private static final class Run {
-        private final World world;
+        private final Scenario scenario;
         private final SplittableRandom random;
         private final String name;
         private final List<Entry> entries;
@@ -124,16 +124,16 @@ class SegmentedLogModelTest {
         private SegmentedLog log;
         private SegmentPosition checkpoint = SegmentPosition.EMPTY;
 
-        Run(World world, SplittableRandom random, String name) throws IOException {
-            this.world = world;
+        Run(Scenario scenario, SplittableRandom random, String name) throws IOException {
+            this.scenario = scenario;
             this.random = random;
             this.name = name;
-            this.entries = world.entries;
+            this.entries = scenario.entries;
             this.disk = new CrashFs(random.nextLong());
             disk.createDirectories(DIRECTORY);
             disk.syncDirectory(Path.of("/data"));
             disk.syncDirectory(Path.of("/"));
-            pool = new SegmentPool(disk, world.settings);
+            pool = new SegmentPool(disk, scenario.settings);
             log = SegmentedLog.open(pool, GROUP, DIRECTORY, checkpoint);
         }
 
@@ -194,7 +194,7 @@ class SegmentedLogModelTest {
                     restart(disk.afterKill());
                 }
                 case 12 -> {
-                    if (world.losesDerivedFiles) {
+                    if (scenario.losesDerivedFiles) {
                         loseDerivedFiles();
                     }
                     restart(disk.afterKill());
@@ -231,14 +231,14 @@ class SegmentedLogModelTest {
 
         private void restart(CrashFs left) throws IOException {
             disk = left;
-            pool = new SegmentPool(disk, world.settings);
+            pool = new SegmentPool(disk, scenario.settings);
             log = SegmentedLog.openToReplay(pool, GROUP, DIRECTORY, checkpoint);
             assertEquals(checkpoint, log.end(), name);
-            assertEquals(List.of(), log.damage(), name);
+            assertEquals(List.of(), log.corruption(), name);
             // Manifest, header and index of the active segment, and the segment itself.
             long opened = disk.count(DiskOperation.OPEN);
-            assertTrue(world.losesDerivedFiles || opened <= 4, name + ": opened " + opened + " files");
-            // The journal has what came after, as a rule: none of it, some, or more than the files did.
+            assertTrue(scenario.losesDerivedFiles || opened <= 4, name + ": opened " + opened + " files");
+            // Simulate journal replay, which may supply none, some or more of the entries beyond the checkpoint.
             for (int portions = random.nextInt(4); portions > 0; portions--) {
                 appendSome();
             }
@@ -323,20 +323,22 @@ class SegmentedLogModelTest {
         }
 
         private void checkFiles() {
-            Map<Path, byte[]> here = disk.contents();
-            Map<Path, byte[]> there = world.files;
-            assertEquals(logs(there), logs(here), name);
-            List<Path> closed = logs(here).subList(0, logs(here).size() - 1);
-            for (Path path : logs(here)) {
-                assertArrayEquals(there.get(path), here.get(path), () -> name + ": " + path);
+            Map<Path, byte[]> actual = disk.contents();
+            Map<Path, byte[]> expected = scenario.files;
+            assertEquals(logs(expected), logs(actual), name);
+            List<Path> closed = logs(actual).subList(0, logs(actual).size() - 1);
+            for (Path path : logs(actual)) {
+                assertArrayEquals(expected.get(path), actual.get(path), () -> name + ": " + path);
             }
             for (Path path : closed) {
                 Path index = SegmentNames.index(
                         DIRECTORY, SegmentNames.baseOffset(path.getFileName().toString(), ".log"));
-                assertArrayEquals(there.get(index), here.get(index), () -> name + ": " + index);
+                assertArrayEquals(expected.get(index), actual.get(index), () -> name + ": " + index);
             }
             Path manifest = SegmentNames.manifest(DIRECTORY);
-            assertTrue(closed.isEmpty() || Arrays.equals(there.get(manifest), here.get(manifest)), name + ": manifest");
+            assertTrue(
+                    closed.isEmpty() || Arrays.equals(expected.get(manifest), actual.get(manifest)),
+                    name + ": manifest");
         }
 
         private static List<Path> logs(Map<Path, byte[]> contents) {

@@ -49,7 +49,7 @@ class SegmentedLogTest {
         assertEquals(SegmentPosition.EMPTY, log.end());
         assertEquals(1, log.firstIndex());
         assertEquals(0, log.startOffset());
-        assertEquals(SegmentAnchor.BEGINNING, log.anchor());
+        assertEquals(LogPrefix.EMPTY, log.prefix());
         assertEquals(List.of(), log.terms());
         assertEquals(List.of(), TestEntries.copies(log.readFromOffset(0, 1000)));
         assertEquals(-1, log.offsetForTimestamp(0, 0));
@@ -93,7 +93,7 @@ class SegmentedLogTest {
     }
 
     @Test
-    void what_was_read_stays_until_it_is_closed() throws IOException {
+    void read_buffers_stay_valid_until_closed() throws IOException {
         List<Entry> large = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
             large.add(TestEntries.data(i + 1, 1, i, 1, 5, 300_000, random));
@@ -111,7 +111,7 @@ class SegmentedLogTest {
         assertEquals(EntryFrame.payload(large.get(0)), payload(kept));
         assertEquals(EntryFrame.payload(large.get(2)), payload(next));
         assertEquals(EntryFrame.payload(large.get(3)), payload(another));
-        assertEquals(payload(next), before, "its memory was to be used again");
+        assertEquals(payload(next), before, "the released buffer should have been reused");
     }
 
     private static ByteBuffer payload(StoredEntries read) {
@@ -132,7 +132,7 @@ class SegmentedLogTest {
     }
 
     @Test
-    void files_are_named_by_base_offset_and_begin_with_their_anchor() throws IOException {
+    void files_are_named_by_base_offset_and_start_with_the_log_prefix() throws IOException {
         appendRandom(300);
         log.force();
         List<String> logs = names(".log");
@@ -150,9 +150,9 @@ class SegmentedLogTest {
                     ? 0
                     : entries.get((int) header.baseIndex() - 2).term();
             assertEquals(previousTerm, header.previousTerm());
-            ConfigurationAt inForce = configurationBefore(header.baseIndex());
-            assertEquals(inForce.index(), header.anchor().configurationIndex());
-            assertEquals(inForce.configuration(), header.anchor().configuration());
+            ConfigurationAt effective = configurationBefore(header.baseIndex());
+            assertEquals(effective.index(), header.prefix().configurationIndex());
+            assertEquals(effective.configuration(), header.prefix().configuration());
         }
         // Every closed segment has an index, the active one none yet.
         assertEquals(logs.size() - 1, names(".idx").size());
@@ -174,7 +174,7 @@ class SegmentedLogTest {
     }
 
     @Test
-    void a_roll_entry_ends_its_segment_whatever_happens_in_between() throws IOException {
+    void roll_entry_takes_effect_across_a_restart() throws IOException {
         log.append(List.of(TestEntries.data(1, 1, 0, 4, 5, 10, random), TestEntries.roll(2, 1, 4)));
         log.force();
         reopen(log.end());
@@ -202,7 +202,7 @@ class SegmentedLogTest {
         reopen(log.end());
         assertEquals(terms, log.terms());
         assertEquals(configurations, log.configurations());
-        assertEquals(List.of(), log.damage());
+        assertEquals(List.of(), log.corruption());
     }
 
     @Test
@@ -225,9 +225,9 @@ class SegmentedLogTest {
         assertEquals(List.of(), disk.list(DIRECTORY));
     }
 
-    /** What a file system frees, many tell the disk, and wait for it: a thousand files of a crashed broker took a quarter of a second. */
+    /** Many file systems discard freed blocks synchronously: a thousand files of a crashed broker took 250 ms. */
     @Test
-    void a_replay_frees_nothing_that_it_needs_again() throws IOException {
+    void replay_overwrites_leftovers_in_place() throws IOException {
         appendRandom(50);
         log.force();
         SegmentPosition checkpoint = log.end();
@@ -247,7 +247,7 @@ class SegmentedLogTest {
     }
 
     @Test
-    void what_does_not_continue_the_log_is_refused_and_changes_nothing() throws IOException {
+    void non_contiguous_append_is_rejected_without_changes() throws IOException {
         appendRandom(5);
         SegmentPosition end = log.end();
         int term = end.lastTerm();
@@ -265,7 +265,7 @@ class SegmentedLogTest {
     }
 
     @Test
-    void a_full_disk_stops_the_append_and_no_more() throws IOException {
+    void append_can_be_retried_after_a_full_disk() throws IOException {
         appendRandom(20);
         SegmentPosition before = log.end();
         List<Entry> more = randomEntries(60);
@@ -315,7 +315,7 @@ class SegmentedLogTest {
     }
 
     @Test
-    void files_stay_closed_beyond_the_bound_and_none_is_left_open() throws IOException {
+    void open_files_are_bounded_and_released() throws IOException {
         appendRandom(400);
         log.force();
         for (long index = 1; index <= 400; index += 7) {
@@ -340,9 +340,12 @@ class SegmentedLogTest {
         assertReadsAll();
     }
 
-    /** After a crash between a sync and its checkpoint the manifest lists more than there is; its older rows still count. */
+    /**
+     * After a crash between an fsync and its checkpoint, the manifest lists extra segments; its older rows remain
+     * valid.
+     */
     @Test
-    void a_manifest_beyond_the_checkpoint_is_good_for_what_lies_before() throws IOException {
+    void manifest_ahead_of_checkpoint_is_usable() throws IOException {
         appendRandom(200);
         log.force();
         SegmentPosition checkpoint = log.end();
@@ -357,13 +360,13 @@ class SegmentedLogTest {
     }
 
     @Test
-    void a_directory_of_another_group_is_refused() throws IOException {
+    void directory_of_another_group_is_rejected() throws IOException {
         appendRandom(60);
         log.force();
         SegmentPosition end = log.end();
-        IOException refused =
+        IOException rejected =
                 assertThrows(IOException.class, () -> SegmentedLog.open(pool, new GroupId(8), DIRECTORY, end));
-        assertTrue(refused.getMessage().contains("belongs to group g7, not g8"), refused.getMessage());
+        assertTrue(rejected.getMessage().contains("belongs to group g7, not g8"), rejected.getMessage());
     }
 
     private void appendRandom(int count) throws IOException {
@@ -446,7 +449,7 @@ class SegmentedLogTest {
 
     private static SegmentHeader headerOf(byte[] content) throws IOException {
         ByteBuffer bytes = ByteBuffer.wrap(content);
-        return SegmentHeader.decode(bytes.limit(SealedBytes.claimedLength(bytes)));
+        return SegmentHeader.decode(bytes.limit(ChecksumEnvelope.claimedLength(bytes)));
     }
 
     private static long baseOffset(Entry entry) {

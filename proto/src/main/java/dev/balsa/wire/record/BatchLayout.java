@@ -1,6 +1,6 @@
 package dev.balsa.wire.record;
 
-/** Where the fields of a batch stand. All numbers are big-endian. */
+/** Byte positions of the fields of a batch. All numbers are big-endian. */
 final class BatchLayout {
     static final int BASE_OFFSET = 0;
     static final int BATCH_LENGTH = 8;
@@ -17,7 +17,7 @@ final class BatchLayout {
     static final int RECORD_COUNT = 57;
     static final int RECORDS = 61;
 
-    /** The length field does not count itself and what stands before it. */
+    /** The length field excludes itself and the base offset. */
     static final int LENGTH_OVERHEAD = BATCH_LENGTH + Integer.BYTES;
 
     static final byte MAGIC_V2 = 2;

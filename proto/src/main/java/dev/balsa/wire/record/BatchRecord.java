@@ -5,12 +5,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One record of a batch. The buffers are read-only views into the batch: they keep it in memory and must not be used after
- * its bytes are reused.
+ * One record of a batch. The buffers are read-only views that keep the batch in memory and must not be used after its
+ * bytes are reused.
  *
- * @param offset the record's place in its partition
- * @param timestampMs the producer's time, milliseconds since 1970
- * @param key null if the record has none; an empty key is a key
+ * @param offset the record's offset in its partition
+ * @param timestampMs the producer's timestamp, in epoch milliseconds
+ * @param key null if absent, which differs from empty
  * @param value null for a tombstone
  */
 public record BatchRecord(
@@ -20,6 +20,6 @@ public record BatchRecord(
         @Nullable ByteBuffer value,
         List<Header> headers) {
 
-    /** A named value that travels with a record; names may repeat. */
+    /** A record header; keys may repeat. */
     public record Header(String key, @Nullable ByteBuffer value) {}
 }

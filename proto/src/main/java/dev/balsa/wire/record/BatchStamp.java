@@ -2,14 +2,14 @@ package dev.balsa.wire.record;
 
 import java.nio.ByteBuffer;
 
-/** Writes into finished batches the fields that are known only later. */
+/** Sets the header fields of an encoded batch that are assigned after it is built. */
 public final class BatchStamp {
     private BatchStamp() {}
 
     /**
-     * Sets base offset and leader epoch, which stand outside the checksum.
+     * Sets the base offset and leader epoch, which the checksum does not cover.
      *
-     * @param start where the batch begins in {@code bytes}
+     * @param start position of the batch in {@code bytes}
      */
     public static void leader(byte[] bytes, int start, long baseOffset, int leaderEpoch) {
         leader(ByteBuffer.wrap(bytes), start, baseOffset, leaderEpoch);
@@ -22,7 +22,7 @@ public final class BatchStamp {
     }
 
     /**
-     * Sets the producer's fields and makes the checksum anew.
+     * Sets the producer fields and recomputes the checksum.
      *
      * @param batch exactly one batch from position to limit, writable
      */

@@ -3,7 +3,7 @@ package dev.balsa.wire.record;
 import java.util.Locale;
 import java.util.Optional;
 
-/** How the records of a batch are compressed: all of them together, never one by one. */
+/** The compression codec of a batch, applied to all its records together. */
 public enum CompressionType {
     NONE(0),
     GZIP(1),

@@ -1,32 +1,32 @@
 package dev.balsa.wire.record;
 
-/** Bytes that are not a batch, or a batch that contradicts itself. Says which rule it broke. */
+/** Signals a malformed or inconsistent record batch. */
 public final class InvalidBatchException extends Exception {
     private static final long serialVersionUID = 1L;
 
-    /** The broken rule. */
+    /** The check that failed. */
     public enum Problem {
         /** Fewer bytes than the batch claims or needs. */
         TRUNCATED,
-        /** The length field is impossible, or bytes are left over behind the batch. */
+        /** The length field is invalid, or trailing bytes follow the batch. */
         LENGTH,
-        /** Not layout version 2. */
+        /** The magic byte is not 2. */
         VERSION,
-        /** CRC32C and bytes do not match: the bytes changed on their way. */
+        /** CRC32C mismatch. */
         CHECKSUM,
         /** Unknown codec or attribute bits. */
         ATTRIBUTES,
-        /** Record count and last offset delta do not fit together or not into the bytes that are there. */
+        /** The record count is inconsistent with the last offset delta or the batch size. */
         COUNT,
-        /** A timestamp is negative, or the maximum is not the maximum. */
+        /** A timestamp is negative, or the maximum timestamp is wrong. */
         TIMESTAMP,
-        /** Producer id, epoch and sequence do not fit together. */
+        /** Producer id, epoch and sequence are inconsistent. */
         PRODUCER,
-        /** A record's own lengths and deltas do not fit its bytes. */
+        /** A record has an invalid length or delta. */
         RECORD,
-        /** The compressed payload cannot be unpacked. */
+        /** The payload cannot be decompressed. */
         COMPRESSION,
-        /** The payload unpacks to more bytes than the reader allows. */
+        /** The decompressed payload exceeds the reader's limit. */
         PAYLOAD_TOO_LARGE
     }
 
@@ -46,11 +46,8 @@ public final class InvalidBatchException extends Exception {
         return problem;
     }
 
-    /**
-     * True if the bytes were damaged, so that sending or reading them again may help; false if they arrived as they were
-     * written and are simply wrong.
-     */
-    public boolean isDamage() {
+    /** True if the bytes were corrupted, so that a retry may help; false if the batch was written invalid. */
+    public boolean isCorruption() {
         return switch (problem) {
             case TRUNCATED, LENGTH, CHECKSUM -> true;
             case VERSION, ATTRIBUTES, COUNT, TIMESTAMP, PRODUCER, RECORD, COMPRESSION, PAYLOAD_TOO_LARGE -> false;

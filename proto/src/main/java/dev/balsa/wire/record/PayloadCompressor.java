@@ -3,11 +3,11 @@ package dev.balsa.wire.record;
 import java.io.IOException;
 import java.io.OutputStream;
 
-/** Packs the records of one batch. Several threads may use one implementation at the same time. */
+/** Compresses the records of one batch. Implementations must be thread-safe. */
 public interface PayloadCompressor {
     /** The codec; never {@link CompressionType#NONE}. */
     CompressionType type();
 
-    /** Writes the packed form of {@code bytes[start, start + lengthBytes)} to {@code out}, complete with any trailer. */
+    /** Compresses {@code bytes[start, start + lengthBytes)} to {@code out}, including any trailer. */
     void compress(byte[] bytes, int start, int lengthBytes, OutputStream out) throws IOException;
 }

@@ -2,16 +2,16 @@ package dev.balsa.wire.record;
 
 import java.nio.ByteBuffer;
 
-/** Unpacks the records of one batch. */
+/** Decompresses the records of one batch. */
 public interface PayloadDecompressor {
     /**
-     * Unpacks {@code payload}, whose position and limit stay as they are.
+     * Decompresses {@code payload} without changing its position or limit.
      *
-     * @param maxPayloadBytes most bytes to produce; an implementation must not hold much more than this, whatever the payload
-     *     claims about itself
-     * @return the unpacked bytes, from position to limit
-     * @throws InvalidBatchException {@code COMPRESSION} if the payload is damaged or the codec is not there, {@code
-     *     PAYLOAD_TOO_LARGE} if there is more
+     * @param maxPayloadBytes output limit; implementations must not allocate much more, whatever size the payload
+     *     declares
+     * @return the decompressed bytes, from position to limit
+     * @throws InvalidBatchException {@code COMPRESSION} if the payload is corrupt or the codec unavailable, {@code
+     *     PAYLOAD_TOO_LARGE} if the limit is exceeded
      */
     ByteBuffer decompress(CompressionType type, ByteBuffer payload, int maxPayloadBytes) throws InvalidBatchException;
 }

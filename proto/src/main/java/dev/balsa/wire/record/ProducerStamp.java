@@ -3,14 +3,14 @@ package dev.balsa.wire.record;
 import java.nio.ByteBuffer;
 
 /**
- * Who wrote a batch, and as which of its batches for that partition.
+ * The idempotent-producer fields of a batch.
  *
  * @param producerId -1 without idempotence
  * @param producerEpoch -1 without idempotence
- * @param baseSequence sequence number of the first record, -1 without idempotence; after 2^31-1 comes 0
+ * @param baseSequence sequence number of the first record, -1 without idempotence; wraps from 2^31-1 to 0
  */
 public record ProducerStamp(long producerId, short producerEpoch, int baseSequence, boolean transactional) {
-    /** A producer that takes no part in deduplication. */
+    /** A non-idempotent producer. */
     public static final ProducerStamp NONE = new ProducerStamp(-1, (short) -1, -1, false);
 
     public ProducerStamp {
@@ -18,7 +18,7 @@ public record ProducerStamp(long producerId, short producerEpoch, int baseSequen
         boolean idempotent = producerId >= 0 && producerEpoch >= 0 && baseSequence >= 0;
         if (!none && !idempotent) {
             throw new IllegalArgumentException("producer id " + producerId + ", epoch " + producerEpoch
-                    + " and sequence " + baseSequence + " do not fit together");
+                    + " and sequence " + baseSequence + " are inconsistent");
         }
     }
 

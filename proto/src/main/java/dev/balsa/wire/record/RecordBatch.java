@@ -5,17 +5,16 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * A batch read in place: no byte is copied and nothing is unpacked until {@link #records} is called.
+ * A zero-copy view of a record batch; nothing is decompressed until {@link #records} is called.
  *
- * <p>Making one checks only that the bytes can be looked at (length and layout version). {@link #verify} checks all that a
- * broker has to know before it appends the batch. A view is immutable as long as nobody writes into the bytes below it, and
- * may then be shared by threads.
+ * <p>Creating a view checks only the length and magic byte. {@link #verify} performs all checks required before an
+ * append. A view is thread-safe as long as the underlying bytes are not modified.
  */
 public final class RecordBatch {
     /** Size of a batch without records. */
     public static final int HEADER_BYTES = BatchLayout.RECORDS;
 
-    /** The unpacked records of one batch take at most this much; a batch that claims more records than fit is refused. */
+    /** Maximum decompressed size of a batch's records; a batch that declares more records than fit is rejected. */
     public static final int MAX_PAYLOAD_BYTES = 64 << 20;
 
     private final ByteBuffer bytes;
@@ -45,7 +44,7 @@ public final class RecordBatch {
     }
 
     /**
-     * Views the batch at the buffer's position and moves the position behind it; on an exception the position stays.
+     * Views the batch at the buffer's position and advances past it; on failure the position is unchanged.
      *
      * @throws InvalidBatchException {@code TRUNCATED}, {@code LENGTH} or {@code VERSION}
      */
@@ -68,7 +67,7 @@ public final class RecordBatch {
         if (claimedBytes > in.remaining() - BatchLayout.LENGTH_OVERHEAD) {
             throw new InvalidBatchException(
                     Problem.TRUNCATED,
-                    "the batch claims " + claimedBytes + " bytes behind its length field where "
+                    "the batch claims " + claimedBytes + " bytes after its length field, but only "
                             + (in.remaining() - BatchLayout.LENGTH_OVERHEAD) + " are left");
         }
         int sizeBytes = claimedBytes + BatchLayout.LENGTH_OVERHEAD;
@@ -109,7 +108,7 @@ public final class RecordBatch {
         return bytes.getInt(BatchLayout.LEADER_EPOCH);
     }
 
-    /** The CRC32C written in the batch; it covers everything behind it. */
+    /** The stored CRC32C, which covers all bytes after it. */
     public int checksum() {
         return bytes.getInt(BatchLayout.CRC);
     }
@@ -118,12 +117,12 @@ public final class RecordBatch {
         return bytes.getInt(BatchLayout.RECORD_COUNT);
     }
 
-    /** Time of the first record, milliseconds since 1970. */
+    /** Timestamp of the first record, in epoch milliseconds. */
     public long baseTimestampMs() {
         return bytes.getLong(BatchLayout.BASE_TIMESTAMP);
     }
 
-    /** Largest record timestamp, milliseconds since 1970. */
+    /** Largest record timestamp, in epoch milliseconds. */
     public long maxTimestampMs() {
         return bytes.getLong(BatchLayout.MAX_TIMESTAMP);
     }
@@ -151,7 +150,7 @@ public final class RecordBatch {
         return baseSequence() < 0 ? -1 : ProducerStamp.sequenceAfter(baseSequence(), lastOffsetDelta());
     }
 
-    /** @throws InvalidBatchException {@code ATTRIBUTES} if the codec number has no meaning */
+    /** @throws InvalidBatchException {@code ATTRIBUTES} if the codec id is unknown */
     public CompressionType compressionType() throws InvalidBatchException {
         int id = attributes() & BatchLayout.COMPRESSION_MASK;
         return CompressionType.ofId(id)
@@ -163,7 +162,7 @@ public final class RecordBatch {
         return (attributes() & BatchLayout.COMPRESSION_MASK) != 0;
     }
 
-    /** True if the records' time is the broker's; Balsa itself writes no such batch. */
+    /** Whether the timestamp type is LogAppendTime, which Balsa never writes. */
     public boolean hasLogAppendTime() {
         return (attributes() & BatchLayout.LOG_APPEND_TIME_BIT) != 0;
     }
@@ -172,7 +171,7 @@ public final class RecordBatch {
         return (attributes() & BatchLayout.TRANSACTIONAL_BIT) != 0;
     }
 
-    /** True for markers, which no application sees. */
+    /** Whether this is a control batch, which applications never see. */
     public boolean isControl() {
         return (attributes() & BatchLayout.CONTROL_BIT) != 0;
     }
@@ -181,7 +180,6 @@ public final class RecordBatch {
         return bytes.getShort(BatchLayout.ATTRIBUTES) & 0xFFFF;
     }
 
-    /** Whether the bytes are those that were summed. */
     public boolean hasValidChecksum() {
         return computeChecksum(bytes) == checksum();
     }
@@ -194,8 +192,8 @@ public final class RecordBatch {
     }
 
     /**
-     * Everything a broker must know before it appends the batch: {@link #verifyChecksum}, {@link #verifyHeader} and {@link
-     * #verifyRecords}, in this order. Reads every byte once or twice, allocates next to nothing.
+     * Performs all checks required before an append: {@link #verifyChecksum}, {@link #verifyHeader} and {@link
+     * #verifyRecords}, in this order. Reads each byte at most twice and allocates almost nothing.
      */
     public void verify() throws InvalidBatchException {
         verifyChecksum();
@@ -209,24 +207,24 @@ public final class RecordBatch {
         if (computed != checksum()) {
             throw new InvalidBatchException(
                     Problem.CHECKSUM,
-                    String.format("the batch's CRC32C is %08x, its bytes give %08x", checksum(), computed));
+                    String.format("CRC32C mismatch: stored %08x, computed %08x", checksum(), computed));
         }
     }
 
     /**
-     * Checks that the header's fields fit together: known attributes, dense offsets, a count that its bytes can hold,
-     * timestamps, producer fields.
+     * Validates the header: known attributes, contiguous offsets, a plausible record count, timestamps and producer
+     * fields.
      *
      * @throws InvalidBatchException {@code ATTRIBUTES}, {@code COUNT}, {@code TIMESTAMP} or {@code PRODUCER}
      */
     public void verifyHeader() throws InvalidBatchException {
         if ((attributes() & ~BatchLayout.KNOWN_BITS) != 0) {
             throw new InvalidBatchException(
-                    Problem.ATTRIBUTES, String.format("attributes %04x hold bits without a meaning", attributes()));
+                    Problem.ATTRIBUTES, String.format("attributes %04x contain unknown bits", attributes()));
         }
         if (hasLogAppendTime()) {
             throw new InvalidBatchException(
-                    Problem.ATTRIBUTES, "records carry the producer's time; the append time bit must be off");
+                    Problem.ATTRIBUTES, "only CreateTime timestamps are supported; clear the LogAppendTime attribute");
         }
         verifyCount(compressionType());
         if (baseTimestampMs() < 0 || maxTimestampMs() < 0) {
@@ -240,15 +238,15 @@ public final class RecordBatch {
 
     private void verifyCount(CompressionType codec) throws InvalidBatchException {
         int count = recordCount();
-        // Of a packed payload only the reader learns the true size; the claim is held to what a reader would accept.
-        int roomBytes = codec == CompressionType.NONE ? sizeBytes() - HEADER_BYTES : MAX_PAYLOAD_BYTES;
-        if (count < 1 || count > roomBytes / BatchLayout.MIN_RECORD_BYTES) {
+        // The decompressed size is unknown here, so check against the maximum that a reader accepts.
+        int availableBytes = codec == CompressionType.NONE ? sizeBytes() - HEADER_BYTES : MAX_PAYLOAD_BYTES;
+        if (count < 1 || count > availableBytes / BatchLayout.MIN_RECORD_BYTES) {
             throw new InvalidBatchException(
                     Problem.COUNT, "a batch of " + sizeBytes() + " bytes cannot hold " + count + " records");
         }
         if (lastOffsetDelta() != count - 1) {
             throw new InvalidBatchException(
-                    Problem.COUNT, "last offset delta " + lastOffsetDelta() + " does not fit " + count + " records");
+                    Problem.COUNT, "last offset delta " + lastOffsetDelta() + " does not match " + count + " records");
         }
     }
 
@@ -260,13 +258,13 @@ public final class RecordBatch {
             throw new InvalidBatchException(
                     Problem.PRODUCER,
                     "producer id " + producerId() + ", epoch " + producerEpoch() + " and sequence " + baseSequence()
-                            + " do not fit together");
+                            + " are inconsistent");
         }
     }
 
     /**
-     * Walks over the records of a batch that is not compressed: lengths, offset deltas 0, 1, 2..., count, and the largest
-     * timestamp must be as the header says. Of a compressed batch it checks nothing: that is the reader's work.
+     * Validates record lengths, offset deltas, count and maximum timestamp against the header. Compressed batches are
+     * skipped; the consumer validates them.
      *
      * @throws InvalidBatchException {@code COUNT}, {@code RECORD} or {@code TIMESTAMP}
      */
@@ -291,17 +289,17 @@ public final class RecordBatch {
         }
     }
 
-    /** The records' bytes as they are in the batch, packed or not, read-only. */
+    /** A read-only view of the encoded, possibly compressed records. */
     public ByteBuffer payload() {
         return bytes.slice(HEADER_BYTES, sizeBytes() - HEADER_BYTES).asReadOnlyBuffer();
     }
 
     /**
-     * Opens the records. Call {@link #verifyChecksum} first; header claims are checked as the reader goes.
+     * Opens a reader that validates records as it iterates. Call {@link #verifyChecksum} first.
      *
      * @param decompressor used if the batch is compressed
-     * @param maxPayloadBytes most bytes the records may take unpacked
-     * @throws InvalidBatchException if they cannot be unpacked within the bound
+     * @param maxPayloadBytes limit on the decompressed size
+     * @throws InvalidBatchException if decompression fails or exceeds the limit
      */
     public RecordReader records(PayloadDecompressor decompressor, int maxPayloadBytes) throws InvalidBatchException {
         CompressionType codec = compressionType();

@@ -11,8 +11,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes one batch, record by record, into an array that grows. Base offset and leader epoch are left at zero and -1 for the
- * leader to stamp. Not safe for several threads; a builder makes one batch.
+ * Builds one batch in a growable array. Leaves the base offset 0 and the leader epoch -1 for the leader to set.
+ * Single-use and not thread-safe.
  */
 public final class RecordBatchBuilder {
     private static final int NO_LEADER_EPOCH = -1;
@@ -23,15 +23,15 @@ public final class RecordBatchBuilder {
     private long baseTimestampMs;
     private long maxTimestampMs;
     private CompressionType codec = CompressionType.NONE;
-    private boolean packed;
-    private boolean sealed;
+    private boolean compressed;
+    private boolean closed;
 
-    /** @param initialBytes first size of the array; it grows as needed */
+    /** @param initialBytes initial capacity */
     public RecordBatchBuilder(int initialBytes) {
         this(new byte[Math.max(initialBytes, RecordBatch.HEADER_BYTES)]);
     }
 
-    /** @param array to write the batch to, whatever is in it; a larger one takes its place when it gets too small */
+    /** @param array the initial buffer, with any content; replaced by a larger one when full */
     public RecordBatchBuilder(byte[] array) {
         this.bytes = array;
     }
@@ -45,7 +45,7 @@ public final class RecordBatchBuilder {
         return recordCount;
     }
 
-    /** Largest timestamp so far, milliseconds since 1970; 0 without records. */
+    /** Largest timestamp so far, in epoch milliseconds; 0 without records. */
     public long maxTimestampMs() {
         return maxTimestampMs;
     }
@@ -77,8 +77,8 @@ public final class RecordBatchBuilder {
     }
 
     /**
-     * As {@link #append(long, ByteBuffer, ByteBuffer, List)}, unless the batch has a record already and would outgrow {@code
-     * maxBytes} with this one: then it stays as it is.
+     * Like {@link #append(long, ByteBuffer, ByteBuffer, List)}, but does nothing if a non-empty batch would exceed
+     * {@code maxBytes}.
      *
      * @return whether the record was appended
      */
@@ -96,11 +96,11 @@ public final class RecordBatchBuilder {
         return true;
     }
 
-    /** @param maxBytes what the batch will not outgrow, unless this record does */
+    /** @param maxBytes caps buffer growth, unless this record needs more */
     private void begin(long timestampMs, long bodyBytes, int maxBytes) {
         requireOpen();
-        if (packed) {
-            throw new IllegalStateException("the batch is packed");
+        if (compressed) {
+            throw new IllegalStateException("the batch is already compressed");
         }
         if (timestampMs < 0) {
             throw new IllegalArgumentException("timestamp " + timestampMs + " is negative");
@@ -131,19 +131,20 @@ public final class RecordBatchBuilder {
     }
 
     /**
-     * Packs the records, the costly part of closing a batch, which another thread may take over; nothing can be appended any
-     * more. If packing does not make them smaller they stay as they are, which every reader understands.
+     * Compresses the records, after which none can be appended. This is the expensive part of closing a batch and may
+     * be handed to another thread. The records stay uncompressed if compression does not shrink them.
      *
-     * @throws IllegalStateException without records, or if called twice
+     * @throws IllegalStateException if the batch is empty or already compressed
      */
-    public void pack(PayloadCompressor compressor) throws IOException {
+    public void compress(PayloadCompressor compressor) throws IOException {
         requireOpen();
-        if (packed || recordCount == 0) {
-            throw new IllegalStateException(packed ? "the batch is packed" : "a batch needs at least one record");
+        if (compressed || recordCount == 0) {
+            throw new IllegalStateException(
+                    compressed ? "the batch is already compressed" : "a batch needs at least one record");
         }
-        packed = true;
+        compressed = true;
         int payloadBytes = sizeBytes - RecordBatch.HEADER_BYTES;
-        Packed target = new Packed(RecordBatch.HEADER_BYTES + payloadBytes / 2);
+        CompressedOutput target = new CompressedOutput(RecordBatch.HEADER_BYTES + payloadBytes / 2);
         compressor.compress(bytes, RecordBatch.HEADER_BYTES, payloadBytes, target);
         if (target.sizeBytes < sizeBytes) {
             codec = compressor.type();
@@ -152,9 +153,9 @@ public final class RecordBatchBuilder {
         }
     }
 
-    /** Packs and closes the batch. */
+    /** Compresses and closes the batch. */
     public ByteBuffer build(ProducerStamp producer, PayloadCompressor compressor) throws IOException {
-        pack(compressor);
+        compress(compressor);
         return build(producer);
     }
 
@@ -169,7 +170,7 @@ public final class RecordBatchBuilder {
         if (recordCount == 0) {
             throw new IllegalStateException("a batch needs at least one record");
         }
-        sealed = true;
+        closed = true;
         ByteBuffer batch = ByteBuffer.wrap(bytes, 0, sizeBytes);
         batch.putLong(BatchLayout.BASE_OFFSET, 0);
         batch.putInt(BatchLayout.BATCH_LENGTH, sizeBytes - BatchLayout.LENGTH_OVERHEAD);
@@ -185,12 +186,12 @@ public final class RecordBatchBuilder {
     }
 
     private void requireOpen() {
-        if (sealed) {
+        if (closed) {
             throw new IllegalStateException("the batch is closed");
         }
     }
 
-    /** Lengths are -1 for what is null. */
+    /** A length of -1 means null. */
     private long bodySizeBytes(long timestampMs, int keyBytes, int valueBytes, List<Header> headers) {
         long timestampDelta = recordCount == 0 ? 0 : timestampMs - baseTimestampMs;
         long total = 1L + Varints.sizeBytes(timestampDelta) + Varints.sizeBytes(recordCount);
@@ -232,12 +233,12 @@ public final class RecordBatchBuilder {
         }
     }
 
-    /** Takes the packed payload behind room for the header, so that closing the batch copies nothing. */
-    private static final class Packed extends OutputStream {
+    /** Collects the compressed payload after space for the header, so that closing the batch needs no copy. */
+    private static final class CompressedOutput extends OutputStream {
         private byte[] bytes;
         private int sizeBytes = RecordBatch.HEADER_BYTES;
 
-        Packed(int initialBytes) {
+        CompressedOutput(int initialBytes) {
             this.bytes = new byte[Math.max(initialBytes, RecordBatch.HEADER_BYTES)];
         }
 

@@ -9,8 +9,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Walks over the unpacked records of one batch, in offset order. Not safe for several threads. After an exception the reader
- * is spent.
+ * Iterates over the decompressed records of a batch in offset order. Not thread-safe, and unusable after an exception.
  */
 public final class RecordReader {
     private final RecordBatch batch;
@@ -36,9 +35,9 @@ public final class RecordReader {
     }
 
     /**
-     * The next record.
+     * Returns the next record.
      *
-     * @throws InvalidBatchException if its bytes contradict themselves, or bytes are left behind the last record
+     * @throws InvalidBatchException if it is malformed, or bytes follow the last record
      * @throws IllegalStateException if there is none
      */
     public BatchRecord next() throws InvalidBatchException {
@@ -68,7 +67,9 @@ public final class RecordReader {
         return timestampMs;
     }
 
-    /** Limits the payload to the next record: a buffer of its own for each would be most of what a small one costs. */
+    /**
+     * Sets the payload's limit to the end of the next record; a slice per record would dominate the cost of small ones.
+     */
     private void begin() throws InvalidBatchException {
         if (!hasNext()) {
             throw new IllegalStateException("no record is left");
@@ -80,7 +81,7 @@ public final class RecordReader {
                     "record " + recordsRead + " claims " + lengthBytes + " of " + payload.remaining() + " bytes");
         }
         payload.limit(payload.position() + lengthBytes);
-        // Record attributes: no bit has a meaning yet, writers put zero, readers ignore them.
+        // Record attributes are unused: writers put zero and readers ignore them.
         if (!payload.hasRemaining()) {
             throw new InvalidBatchException(Problem.RECORD, "record " + recordsRead + " is empty");
         }
@@ -133,7 +134,7 @@ public final class RecordReader {
 
     private int readHeaderCount() throws InvalidBatchException {
         int count = Varints.readInt(payload);
-        // A header takes two bytes at least: without this check a lie of five bytes would size a list of two billion.
+        // A header takes at least two bytes. Without this check, a forged count could allocate a list of two billion.
         if (count < 0 || count > payload.remaining() / 2) {
             throw new InvalidBatchException(
                     Problem.RECORD,
@@ -176,7 +177,7 @@ public final class RecordReader {
         if (!hasNext() && payload.hasRemaining()) {
             throw new InvalidBatchException(
                     Problem.COUNT,
-                    payload.remaining() + " bytes are left behind the " + recordsRead + " records the batch claims");
+                    payload.remaining() + " trailing bytes follow the " + recordsRead + " records the batch claims");
         }
     }
 }

@@ -3,7 +3,7 @@ package dev.balsa.wire.record;
 import dev.balsa.wire.record.InvalidBatchException.Problem;
 import java.nio.ByteBuffer;
 
-/** Zig-zag numbers of variable length: seven bits a byte, lowest first, the top bit says that more follow. */
+/** Zig-zag varints: seven bits per byte, least significant first, with the top bit as continuation flag. */
 final class Varints {
     private Varints() {}
 
@@ -20,12 +20,12 @@ final class Varints {
         return (70 - Long.numberOfLeadingZeros(bits | 1)) / 7;
     }
 
-    /** Writes {@code value} and returns the position behind it. */
+    /** Writes {@code value} and returns the position after it. */
     static int put(byte[] bytes, int position, int value) {
         return putBits(bytes, position, ((value << 1) ^ (value >> 31)) & 0xFFFFFFFFL);
     }
 
-    /** Writes {@code value} and returns the position behind it. */
+    /** Writes {@code value} and returns the position after it. */
     static int put(byte[] bytes, int position, long value) {
         return putBits(bytes, position, (value << 1) ^ (value >> 63));
     }
@@ -44,7 +44,7 @@ final class Varints {
     static int readInt(ByteBuffer in) throws InvalidBatchException {
         long bits = readBits(in, 5);
         if (bits > 0xFFFFFFFFL) {
-            throw new InvalidBatchException(Problem.RECORD, "a 32-bit number has more than 32 bits");
+            throw new InvalidBatchException(Problem.RECORD, "varint exceeds 32 bits");
         }
         int value = (int) bits;
         return (value >>> 1) ^ -(value & 1);
@@ -59,7 +59,7 @@ final class Varints {
         long bits = 0;
         for (int i = 0; i < maxBytes; i++) {
             if (!in.hasRemaining()) {
-                throw new InvalidBatchException(Problem.RECORD, "a number is cut off by the end of its record");
+                throw new InvalidBatchException(Problem.RECORD, "varint is truncated by the end of its record");
             }
             byte next = in.get();
             bits |= (long) (next & 0x7F) << (7 * i);
@@ -67,6 +67,6 @@ final class Varints {
                 return bits;
             }
         }
-        throw new InvalidBatchException(Problem.RECORD, "a number is longer than " + maxBytes + " bytes");
+        throw new InvalidBatchException(Problem.RECORD, "varint is longer than " + maxBytes + " bytes");
     }
 }

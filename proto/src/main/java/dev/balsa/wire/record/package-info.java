@@ -1,12 +1,12 @@
 /**
- * The record batch: the one form in which records travel and are stored, in the open layout of Kafka's RecordBatch v2.
+ * The record batch format used on the wire and on disk, identical to Kafka's RecordBatch v2.
  *
- * <p>{@link dev.balsa.wire.record.RecordBatchBuilder} writes batches, {@link dev.balsa.wire.record.RecordBatch} reads them in
- * place. {@code docs/record-batch.md} describes the bytes.
+ * <p>{@link dev.balsa.wire.record.RecordBatchBuilder} writes batches and {@link dev.balsa.wire.record.RecordBatch}
+ * reads them without copying. {@code docs/record-batch.md} specifies the layout.
  *
- * <p>Depends on the JDK alone: no protobuf, no compression library (those come in through {@link
- * dev.balsa.wire.record.PayloadCompressor} and {@link dev.balsa.wire.record.PayloadDecompressor}), no I/O, no clock. Every
- * length and count found in a batch is a claim and is checked against the bytes that are really there before it is used.
+ * <p>Depends only on the JDK, with no I/O or clock; codecs plug in through {@link
+ * dev.balsa.wire.record.PayloadCompressor} and {@link dev.balsa.wire.record.PayloadDecompressor}. Every length and
+ * count is checked against the available bytes before use.
  */
 @NullMarked
 package dev.balsa.wire.record;

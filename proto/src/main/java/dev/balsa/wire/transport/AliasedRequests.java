@@ -10,15 +10,15 @@ import io.grpc.ServiceDescriptor;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The same service, with one method whose requests are read by an {@link AliasingMarshaller}. */
+/** Rebinds one method of a gRPC service to parse its requests with an {@link AliasingMarshaller}. */
 public final class AliasedRequests {
     private AliasedRequests() {}
 
     /**
-     * Changes one method of a service.
+     * Returns a copy of the service with that method rebound.
      *
-     * @param <Q> its request
-     * @param <R> its answer
+     * @param <Q> the request type
+     * @param <R> the response type
      */
     public static <Q extends MessageLite, R> ServerServiceDefinition of(
             ServerServiceDefinition service, MethodDescriptor<Q, R> method, Parser<Q> parser) {
@@ -35,7 +35,7 @@ public final class AliasedRequests {
         return changed.build();
     }
 
-    @SuppressWarnings("unchecked") // The definition is the one of this very method.
+    @SuppressWarnings("unchecked") // The caller matched the definition to this method.
     private static <Q extends MessageLite, R> ServerMethodDefinition<Q, R> aliased(
             ServerMethodDefinition<?, ?> definition, MethodDescriptor<Q, R> method, Parser<Q> parser) {
         MethodDescriptor<Q, R> changed = method.toBuilder(

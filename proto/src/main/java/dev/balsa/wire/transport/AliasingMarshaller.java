@@ -11,38 +11,38 @@ import java.io.IOException;
 import java.io.InputStream;
 
 /**
- * Reads a message into one array that its byte fields point into, where the usual marshaller copies every field once more.
- * Whoever keeps such a field keeps the whole message in memory, so this is for messages whose large fields are copied into
- * something else, or dropped, soon. Writes as usual.
+ * Parses a message from a single array that its bytes fields alias, saving the default marshaller's copy per field.
+ * Retaining a field retains the whole message, so use it only where large fields are soon copied or dropped.
+ * Serialization is unchanged.
  *
- * @param <T> the message
+ * @param <T> the message type
  */
 final class AliasingMarshaller<T extends MessageLite> implements MethodDescriptor.Marshaller<T> {
-    private final MethodDescriptor.Marshaller<T> usual;
+    private final MethodDescriptor.Marshaller<T> delegate;
     private final Parser<T> parser;
 
-    AliasingMarshaller(MethodDescriptor.Marshaller<T> usual, Parser<T> parser) {
-        this.usual = usual;
+    AliasingMarshaller(MethodDescriptor.Marshaller<T> delegate, Parser<T> parser) {
+        this.delegate = delegate;
         this.parser = parser;
     }
 
     @Override
     public InputStream stream(T value) {
-        return usual.stream(value);
+        return delegate.stream(value);
     }
 
     @Override
     public T parse(InputStream stream) {
         try {
             CodedInputStream input =
-                    UnsafeByteOperations.unsafeWrap(WholeMessage.read(stream)).newCodedInput();
+                    UnsafeByteOperations.unsafeWrap(MessageBytes.read(stream)).newCodedInput();
             input.enableAliasing(true);
             T message = parser.parseFrom(input);
             input.checkLastTagWas(0);
             return message;
         } catch (InvalidProtocolBufferException e) {
             throw Status.INVALID_ARGUMENT
-                    .withDescription("the message cannot be parsed; send what the wire contract says")
+                    .withDescription("the message cannot be parsed; check that it matches the .proto definition")
                     .withCause(e)
                     .asRuntimeException();
         } catch (IOException e) {

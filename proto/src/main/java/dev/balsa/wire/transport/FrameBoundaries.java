@@ -2,25 +2,27 @@ package dev.balsa.wire.transport;
 
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 
-/** Where frames begin and end in the bytes that one side of a connection sends (RFC 9113, sections 3.4 and 4.1). One thread. */
+/**
+ * Tracks HTTP/2 frame boundaries in one direction of a connection (RFC 9113, sections 3.4 and 4.1). Not thread-safe.
+ */
 final class FrameBoundaries {
     private static final int PREFACE_BYTES = 24;
     private static final int HEADER_BYTES = 9;
     private static final int LENGTH_BYTES = 3;
 
-    /** Of the frame or preface that was last begun. */
+    /** Bytes remaining in the current frame or preface. */
     private int missingBytes;
 
     private int headerBytes;
     private int length;
 
-    /** @param ofClient whether these are the bytes of a client, which begin with the preface */
-    FrameBoundaries(boolean ofClient) {
-        this.missingBytes = ofClient ? PREFACE_BYTES : 0;
+    /** @param fromClient whether the stream starts with the client connection preface */
+    FrameBoundaries(boolean fromClient) {
+        this.missingBytes = fromClient ? PREFACE_BYTES : 0;
     }
 
-    /** Takes note of the next bytes of the connection. */
-    void pass(ByteBuf bytes, int from, int to) {
+    /** Consumes the next bytes of the connection. */
+    void advance(ByteBuf bytes, int from, int to) {
         int at = from;
         while (at < to) {
             if (missingBytes > 0) {
@@ -42,7 +44,7 @@ final class FrameBoundaries {
         }
     }
 
-    /** What has to come before the last frame is whole; 0 if it is, or if that is not known yet. */
+    /** Bytes needed to complete the current frame; 0 if it is complete or its header is not. */
     int missingBytes() {
         return missingBytes;
     }

@@ -1,7 +1,8 @@
 /**
- * How bytes get out of connections and messages with few copies, the same for clients and brokers.
+ * Copy-avoiding transport code shared by clients and brokers.
  *
- * <p>Knows gRPC's netty and protobuf, and nothing of what the bytes mean. Whoever only needs the generated types needs no netty.
+ * <p>Depends on gRPC's Netty transport and protobuf, but not on message contents. Users of the generated types alone do
+ * not need Netty.
  */
 @NullMarked
 package dev.balsa.wire.transport;

@@ -48,21 +48,21 @@ class BatchStampTest {
     }
 
     @Test
-    void aStampIsWholeOrNothing() {
+    void rejectsPartialProducerFields() {
         assertThrows(IllegalArgumentException.class, () -> new ProducerStamp(1, (short) -1, 0, false));
         assertThrows(IllegalArgumentException.class, () -> new ProducerStamp(1, (short) 0, -1, false));
         assertThrows(IllegalArgumentException.class, () -> new ProducerStamp(-1, (short) -1, -1, true));
     }
 
     @Test
-    void aBuilderMakesOneBatch() {
+    void builderRejectsEmptyBatchAndNegativeTimestamp() {
         RecordBatchBuilder builder = new RecordBatchBuilder(0);
         assertThrows(IllegalStateException.class, () -> builder.build(ProducerStamp.NONE));
         assertThrows(IllegalArgumentException.class, () -> builder.append(-1, null, null, List.of()));
     }
 
     @Test
-    void aClosedBuilderTakesNothing() {
+    void closedBuilderRejectsCalls() {
         RecordBatchBuilder builder = new RecordBatchBuilder(0);
         builder.append(1, null, null, List.of());
         builder.build(ProducerStamp.NONE);
@@ -71,7 +71,7 @@ class BatchStampTest {
     }
 
     @Test
-    void packingThatDoesNotHelpIsLeftOut() throws Exception {
+    void skipsCompressionThatDoesNotShrink() throws Exception {
         RecordBatchBuilder builder = new RecordBatchBuilder(0);
         builder.append(1, null, ByteBuffer.wrap(new byte[] {1, 2, 3}), List.of());
         RecordBatch batch =

@@ -19,7 +19,7 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.utils.internals.BufferSupplier;
 import org.apache.kafka.common.utils.internals.ByteBufferOutputStream;
 
-/** The same batches as Kafka's own client library writes and reads them. */
+/** Writes and reads batches with kafka-clients, as the reference implementation. */
 final class KafkaOracle {
     private KafkaOracle() {}
 
@@ -77,23 +77,23 @@ final class KafkaOracle {
 
             @Override
             public void compress(byte[] bytes, int start, int lengthBytes, OutputStream out) throws IOException {
-                ByteBufferOutputStream packed = new ByteBufferOutputStream(lengthBytes + 64);
-                try (OutputStream packing = compression(codec).wrapForOutput(packed, (byte) 2)) {
-                    packing.write(bytes, start, lengthBytes);
+                ByteBufferOutputStream compressed = new ByteBufferOutputStream(lengthBytes + 64);
+                try (OutputStream compressing = compression(codec).wrapForOutput(compressed, (byte) 2)) {
+                    compressing.write(bytes, start, lengthBytes);
                 }
-                out.write(packed.buffer().array(), 0, packed.position());
+                out.write(compressed.buffer().array(), 0, compressed.position());
             }
         };
     }
 
     static ByteBuffer decompress(CompressionType codec, ByteBuffer payload, int maxPayloadBytes)
             throws InvalidBatchException {
-        try (InputStream unpacking =
+        try (InputStream decompressing =
                 compression(codec).wrapForInput(payload.duplicate(), (byte) 2, BufferSupplier.NO_CACHING)) {
-            byte[] unpacked = unpacking.readNBytes(maxPayloadBytes);
-            return ByteBuffer.wrap(unpacked);
+            byte[] decompressed = decompressing.readNBytes(maxPayloadBytes);
+            return ByteBuffer.wrap(decompressed);
         } catch (IOException e) {
-            throw new InvalidBatchException(Problem.COMPRESSION, "cannot unpack", e);
+            throw new InvalidBatchException(Problem.COMPRESSION, "cannot decompress", e);
         }
     }
 

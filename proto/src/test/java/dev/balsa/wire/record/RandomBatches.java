@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
-/** Records of every shape, drawn from a seed. */
+/** Generates varied random records from a seed. */
 final class RandomBatches {
     private final Random random;
 

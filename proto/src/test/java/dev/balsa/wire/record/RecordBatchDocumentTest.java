@@ -20,7 +20,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** The test vectors of docs/record-batch.md are what the code writes and reads, and what Kafka reads. */
+/** Checks the test vectors in docs/record-batch.md against this codec and Kafka's. */
 class RecordBatchDocumentTest {
     private static final Pattern VECTOR = Pattern.compile("```hex ([a-z-]+)\n([0-9a-f\\s]+)```");
     private static final Map<String, byte[]> VECTORS = vectors();
@@ -91,7 +91,7 @@ class RecordBatchDocumentTest {
     }
 
     @Test
-    void damaged() throws Exception {
+    void corrupt() throws Exception {
         RecordBatch batch = RecordBatch.of(vector("damaged"));
         assertEquals(
                 Problem.CHECKSUM,
@@ -99,7 +99,7 @@ class RecordBatchDocumentTest {
     }
 
     @Test
-    void lyingCount() throws Exception {
+    void wrongCount() throws Exception {
         RecordBatch batch = RecordBatch.of(vector("lying-count"));
         batch.verifyChecksum();
         assertEquals(
@@ -109,7 +109,8 @@ class RecordBatchDocumentTest {
 
     private static void assertWritten(String name, ByteBuffer written) {
         assertEquals(
-                HexFormat.of().formatHex(vector(name)), HexFormat.of().formatHex(RecordBatchDamageTest.array(written)));
+                HexFormat.of().formatHex(vector(name)),
+                HexFormat.of().formatHex(RecordBatchCorruptionTest.array(written)));
     }
 
     private static void assertBothRead(String name, List<BatchRecord> expected) throws InvalidBatchException {

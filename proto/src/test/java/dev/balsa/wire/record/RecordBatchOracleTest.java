@@ -10,7 +10,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What we write Kafka reads, what Kafka writes we read, and uncompressed both write the same bytes. */
+/** Tests compatibility with kafka-clients in both directions; uncompressed batches must be byte-identical. */
 class RecordBatchOracleTest {
     private static final int ROUNDS = 150;
 

@@ -36,7 +36,7 @@ class VarintsTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 4, 5, 9, 10})
-    void endlessNumbersAreRefused(int bytes) {
+    void rejectsUnterminatedVarints(int bytes) {
         byte[] endless = new byte[bytes];
         Arrays.fill(endless, (byte) 0xFF);
         assertThrows(InvalidBatchException.class, () -> Varints.readInt(ByteBuffer.wrap(endless)));
@@ -44,7 +44,7 @@ class VarintsTest {
     }
 
     @Test
-    void thirtyThreeBitsAreNoInt() {
+    void rejectsIntWiderThan32Bits() {
         byte[] tooWide = {(byte) 0x80, (byte) 0x80, (byte) 0x80, (byte) 0x80, 0x10};
         assertThrows(InvalidBatchException.class, () -> Varints.readInt(ByteBuffer.wrap(tooWide)));
     }

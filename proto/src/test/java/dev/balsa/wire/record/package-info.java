@@ -1,4 +1,4 @@
-/** Checks the record batch codec against kafka-clients, against damage and against lies. */
+/** Tests the record batch codec against kafka-clients, corruption and forged fields. */
 @NullMarked
 package dev.balsa.wire.record;
 

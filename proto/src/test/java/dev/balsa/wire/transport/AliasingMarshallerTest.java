@@ -23,25 +23,25 @@ import java.util.Arrays;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** What it reads is what the generated marshaller reads, from any kind of stream; anything else is refused. */
+/** Checks that the aliasing marshaller accepts and rejects the same input as the generated one. */
 class AliasingMarshallerTest {
     private static final long SEED = 20_261_122;
     private static final int ROUNDS = 1_000;
 
-    private final MethodDescriptor.Marshaller<ProduceStreamRequest> usual =
+    private final MethodDescriptor.Marshaller<ProduceStreamRequest> generated =
             ProduceServiceGrpc.getProduceStreamMethod().getRequestMarshaller();
     private final AliasingMarshaller<ProduceStreamRequest> aliasing =
-            new AliasingMarshaller<>(usual, ProduceStreamRequest.parser());
+            new AliasingMarshaller<>(generated, ProduceStreamRequest.parser());
 
-    /** As gRPC hands messages over: it knows its length, and gives it out in pieces. */
-    private static final class Pieces extends ByteArrayInputStream implements KnownLength {
+    /** Mimics a gRPC message stream, which reports its length and returns data in chunks. */
+    private static final class ChunkedStream extends ByteArrayInputStream implements KnownLength {
         private final int claimedBytes;
-        private final int pieceBytes;
+        private final int maxChunkBytes;
 
-        Pieces(byte[] bytes, int claimedBytes, int pieceBytes) {
+        ChunkedStream(byte[] bytes, int claimedBytes, int maxChunkBytes) {
             super(bytes);
             this.claimedBytes = claimedBytes;
-            this.pieceBytes = pieceBytes;
+            this.maxChunkBytes = maxChunkBytes;
         }
 
         @Override
@@ -51,10 +51,10 @@ class AliasingMarshallerTest {
 
         @Override
         public int read(byte[] into, int from, int lengthBytes) {
-            return super.read(into, from, Math.min(lengthBytes, pieceBytes));
+            return super.read(into, from, Math.min(lengthBytes, maxChunkBytes));
         }
 
-        /** The whole point is that callers do not rely on this. */
+        /** Returns all remaining bytes, regardless of the reported length. */
         @Override
         public byte[] readAllBytes() {
             byte[] rest = new byte[count - pos];
@@ -67,29 +67,29 @@ class AliasingMarshallerTest {
         public int readNBytes(byte[] into, int from, int lengthBytes) {
             int read = 0;
             while (read < lengthBytes) {
-                int piece = read(into, from + read, lengthBytes - read);
-                if (piece < 0) {
+                int chunkBytes = read(into, from + read, lengthBytes - read);
+                if (chunkBytes < 0) {
                     break;
                 }
-                read += piece;
+                read += chunkBytes;
             }
             return read;
         }
     }
 
     @Test
-    void readsWhatTheGeneratedOneReads() throws IOException {
+    void matchesGeneratedMarshaller() throws IOException {
         Random random = new Random(SEED);
         for (int round = 0; round < ROUNDS; round++) {
             ProduceStreamRequest request = request(random);
             byte[] bytes = request.toByteArray();
             int off = random.nextInt(3) - 1;
             int claimedBytes = Math.max(0, bytes.length + off * random.nextInt(50));
-            assertEquals(request, usual.parse(new ByteArrayInputStream(bytes)));
+            assertEquals(request, generated.parse(new ByteArrayInputStream(bytes)));
             assertEquals(request, aliasing.parse(new ByteArrayInputStream(bytes)), "seed " + SEED);
             assertEquals(
                     request,
-                    aliasing.parse(new Pieces(bytes, claimedBytes, 1 + random.nextInt(100))),
+                    aliasing.parse(new ChunkedStream(bytes, claimedBytes, 1 + random.nextInt(100))),
                     "round " + round + " of seed " + SEED);
             try (InputStream written = aliasing.stream(request)) {
                 assertArrayEquals(bytes, written.readAllBytes());
@@ -97,27 +97,26 @@ class AliasingMarshallerTest {
         }
     }
 
-    /** Random damage never gets anything but a message or a refusal, the same as from the generated marshaller. */
     @Test
-    void damageIsRefusedAsUsual() {
+    void rejectsCorruptionLikeGeneratedMarshaller() {
         Random random = new Random(SEED);
-        int refused = 0;
+        int rejected = 0;
         for (int round = 0; round < ROUNDS; round++) {
             byte[] bytes = request(random).toByteArray();
-            byte[] damaged =
+            byte[] corrupt =
                     random.nextBoolean() ? Arrays.copyOf(bytes, random.nextInt(bytes.length)) : flipped(bytes, random);
             try {
-                ProduceStreamRequest expected = ProduceStreamRequest.parseFrom(damaged);
-                assertEquals(expected, aliasing.parse(new Pieces(damaged, damaged.length, 64)));
+                ProduceStreamRequest expected = ProduceStreamRequest.parseFrom(corrupt);
+                assertEquals(expected, aliasing.parse(new ChunkedStream(corrupt, corrupt.length, 64)));
             } catch (IOException e) {
-                refused++;
+                rejected++;
                 assertThrows(
                         StatusRuntimeException.class,
-                        () -> aliasing.parse(new Pieces(damaged, damaged.length, 64)),
+                        () -> aliasing.parse(new ChunkedStream(corrupt, corrupt.length, 64)),
                         "round " + round + " of seed " + SEED);
             }
         }
-        assertTrue(refused > ROUNDS / 10, refused + " refused");
+        assertTrue(rejected > ROUNDS / 10, rejected + " rejected");
     }
 
     private static byte[] flipped(byte[] bytes, Random random) {
@@ -150,8 +149,8 @@ class AliasingMarshallerTest {
         return request.build();
     }
 
-    private static ByteString bytes(Random random, int most) {
-        byte[] bytes = new byte[random.nextInt(most)];
+    private static ByteString bytes(Random random, int max) {
+        byte[] bytes = new byte[random.nextInt(max)];
         random.nextBytes(bytes);
         return ByteString.copyFrom(bytes);
     }

@@ -1,40 +1,40 @@
 package dev.balsa.raft.core;
 
-/** When a replica may try to become leader. */
+/** Eligibility and timeout rules for starting an election. */
 final class Campaign {
     private Campaign() {}
 
-    /** Begins with the pre-vote, or goes on as a follower with a new timeout if this replica must not lead now. */
+    /** Starts a pre-vote, or becomes a follower with a new timeout if this replica is not eligible. */
     static RoleState beginIfAllowed(GroupState state, Effects out) {
-        state.forgetLeader();
+        state.clearLeader();
         return mayLead(state, out) ? PreCandidateRole.begin(state, out) : new FollowerRole(state);
     }
 
-    /** Whether this replica could use its votes. */
+    /** Whether this replica is eligible to become leader. */
     static boolean mayLead(GroupState state, Effects out) {
         if (!state.mayCampaign()) {
             return false;
         }
         if (state.isDiskStalled()) {
-            // It could not even vote for itself, and as leader would be the one that holds everybody up.
+            // The replica could not persist its own vote, and as leader it would stall the group.
             out.mark("campaign-withheld-by-stalled-disk");
             return false;
         }
-        if (state.disk().isDamaged() && state.configuration().voters().size() > 1) {
-            // It would lead without being able to give everything that it leads.
-            out.mark("campaign-withheld-by-damage");
+        if (state.disk().isCorrupt() && state.configuration().voters().size() > 1) {
+            // As leader it could not serve its corrupt entries.
+            out.mark("campaign-withheld-by-corruption");
             return false;
         }
         if (state.term() == Integer.MAX_VALUE) {
-            out.mark("terms-used-up");
+            out.mark("terms-exhausted");
             return false;
         }
         return true;
     }
 
     /**
-     * How long a round of votes is waited for. Shorter than what a follower grants its leader: nobody leads now, and an answer
-     * takes a round trip and a sync, not a pause. Drawn anew each time, so that split votes do not repeat.
+     * Timeout of one voting round, randomized each time so that split votes do not repeat. Shorter than a follower's
+     * election timeout: the group has no leader, and a response needs only a round trip and an fsync.
      */
     static int timeoutTicks(GroupState state) {
         int max = state.settings.electionTicksMin();

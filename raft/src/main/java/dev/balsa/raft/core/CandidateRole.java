@@ -4,36 +4,35 @@ import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.message.RaftMessage;
 import java.util.List;
 
-/** Asks for votes in a new term. */
+/** The candidate role: requests votes in a new term. */
 final class CandidateRole implements RoleState {
     private final GroupState state;
-    private final Ballot ballot;
+    private final VoteTally votes;
     private final long beginTick;
     private final long deadlineTick;
 
     private CandidateRole(GroupState state) {
         this.state = state;
-        this.ballot = new Ballot(state.configuration());
+        this.votes = new VoteTally(state.configuration());
         this.beginTick = state.tick();
         this.deadlineTick = beginTick + Campaign.timeoutTicks(state);
     }
 
     /**
-     * Enters the next term and votes for itself. The requests ride with that write: one that left earlier could speak of
-     * entries that a crash takes away, and its answer would then elect, in the same term, a log that is shorter than the
-     * voter was told.
+     * Increments the term and votes for itself. RequestVote is sent only once that write is durable. Otherwise it could
+     * advertise entries that a crash then loses, and the responses would elect a shorter log in the same term.
      */
     static RoleState begin(GroupState state, Effects out) {
         return begin(state, false, out);
     }
 
-    /** @param transfer the leader wants it, so voters need not be loyal to it */
+    /** @param transfer whether the leader requested this election, in which case voters ignore leader stickiness */
     static RoleState begin(GroupState state, boolean transfer, Effects out) {
         state.adoptTerm(state.term() + 1, out);
         state.vote(state.self, out);
         CandidateRole role = new CandidateRole(state);
         RaftMessage request =
-                new RaftMessage.VoteRequest(state.term(), state.log.lastIndex(), state.log.lastTerm(), transfer);
+                new RaftMessage.RequestVote(state.term(), state.log.lastIndex(), state.log.lastTerm(), transfer);
         List<ReplicaId> voters = state.configuration().voters();
         for (int i = 0; i < voters.size(); i++) {
             if (!voters.get(i).equals(state.self)) {
@@ -59,44 +58,44 @@ final class CandidateRole implements RoleState {
     }
 
     @Override
-    public RoleState received(ReplicaId from, RaftMessage message, Effects out) {
+    public RoleState onMessage(ReplicaId from, RaftMessage message, Effects out) {
         return switch (message) {
             case RaftMessage.VoteResponse response -> {
-                ballot.count(from, response.granted());
-                yield decided(out);
+                votes.record(from, response.granted());
+                yield evaluateVotes(out);
             }
-            case RaftMessage.AppendRequest append -> new FollowerRole(state).received(from, append, out);
-            case RaftMessage.Heartbeat heartbeat -> new FollowerRole(state).received(from, heartbeat, out);
-            case RaftMessage.Restart restart -> new FollowerRole(state).received(from, restart, out);
-            case RaftMessage.TimeoutNow order -> new FollowerRole(state).received(from, order, out);
-            // Answers to the pre-vote that led here.
+            case RaftMessage.AppendEntries append -> new FollowerRole(state).onMessage(from, append, out);
+            case RaftMessage.Heartbeat heartbeat -> new FollowerRole(state).onMessage(from, heartbeat, out);
+            case RaftMessage.InstallSnapshot install -> new FollowerRole(state).onMessage(from, install, out);
+            case RaftMessage.TimeoutNow timeoutNow -> new FollowerRole(state).onMessage(from, timeoutNow, out);
+            // Late responses, such as those to the preceding pre-vote.
             case RaftMessage.PreVoteResponse _,
                     RaftMessage.AppendAccepted _,
                     RaftMessage.AppendRejected _,
                     RaftMessage.HeartbeatResponse _,
-                    RaftMessage.RestartProgress _,
+                    RaftMessage.SnapshotProgress _,
                     RaftMessage.PreVoteRequest _,
-                    RaftMessage.VoteRequest _,
+                    RaftMessage.RequestVote _,
                     RaftMessage.LeaderHint _,
                     RaftMessage.ObserverHello _ -> this;
         };
     }
 
     @Override
-    public RoleState persisted(Effects out) {
+    public RoleState onPersisted(Effects out) {
         if (!state.isHardStateDurable()) {
             return this;
         }
-        ballot.count(state.self, true);
-        return decided(out);
+        votes.record(state.self, true);
+        return evaluateVotes(out);
     }
 
-    private RoleState decided(Effects out) {
-        // Also with enough votes of others: a leader whose term is not on disk could lead the same term twice.
-        if (ballot.isWon() && state.isHardStateDurable()) {
+    private RoleState evaluateVotes(Effects out) {
+        // Even with a majority, wait until the term is durable. Otherwise this replica could lead the same term twice.
+        if (votes.isWon() && state.isHardStateDurable()) {
             return LeaderRole.begin(state, beginTick, out);
         }
-        if (ballot.isLost()) {
+        if (votes.isLost()) {
             out.mark("election-lost");
             return new FollowerRole(state);
         }

@@ -7,13 +7,13 @@ import java.util.List;
 import java.util.function.ToLongFunction;
 
 /**
- * What a majority of the voters has reached, seen from the leader. Only voters of the configuration in force count,
- * and the leader only if it is one of them (KAFKA-16530, KAFKA-16531).
+ * Computes the leader's quorum values from peer progress. Only voters of the current configuration count, including the
+ * leader only if it is one (KAFKA-16530, KAFKA-16531).
  */
 final class CommitTracker {
     private static final ToLongFunction<PeerProgress> MATCH_INDEX = PeerProgress::matchIndex;
     private static final ToLongFunction<PeerProgress> CONTACT_TICK = PeerProgress::contactTick;
-    private static final ToLongFunction<PeerProgress> ANSWERED_ROUND = PeerProgress::answeredRound;
+    private static final ToLongFunction<PeerProgress> ACKED_ROUND = PeerProgress::ackedRound;
 
     private final GroupState state;
     private final PeerSet peers;
@@ -24,22 +24,22 @@ final class CommitTracker {
         this.peers = peers;
     }
 
-    /** On the disks of a majority; the leader's own log counts as far as its own disk has it. */
+    /** The highest index durable on a majority. The leader counts with its own durable index. */
     long durableIndex() {
-        return reached(MATCH_INDEX, state.ledger.durableIndex());
+        return quorumValue(MATCH_INDEX, state.durability.durableIndex());
     }
 
-    /** No earlier than this tick a majority was heard from. */
+    /** The latest tick since which a majority has been in contact. */
     long contactTick() {
-        return reached(CONTACT_TICK, state.tick());
+        return quorumValue(CONTACT_TICK, state.tick());
     }
 
-    /** The newest heartbeat round that a majority has answered, 0 for none. */
-    long answeredRound(long latestRound) {
-        return reached(ANSWERED_ROUND, latestRound);
+    /** The latest heartbeat round acknowledged by a majority, or 0. */
+    long ackedRound(long latestRound) {
+        return quorumValue(ACKED_ROUND, latestRound);
     }
 
-    private long reached(ToLongFunction<PeerProgress> ofPeer, long own) {
+    private long quorumValue(ToLongFunction<PeerProgress> ofPeer, long own) {
         Configuration configuration = state.configuration();
         List<ReplicaId> voters = configuration.voters();
         if (values.length < voters.size()) {
@@ -54,6 +54,6 @@ final class CommitTracker {
                 values[i] = peer == null ? 0 : ofPeer.applyAsLong(peer);
             }
         }
-        return voters.isEmpty() ? 0 : Majority.reached(values, voters.size());
+        return voters.isEmpty() ? 0 : Majority.quorumValue(values, voters.size());
     }
 }

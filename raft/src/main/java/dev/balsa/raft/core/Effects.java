@@ -1,10 +1,10 @@
 package dev.balsa.raft.core;
 
 import dev.balsa.raft.ReplicaId;
-import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.HardState;
 import dev.balsa.raft.log.SnapshotChunk;
+import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.message.RaftMessage;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,75 +12,77 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a core wants done. A reusable buffer owned by whoever steps the core: several steps of one core may fill it
- * before it is emptied, and their writes then become one {@link Persist}. It must be emptied in this order: persist is
- * handed to storage, sends to the transport, then answers are given.
+ * The output of {@link RaftCore#step}, comparable to etcd's {@code Ready}. A reusable buffer owned by the caller:
+ * several steps of one core (a turn) may fill it, and their writes merge into one {@link Persist}. The caller must
+ * submit the write first, then send the messages, then deliver the results.
  */
 public final class Effects {
-    /** A message that may leave at once. */
+    /** An outgoing message. */
     public record Send(ReplicaId to, RaftMessage message) {}
 
-    /** Entries that are no longer in memory are wanted for a peer; answered by {@link Input.EntriesRead}. */
+    /** Requests entries that are no longer in memory, for a lagging peer. Completed by {@link Input.EntriesRead}. */
     public record Read(ReplicaId forPeer, long session, long fromIndex, int maxBytes) {}
 
     /**
-     * The next piece of the state at an anchor is wanted for a peer that has to begin there; answered by
-     * {@link Input.SnapshotRead}. Position 0 of a new session begins anew, with whatever anchor is best then: any at or after
-     * the beginning of this log. The pieces of a session are asked for in order, one at a time, and belong to one state; a new
-     * session of a peer ends its earlier one.
+     * Requests the next snapshot chunk for a peer. Completed by {@link Input.SnapshotRead}.
+     *
+     * <p>Position 0 of a new session opens any snapshot at or after the log base, and ends the peer's previous session.
+     * The chunks of a session belong to one snapshot and are requested in order, one at a time.
      */
     public record ReadSnapshot(ReplicaId forPeer, long session, long position, int maxBytes) {}
 
     /**
-     * A piece of state is to be kept aside for a restart; answered by {@link Input.SnapshotStaged}. Position 0 begins anew:
-     * what was staged before is void. Nothing staged has any effect until a {@link Persist#restart} is durable.
+     * Requests that a received snapshot chunk be staged. Completed by {@link Input.SnapshotStaged}. Position 0 discards
+     * earlier chunks. Staged data has no effect until a {@link Persist#snapshot} is durable.
      */
     public record StageSnapshot(long stagingId, SnapshotChunk chunk) {}
 
     /**
-     * Outcome of one input that has a token. Every such input is answered once, unless the core halts in between: a halt ends
-     * everything that is still owed.
+     * The result of an {@link Input.Request}. Each request gets exactly one, unless the core halts, which ends all
+     * pending requests.
      */
-    public sealed interface Answer {
+    public sealed interface Result {
         long token();
 
-        /** To {@link Input.Propose}: the entries stand in the leader's log; neither durable nor committed. */
-        record Proposed(long token, long firstIndex, int term) implements Answer {}
+        /** Result of {@link Input.Propose}: the entries are in the leader's log, but not yet durable or committed. */
+        record Proposed(long token, long firstIndex, int term) implements Result {}
 
-        /** To {@link Input.Propose}: nothing was written. */
+        /** Result of {@link Input.Propose}: nothing was written. */
         record Rejected(
-                long token, RejectReason reason, @Nullable ReplicaId leader) implements Answer {}
+                long token, RejectReason reason, @Nullable ReplicaId leader) implements Result {}
 
-        /** To {@link Input.ReadIndex}: a state that holds everything up to {@code index} may be read. */
-        record ReadReady(long token, long index) implements Answer {}
+        /** Result of {@link Input.ReadIndex}: the read may proceed once {@code index} is applied. */
+        record ReadReady(long token, long index) implements Result {}
 
         record ReadFailed(
-                long token, RejectReason reason, @Nullable ReplicaId leader) implements Answer {}
+                long token, RejectReason reason, @Nullable ReplicaId leader) implements Result {}
 
-        /** To {@link Input.Transfer}: the target was told, and this replica has been deposed by a later term. */
-        record Transferred(long token, int term) implements Answer {}
+        /**
+         * Result of {@link Input.Transfer}: TimeoutNow was sent and this replica has stepped down for a higher term.
+         */
+        record Transferred(long token, int term) implements Result {}
 
-        /** To {@link Input.ChangeMembership}: in force now, undone if the entry does not commit. */
-        record ChangeAppended(long token, long index, int term) implements Answer {}
+        /** Result of {@link Input.ChangeMembership}: effective now, but rolled back if the entry does not commit. */
+        record ChangeAppended(long token, long index, int term) implements Result {}
 
-        record ChangeRefused(long token, ChangeRefusal reason) implements Answer {}
+        record ChangeRejected(long token, ChangeRejectReason reason) implements Result {}
 
-        record TransferFailed(long token, TransferFailure reason) implements Answer {}
+        record TransferFailed(long token, TransferFailure reason) implements Result {}
     }
 
     private final List<Send> sends = new ArrayList<>();
     private final List<Read> reads = new ArrayList<>();
     private final List<ReadSnapshot> snapshotReads = new ArrayList<>();
-    private final List<StageSnapshot> stagings = new ArrayList<>();
-    private final List<Answer> answers = new ArrayList<>();
+    private final List<StageSnapshot> snapshotWrites = new ArrayList<>();
+    private final List<Result> results = new ArrayList<>();
     private final List<String> marks = new ArrayList<>();
 
     private long persistSeq;
-    private @Nullable Anchor restart;
+    private @Nullable SnapshotMetadata snapshot;
     private long truncateFrom;
     private @Nullable HardState hardState;
     private final List<Entry> entries = new ArrayList<>();
-    private final List<Send> thenSend = new ArrayList<>();
+    private final List<Send> sendAfterPersist = new ArrayList<>();
 
     private boolean roleChanged;
     private boolean commitAdvanced;
@@ -101,11 +103,11 @@ public final class Effects {
     }
 
     void stage(StageSnapshot staging) {
-        stagings.add(staging);
+        snapshotWrites.add(staging);
     }
 
-    void answer(Answer answer) {
-        answers.add(answer);
+    void addResult(Result result) {
+        results.add(result);
     }
 
     /** Opens the turn's write if it is not open yet and returns its sequence number. */
@@ -121,21 +123,21 @@ public final class Effects {
         hardState = state;
     }
 
-    /** Voids what this turn was to do to the log before. */
-    void persistRestart(Anchor anchor) {
+    /** Resets the log to a snapshot, discarding this turn's earlier appends and truncations. */
+    void persistSnapshot(SnapshotMetadata metadata) {
         requireOpen();
-        restart = anchor;
+        snapshot = metadata;
         truncateFrom = 0;
         entries.clear();
     }
 
-    /** Also takes back entries of this turn that have not reached storage yet. */
+    /** Truncates the log, including entries of this turn that have not been submitted to storage. */
     void persistTruncation(long fromIndex) {
         requireOpen();
-        // Storage ends right before this turn's first entry: a cut at or after that one concerns this turn alone.
-        // After a restart of this turn storage has nothing else.
+        // The log in storage ends just before this turn's first entry, so truncating at or after that entry does not
+        // affect it. After a snapshot install in this turn, storage has no entries.
         boolean reachesStorage =
-                restart == null && (entries.isEmpty() || entries.getFirst().index() > fromIndex);
+                snapshot == null && (entries.isEmpty() || entries.getFirst().index() > fromIndex);
         while (!entries.isEmpty() && entries.getLast().index() >= fromIndex) {
             entries.removeLast();
         }
@@ -151,7 +153,7 @@ public final class Effects {
 
     void sendOncePersisted(ReplicaId to, RaftMessage message) {
         requireOpen();
-        thenSend.add(new Send(to, message));
+        sendAfterPersist.add(new Send(to, message));
     }
 
     void roleChanged() {
@@ -166,7 +168,7 @@ public final class Effects {
         haltReason = reason;
     }
 
-    /** Names a rare branch that was taken; read by tests only. */
+    /** Records that a rare branch was taken. Read only by tests. */
     void mark(String name) {
         marks.add(name);
     }
@@ -181,7 +183,9 @@ public final class Effects {
 
     /** The turn's write, null if nothing has to be written. */
     public @Nullable Persist persist() {
-        return persistSeq == 0 ? null : new Persist(persistSeq, restart, truncateFrom, hardState, entries, thenSend);
+        return persistSeq == 0
+                ? null
+                : new Persist(persistSeq, snapshot, truncateFrom, hardState, entries, sendAfterPersist);
     }
 
     public List<Send> sends() {
@@ -196,19 +200,19 @@ public final class Effects {
         return snapshotReads;
     }
 
-    public List<StageSnapshot> stagings() {
-        return stagings;
+    public List<StageSnapshot> snapshotWrites() {
+        return snapshotWrites;
     }
 
-    public List<Answer> answers() {
-        return answers;
+    public List<Result> results() {
+        return results;
     }
 
     public List<String> marks() {
         return marks;
     }
 
-    /** Role, term or known leader differ from before. */
+    /** Whether the role, term or known leader changed. */
     public boolean isRoleChanged() {
         return roleChanged;
     }
@@ -217,18 +221,17 @@ public final class Effects {
         return commitAdvanced;
     }
 
-    /** Why the core halted in this turn, null if it did not. */
+    /** The reason the core halted in this turn, or null. */
     public @Nullable String haltReason() {
         return haltReason;
     }
 
-    /** Whether there is nothing to carry out, to tell or to clear. */
     public boolean isEmpty() {
         return sends.isEmpty()
                 && reads.isEmpty()
                 && snapshotReads.isEmpty()
-                && stagings.isEmpty()
-                && answers.isEmpty()
+                && snapshotWrites.isEmpty()
+                && results.isEmpty()
                 && marks.isEmpty()
                 && persistSeq == 0
                 && !roleChanged
@@ -240,15 +243,15 @@ public final class Effects {
         sends.clear();
         reads.clear();
         snapshotReads.clear();
-        stagings.clear();
-        answers.clear();
+        snapshotWrites.clear();
+        results.clear();
         marks.clear();
         persistSeq = 0;
-        restart = null;
+        snapshot = null;
         truncateFrom = 0;
         hardState = null;
         entries.clear();
-        thenSend.clear();
+        sendAfterPersist.clear();
         roleChanged = false;
         commitAdvanced = false;
         haltReason = null;

@@ -5,18 +5,17 @@ import dev.balsa.raft.log.Predecessor;
 import dev.balsa.raft.membership.Configuration;
 
 /**
- * Makes entries on the leader at the moment their index and term are known. Called synchronously inside a step. What
- * else an entry needs (offset, append time) follows from the entry before it, so that nothing has to be rolled back when a
- * proposal is rejected or a log is cut.
+ * Creates entries on the leader once their index and term are known. Called synchronously within a step. Other fields
+ * (offset, append time) derive from the previous entry, so a rejection or truncation needs no rollback.
  */
 public interface EntryFactory {
-    /** @param previous the entry at {@code index - 1}, or the anchor of a log that has none behind it */
-    Entry stamp(Predecessor previous, long index, int term, Proposal proposal);
+    /** @param previous the entry at {@code index - 1}, or the snapshot metadata if the log is empty */
+    Entry create(Predecessor previous, long index, int term, Proposal proposal);
 
     Entry noop(Predecessor previous, long index, int term);
 
-    /** What an {@link dev.balsa.raft.log.Anchor} has to know where everything up to this entry is gone. */
-    byte[] detailAfter(Entry entry);
+    /** Returns the {@link dev.balsa.raft.log.SnapshotMetadata#context} for a snapshot that ends at this entry. */
+    byte[] snapshotContext(Entry entry);
 
     Entry configuration(Predecessor previous, long index, int term, Configuration configuration);
 }

@@ -5,7 +5,10 @@ import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.message.RaftMessage;
 import java.util.List;
 
-/** Takes what the leader sends, and campaigns when none is heard from. Also what learners, observers and blank replicas do. */
+/**
+ * The follower role: replicates from the leader and campaigns when the election timeout expires. Also used by learners,
+ * observers and uninitialized replicas.
+ */
 final class FollowerRole implements RoleState {
     private final GroupState state;
     private final int timeoutTicks;
@@ -19,7 +22,10 @@ final class FollowerRole implements RoleState {
         this.deadlineTick = state.tick() + timeoutTicks;
     }
 
-    /** The role after start. The placement's first replica tries early and others late, so that new groups lead where they were meant to. */
+    /**
+     * The initial role. The preferred leader times out early and the others late, so that it wins a new group's first
+     * election.
+     */
     static FollowerRole afterStart(GroupState state) {
         FollowerRole role = new FollowerRole(state);
         int first = state.settings.firstElectionTicks();
@@ -29,9 +35,9 @@ final class FollowerRole implements RoleState {
         return role;
     }
 
-    /** After giving up leadership: others must have the chance to be faster than this replica. */
+    /** The role after stepping down, with a longer timeout so that other replicas campaign first. */
     static FollowerRole afterStepDown(GroupState state) {
-        state.forgetLeader();
+        state.clearLeader();
         FollowerRole role = new FollowerRole(state);
         role.deadlineTick += state.settings.electionTicksMax();
         return role;
@@ -47,55 +53,55 @@ final class FollowerRole implements RoleState {
         if (state.tick() >= deadlineTick) {
             return Campaign.beginIfAllowed(state, out);
         }
-        sayHello(out);
+        maybeSendHello(out);
         return this;
     }
 
-    /** An observer greets at ticks of its own. */
+    /** An observer needs every tick, to schedule its hello messages. */
     @Override
     public long dueTick() {
         return state.configuration().isMember(state.self) ? deadlineTick : state.tick() + 1;
     }
 
     @Override
-    public RoleState received(ReplicaId from, RaftMessage message, Effects out) {
+    public RoleState onMessage(ReplicaId from, RaftMessage message, Effects out) {
         switch (message) {
             case RaftMessage.TimeoutNow _ -> {
-                return takeOver(from, out);
+                return onTimeoutNow(from, out);
             }
-            case RaftMessage.AppendRequest append -> {
-                if (follow(from, out)) {
-                    AppendRules.apply(state, from, append, out);
+            case RaftMessage.AppendEntries append -> {
+                if (acceptLeader(from, out)) {
+                    AppendEntriesHandler.handle(state, from, append, out);
                 }
             }
-            case RaftMessage.LeaderHint hint -> askHinted(hint, out);
-            case RaftMessage.Restart restart -> {
-                if (follow(from, out)) {
-                    RestartRules.apply(state, from, restart, out);
+            case RaftMessage.LeaderHint hint -> onLeaderHint(hint, out);
+            case RaftMessage.InstallSnapshot install -> {
+                if (acceptLeader(from, out)) {
+                    InstallSnapshotHandler.handle(state, from, install, out);
                 }
             }
             case RaftMessage.Heartbeat heartbeat -> {
-                if (follow(from, out)) {
-                    answer(from, heartbeat, out);
+                if (acceptLeader(from, out)) {
+                    onHeartbeat(from, heartbeat, out);
                 }
             }
-            // Answers to what this replica sent in another role of this term.
+            // Late responses to requests this replica sent in another role in this term.
             case RaftMessage.PreVoteResponse _,
                     RaftMessage.VoteResponse _,
                     RaftMessage.AppendAccepted _,
                     RaftMessage.AppendRejected _,
                     RaftMessage.HeartbeatResponse _,
-                    RaftMessage.RestartProgress _,
+                    RaftMessage.SnapshotProgress _,
                     RaftMessage.PreVoteRequest _,
-                    RaftMessage.VoteRequest _,
+                    RaftMessage.RequestVote _,
                     RaftMessage.ObserverHello _ -> {}
         }
         return this;
     }
 
-    /** The leader asks this replica to depose it, so there is nobody to spare by a pre-vote. */
-    private RoleState takeOver(ReplicaId from, Effects out) {
-        if (!follow(from, out)) {
+    /** Campaigns without a pre-vote, since the leader itself requested the election. */
+    private RoleState onTimeoutNow(ReplicaId from, Effects out) {
+        if (!acceptLeader(from, out)) {
             return this;
         }
         if (state.disk().shouldNotLead() || !Campaign.mayLead(state, out)) {
@@ -105,8 +111,11 @@ final class FollowerRole implements RoleState {
         return CandidateRole.begin(state, true, out);
     }
 
-    /** The leader is heard from: a suspicion and the campaign it had scheduled are void. */
-    private boolean follow(ReplicaId from, Effects out) {
+    /**
+     * Records leader contact, which resets the election timeout and cancels an early election. Returns false for a
+     * second leader.
+     */
+    private boolean acceptLeader(ReplicaId from, Effects out) {
         ReplicaId leader = state.leader();
         if (leader != null && !leader.equals(from)) {
             out.mark("second-leader-of-term-dropped");
@@ -115,45 +124,45 @@ final class FollowerRole implements RoleState {
         if (state.isLeaderSuspected()) {
             out.mark("suspicion-lifted");
         }
-        if (state.isBlank() && state.votedFor() == null) {
-            // It may have voted in this term before it was removed and its log deleted; from now on a restart remembers
-            // for whom not to.
+        if (state.isUninitialized() && state.votedFor() == null) {
+            // The replica may have voted in this term before it was removed and its log deleted. Persist a vote for the
+            // leader so that it cannot vote again, even after a restart.
             state.vote(from, out);
         }
-        state.heardFrom(from);
+        state.onLeaderContact(from);
         deadlineTick = state.tick() + timeoutTicks;
         return true;
     }
 
-    /** Leaves at once: it says that the leader was heard, and of the disk only what is true already. */
-    private void answer(ReplicaId leader, RaftMessage.Heartbeat heartbeat, Effects out) {
-        long matchedIndex = state.acknowledgements.matchedIndex();
+    /** Responds without waiting for the disk: the response reports only entries that are already durable. */
+    private void onHeartbeat(ReplicaId leader, RaftMessage.Heartbeat heartbeat, Effects out) {
+        long matchedIndex = state.acks.matchedIndex();
         state.advanceCommit(Math.min(heartbeat.commitIndex(), matchedIndex), out);
-        long promisedIndex = state.acknowledgements.promisedIndex(state);
+        long durableMatchIndex = state.acks.durableMatchIndex(state);
         out.send(
                 leader,
-                new RaftMessage.HeartbeatResponse(state.term(), heartbeat.round(), promisedIndex, state.disk()));
+                new RaftMessage.HeartbeatResponse(state.term(), heartbeat.round(), durableMatchIndex, state.disk()));
     }
 
     @Override
-    public RoleState persisted(Effects out) {
+    public RoleState onPersisted(Effects out) {
         ReplicaId leader = state.leader();
         if (leader != null) {
-            state.acknowledgements.flush(state, leader, out);
+            state.acks.flush(state, leader, out);
         }
         return this;
     }
 
     /**
-     * A vote was given: its candidate gets the time to use it. Only then; a candidate that cannot win must not keep others
-     * from trying.
+     * Resets the election timeout. Only a granted vote does so, or a candidate that cannot win could keep others from
+     * campaigning.
      */
-    void gaveVote() {
+    void onVoteGranted() {
         deadlineTick = state.tick() + timeoutTicks;
     }
 
-    /** The leader's process refused the connection. It is replaced soon, unless it turns out to be alive. */
-    void leaderRefused(Effects out) {
+    /** Schedules an early election because the leader is probably down. Any message from the leader cancels it. */
+    void onLeaderConnectionRefused(Effects out) {
         if (state.isLeaderSuspected()) {
             return;
         }
@@ -164,8 +173,8 @@ final class FollowerRole implements RoleState {
     }
 
     /**
-     * All followers lose the leader's connection in the same moment, and two that draw the same tick split the votes. So they take
-     * turns, in the order of the voters from the leader's place on, which differs from group to group.
+     * Returns the delay before an early election. All followers lose the connection simultaneously, so they are
+     * staggered to avoid split votes: in voter order starting after the leader, which differs between groups.
      */
     private int reconnectTicks() {
         int min = state.settings.reconnectTicksMin();
@@ -173,25 +182,29 @@ final class FollowerRole implements RoleState {
         List<ReplicaId> voters = state.configuration().voters();
         int leaderAt = voters.indexOf(state.leader());
         int selfAt = voters.indexOf(state.self);
-        int turns = voters.size() - 1;
-        int turnTicks = turns < 1 ? 0 : (max - min + 1) / turns;
-        if (leaderAt < 0 || selfAt < 0 || turnTicks == 0) {
+        int slots = voters.size() - 1;
+        int slotTicks = slots < 1 ? 0 : (max - min + 1) / slots;
+        if (leaderAt < 0 || selfAt < 0 || slotTicks == 0) {
             return state.randomTicks(min, max);
         }
-        int turn = Math.floorMod(selfAt - leaderAt - 1, voters.size());
-        return min + turn * turnTicks;
+        int slot = Math.floorMod(selfAt - leaderAt - 1, voters.size());
+        return min + slot * slotTicks;
     }
 
-    /** An observer is unknown to a new leader, so it asks all who may be it, until one sends. */
-    private void sayHello(Effects out) {
+    /**
+     * A new leader does not know the observers, so an observer sends hellos to all voters until a leader replicates to
+     * it.
+     */
+    private void maybeSendHello(Effects out) {
         Configuration configuration = state.configuration();
         if (configuration.isMember(state.self)) {
             return;
         }
-        int patience = Math.max(1, state.settings.electionTicksMin() / 4);
-        boolean isServed =
-                state.leader() != null && !state.isLeaderSuspected() && state.ticksSinceLeaderContact() < 2L * patience;
-        if (isServed || state.tick() - lastHelloTick < patience) {
+        int intervalTicks = Math.max(1, state.settings.electionTicksMin() / 4);
+        boolean hasLiveLeader = state.leader() != null
+                && !state.isLeaderSuspected()
+                && state.ticksSinceLeaderContact() < 2L * intervalTicks;
+        if (hasLiveLeader || state.tick() - lastHelloTick < intervalTicks) {
             return;
         }
         lastHelloTick = state.tick();
@@ -206,8 +219,8 @@ final class FollowerRole implements RoleState {
         return new RaftMessage.ObserverHello(state.term(), state.log.lastIndex(), state.log.lastTerm());
     }
 
-    /** Once for each time it asked: several that are asked give the same hint. */
-    private void askHinted(RaftMessage.LeaderHint hint, Effects out) {
+    /** Follows one hint per round of hellos, since several voters return the same hint. */
+    private void onLeaderHint(RaftMessage.LeaderHint hint, Effects out) {
         if (mayFollowHint
                 && !hint.leader().equals(state.self)
                 && !state.configuration().isVoter(hint.leader())) {

@@ -2,29 +2,32 @@ package dev.balsa.raft.core;
 
 import dev.balsa.raft.Check;
 import dev.balsa.raft.ReplicaId;
-import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.DiskState;
-import dev.balsa.raft.log.DurabilityLedger;
+import dev.balsa.raft.log.DurabilityTracker;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.HardState;
 import dev.balsa.raft.log.LogView;
 import dev.balsa.raft.log.RecoveredLog;
+import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.membership.ConfigurationHistory;
 import java.util.List;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** What a replica knows whatever its role is. Every change of term, vote or log goes through here and into the turn's write. */
+/**
+ * Replica state shared by all roles. Every change to the term, vote or log goes through this class, which adds it to
+ * the turn's write.
+ */
 final class GroupState {
     final RaftSettings settings;
     final ReplicaId self;
     final EntryFactory entryFactory;
     final LogView log;
-    final DurabilityLedger ledger;
+    final DurabilityTracker durability;
     final ConfigurationHistory configurations;
 
-    final Acknowledgements acknowledgements = new Acknowledgements();
+    final FollowerAcks acks = new FollowerAcks();
     final SnapshotReceiver receiver = new SnapshotReceiver();
 
     private final RandomGenerator random;
@@ -54,7 +57,7 @@ final class GroupState {
         this.entryFactory = entryFactory;
         this.random = random;
         this.log = new LogView(recovered, settings.cacheBytes());
-        this.ledger = new DurabilityLedger(recovered.lastIndex());
+        this.durability = new DurabilityTracker(recovered.lastIndex());
         this.configurations = new ConfigurationHistory(
                 recovered.baseConfiguration(), recovered.base().configurationIndex());
         for (RecoveredLog.ConfigurationAt at : recovered.configurations()) {
@@ -64,13 +67,12 @@ final class GroupState {
         Check.that(
                 hardState.term() > 0
                         || recovered.lastIndex() == recovered.baseId().index(),
-                "there is a log but no term and vote: this replica may have voted and must not do so again",
+                "log has entries but no hard state, so this replica could vote twice in a term; last index",
                 recovered.lastIndex());
-        // The vote belongs to the hard state's term. If the log knows a later term, that vote says nothing about it.
+        // The vote applies only to the hard state's term. Discard it if the log has a higher term.
         this.term = Math.max(hardState.term(), log.lastTerm());
         this.votedFor = term == hardState.term() ? hardState.votedFor() : null;
-        // What stands in segments is committed. The hint only spares waiting for a leader, so it is never trusted
-        // further.
+        // Entries in segments are committed. The hint only avoids waiting for a leader and is capped at the last index.
         this.commitIndex = Math.max(log.storedIndex(), Math.min(recovered.commitHint(), log.lastIndex()));
         // The previous process may have acknowledged a heartbeat just before it stopped.
         if (term > 0 && !configuration().voters().equals(List.of(self))) {
@@ -112,14 +114,14 @@ final class GroupState {
         return configuration().isVoter(self);
     }
 
-    /** Nothing of the group has reached this replica yet, not even who is in it. */
-    boolean isBlank() {
+    /** Whether this replica has yet to receive its group's configuration. */
+    boolean isUninitialized() {
         return configuration().equals(Configuration.EMPTY);
     }
 
     /**
-     * Whether this replica may ask for votes. Also if it was a voter until an entry that is not known to be committed: it may be
-     * the only one that has that entry, and then nobody else can be elected (thesis, section 4.2.2).
+     * Whether this replica may request votes. A voter whose removal is not known to be committed still may: if only it
+     * has that entry, no other replica can be elected (Raft thesis, section 4.2.2).
      */
     boolean mayCampaign() {
         return isVoter()
@@ -127,12 +129,14 @@ final class GroupState {
                         && configurations.previous().isVoter(self));
     }
 
-    /** A number of ticks between the bounds, both included. */
+    /** A random number of ticks between the inclusive bounds. */
     int randomTicks(int min, int max) {
         return random.nextInt(min, max + 1);
     }
 
-    /** Never used twice in this process, so that an answer to an earlier leadership or probe cannot be taken for a new one. */
+    /**
+     * Session ids are never reused within a process, so responses to an earlier term or probe are recognized as stale.
+     */
     long nextSession() {
         return ++lastSession;
     }
@@ -140,20 +144,20 @@ final class GroupState {
     // ---- term and vote ------------------------------------------------------------------------------------------
 
     void adoptTerm(int newTerm, Effects out) {
-        Check.that(newTerm > term, "terms must go up", newTerm, term);
+        Check.that(newTerm > term, "term must increase", newTerm, term);
         term = newTerm;
         votedFor = null;
-        forgetLeader();
-        acknowledgements.reset();
+        clearLeader();
+        acks.reset();
         receiver.reset();
         persistHardState(out);
     }
 
-    /** The answer that tells of the vote must ride in the write this opens. */
+    /** Records a vote. The response must be sent only after the write opened here is durable. */
     void vote(ReplicaId candidate, Effects out) {
         Check.that(votedFor == null || votedFor.equals(candidate), "second vote in term", term);
         if (candidate.equals(votedFor)) {
-            // Told again, nothing new to write; but the first write may still be under way, and this one comes after
+            // Duplicate request. The first write may still be in flight, so open an empty write that completes after
             // it.
             openPersist(out);
             return;
@@ -162,9 +166,9 @@ final class GroupState {
         persistHardState(out);
     }
 
-    /** Whether term and vote, as they are now, are on disk. */
+    /** Whether the current term and vote are durable. */
     boolean isHardStateDurable() {
-        return ledger.isDurable(hardStateSeq);
+        return durability.isDurable(hardStateSeq);
     }
 
     private void persistHardState(Effects out) {
@@ -174,12 +178,12 @@ final class GroupState {
 
     // ---- leader -------------------------------------------------------------------------------------------------
 
-    void leads() {
+    void becomeLeader() {
         leader = self;
     }
 
-    /** A valid message of the current term's leader has come. */
-    void heardFrom(ReplicaId currentLeader) {
+    /** Records a valid message from the current term's leader. */
+    void onLeaderContact(ReplicaId currentLeader) {
         Check.that(leader == null || leader.equals(currentLeader), "second leader in term", term);
         leader = currentLeader;
         leaderContactTick = tick;
@@ -198,12 +202,12 @@ final class GroupState {
         return priorLeaseEndTick;
     }
 
-    void forgetLeader() {
+    void clearLeader() {
         leader = null;
         leaderSuspected = false;
     }
 
-    /** The leader's process is probably dead. Lasts until it is heard from again. */
+    /** Marks the leader as probably down, until its next message. */
     void suspectLeader() {
         leaderSuspected = true;
     }
@@ -217,8 +221,8 @@ final class GroupState {
     }
 
     /**
-     * Whether this replica has a leader it must stay with, so that a replica that was cut off cannot depose it (thesis,
-     * section 4.2.3). A leader asking for its own re-election is never held off by its own life.
+     * Leader stickiness: a replica with a live leader ignores candidates, so that a partitioned replica cannot disrupt
+     * the group (Raft thesis, section 4.2.3). Does not apply if the candidate is that leader.
      */
     boolean isStickyAgainst(ReplicaId candidate) {
         if (leader == null) {
@@ -230,7 +234,7 @@ final class GroupState {
         return leader.equals(self) || (!leaderSuspected && ticksSinceLeaderContact() < settings.electionTicksMin());
     }
 
-    /** Whether a candidate whose log ends at this entry has all that this replica has (paper, section 5.4.1). */
+    /** Whether the candidate's log is at least as up-to-date as this one (Raft paper, section 5.4.1). */
     boolean isCandidateLogUpToDate(long lastIndex, int lastTerm) {
         int ownTerm = log.lastTerm();
         return lastTerm != ownTerm ? lastTerm > ownTerm : lastIndex >= log.lastIndex();
@@ -241,15 +245,15 @@ final class GroupState {
     }
 
     /**
-     * From this tick on the oldest write has been under way for longer than an election timeout. Heartbeats do not touch the disk, so a
-     * leader whose disk hangs would otherwise be kept alive for ever while nothing commits (hashicorp/raft#683).
+     * The tick at which the oldest in-flight write exceeds an election timeout. Heartbeats need no disk I/O, so without
+     * this check a leader with a stalled disk would lead forever while nothing commits (hashicorp/raft#683).
      */
     long diskStalledTick() {
-        return tick - ledger.oldestAgeTicks(tick) + settings.electionTicksMin() + 1;
+        return tick - durability.oldestAgeTicks(tick) + settings.electionTicksMin() + 1;
     }
 
-    void diskChanged(DiskState now) {
-        disk = now;
+    void setDisk(DiskState newState) {
+        disk = newState;
     }
 
     DiskState disk() {
@@ -269,48 +273,48 @@ final class GroupState {
     }
 
     void truncateFrom(long index, Effects out) {
-        Check.that(index > commitIndex, "committed entries must not be cut", index, commitIndex);
-        acknowledgements.truncatedFrom(index);
+        Check.that(index > commitIndex, "cannot truncate committed entries", index, commitIndex);
+        acks.checkTruncation(index);
         log.truncateFrom(index);
         configurations.truncateFrom(index);
-        ledger.truncateFrom(index);
+        durability.truncateFrom(index);
         openPersist(out);
         out.persistTruncation(index);
     }
 
     /**
-     * Throws the log away and begins at an anchor of the leader's. What this replica has acknowledged stays true all the while:
-     * it is committed or the leader's own, and so part of the state at the anchor.
+     * Discards the log and resets it to the leader's snapshot. Earlier acknowledgements remain valid: those entries are
+     * committed or match the leader's log, so the snapshot includes them.
      */
-    void restart(Anchor anchor, long session, Effects out) {
-        long index = anchor.id().index();
-        long keptIndex = Math.max(commitIndex, acknowledgements.matchedIndex());
-        Check.that(index > keptIndex, "restart behind what is known to be the leader's", index, keptIndex);
-        ledger.truncateFrom(keptIndex + 1);
-        log.restartAfter(anchor);
+    void installSnapshot(SnapshotMetadata snapshot, long session, Effects out) {
+        long index = snapshot.id().index();
+        long keptIndex = Math.max(commitIndex, acks.matchedIndex());
+        Check.that(index > keptIndex, "snapshot index must exceed the committed or matched index", index, keptIndex);
+        durability.truncateFrom(keptIndex + 1);
+        log.resetTo(snapshot);
         configurations.truncateFrom(0);
-        configurations.startAfter(index, anchor.configuration(), anchor.configurationIndex());
+        configurations.startAfter(index, snapshot.configuration(), snapshot.configurationIndex());
         openPersist(out);
-        out.persistRestart(anchor);
-        acknowledgements.matched(index, session);
+        out.persistSnapshot(snapshot);
+        acks.onMatched(index, session);
         advanceCommit(index, out);
     }
 
-    /** Storage has removed what is before the anchor. */
-    void logStarts(Anchor anchor, Effects out) {
-        long index = anchor.id().index();
+    /** Records that storage has deleted the entries up to the snapshot index. */
+    void advanceLogStart(SnapshotMetadata snapshot, Effects out) {
+        long index = snapshot.id().index();
         if (index <= log.base().index()) {
             out.mark("log-start-known");
             return;
         }
-        log.startAfter(anchor);
-        configurations.startAfter(index, anchor.configuration(), anchor.configurationIndex());
+        log.startAfter(snapshot);
+        configurations.startAfter(index, snapshot.configuration(), snapshot.configurationIndex());
     }
 
     /** Opens the turn's write; once durable it covers the log as it is now. */
     long openPersist(Effects out) {
-        long seq = out.openPersist(ledger::nextSeq);
-        ledger.cover(seq, log.lastIndex(), tick);
+        long seq = out.openPersist(durability::nextSeq);
+        durability.trackWrite(seq, log.lastIndex(), tick);
         return seq;
     }
 

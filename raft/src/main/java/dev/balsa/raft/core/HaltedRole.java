@@ -3,7 +3,9 @@ package dev.balsa.raft.core;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.message.RaftMessage;
 
-/** The end: storage failed or an invariant is broken. Says and promises nothing any more; only a restart leads out. */
+/**
+ * The terminal role after a storage failure or invariant violation. Ignores all input until the replica is restarted.
+ */
 record HaltedRole() implements RoleState {
     @Override
     public Role role() {
@@ -21,12 +23,12 @@ record HaltedRole() implements RoleState {
     }
 
     @Override
-    public RoleState received(ReplicaId from, RaftMessage message, Effects out) {
+    public RoleState onMessage(ReplicaId from, RaftMessage message, Effects out) {
         return this;
     }
 
     @Override
-    public RoleState persisted(Effects out) {
+    public RoleState onPersisted(Effects out) {
         return this;
     }
 }

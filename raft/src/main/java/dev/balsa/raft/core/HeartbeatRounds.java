@@ -1,44 +1,44 @@
 package dev.balsa.raft.core;
 
 /**
- * The rounds of heartbeats of one leadership, and when they were sent. What an answer proves is that the leader was
- * followed when its round was sent, not when the answer came.
+ * Numbers a leader's heartbeat rounds and records their send ticks. A response confirms leadership as of the time its
+ * round was sent, not the time the response arrived.
  */
 final class HeartbeatRounds {
-    // The newest rounds only; a ring whose capacity is a power of two.
+    // Ring buffer of recent rounds. The capacity is a power of two.
     private final long[] sentTicks;
     private long latest;
-    private long latestTimed;
+    private long latestPeriodic;
 
     HeartbeatRounds(RaftSettings settings) {
-        int wanted = 2 + settings.electionTicksMax() / settings.heartbeatTicks();
-        this.sentTicks = new long[Integer.highestOneBit(wanted) * 2];
+        int minCapacity = 2 + settings.electionTicksMax() / settings.heartbeatTicks();
+        this.sentTicks = new long[Integer.highestOneBit(minCapacity) * 2];
     }
 
-    /** A round that the clock asks for. Only these measure how long something has been unanswered. */
-    long beginTimed(long tick) {
-        latestTimed = begin(tick);
-        return latestTimed;
+    /** Starts a round on the heartbeat interval. Only periodic rounds are used to detect lost messages. */
+    long beginPeriodic(long tick) {
+        latestPeriodic = begin(tick);
+        return latestPeriodic;
     }
 
-    /** A round for reads; as many as round trips fit into the time. */
+    /** Starts an on-demand round for ReadIndex, at most one per round trip. */
     long begin(long tick) {
         latest++;
         sentTicks[slot(latest)] = tick;
         return latest;
     }
 
-    /** The newest round, 0 before the first. */
+    /** The latest round, or 0. */
     long latest() {
         return latest;
     }
 
-    /** The newest timed round, 0 before the first. */
-    long latestTimed() {
-        return latestTimed;
+    /** The latest periodic round, or 0. */
+    long latestPeriodic() {
+        return latestPeriodic;
     }
 
-    /** Whether this round was sent, and so recently that an answer to it means anything. */
+    /** Whether this round was sent and is still in the ring buffer. */
     boolean isKnown(long round) {
         return round >= 1 && round <= latest && round > latest - sentTicks.length;
     }

@@ -2,14 +2,14 @@ package dev.balsa.raft.core;
 
 import java.util.Arrays;
 
-/** Appends sent to one peer and not yet answered: their bytes are what limits how far the leader runs ahead of it. */
+/** Tracks unacknowledged AppendEntries requests to one peer, for flow control by bytes and count. */
 final class InFlightWindow {
-    /** However small the appends are. */
+    /** Limit on in-flight requests, regardless of their size. */
     static final int MAX_APPENDS = 1024;
 
     private static final int MIN_CAPACITY = 8;
 
-    // Rings whose capacity is a power of two: last index and bytes of each append, oldest first.
+    // Ring buffers with the last index and size of each request, oldest first. The capacity is a power of two.
     private long[] lastIndexes = new long[MIN_CAPACITY];
     private int[] sizes = new int[MIN_CAPACITY];
     private int head;
@@ -27,7 +27,7 @@ final class InFlightWindow {
         bytes += sizeBytes;
     }
 
-    /** The peer has everything up to here. */
+    /** Releases the requests acknowledged up to {@code index}. */
     void releaseUpTo(long index) {
         while (count > 0 && lastIndexes[head] <= index) {
             bytes -= sizes[head];
@@ -46,8 +46,8 @@ final class InFlightWindow {
         return count == 0;
     }
 
-    /** One append always fits into an empty window, however large its entry is. */
-    boolean hasRoom(int maxBytes) {
+    /** An empty window always accepts one request, of any size. */
+    boolean hasCapacity(int maxBytes) {
         return count == 0 || (bytes < maxBytes && count < MAX_APPENDS);
     }
 

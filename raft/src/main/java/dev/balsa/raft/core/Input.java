@@ -1,19 +1,19 @@
 package dev.balsa.raft.core;
 
 import dev.balsa.raft.ReplicaId;
-import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.DiskState;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.SnapshotChunk;
+import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.message.RaftMessage;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Everything that can happen to a core. */
+/** An event passed to {@link RaftCore#step}. */
 public sealed interface Input {
-    /** Something that only a leader can do; answered once by an {@link Effects.Answer} with the same token. */
+    /** A request that only a leader can serve. Completed once by an {@link Effects.Result} with the same token. */
     sealed interface Request extends Input {
         long token();
     }
@@ -23,75 +23,80 @@ public sealed interface Input {
 
     record Received(ReplicaId from, RaftMessage message) implements Input {}
 
-    /** Append these in order, all or none; answered by {@link Effects.Answer} with the same token. */
+    /** Appends the proposals in order, all or none. */
     record Propose(long token, List<? extends Proposal> proposals) implements Request {}
 
     /** Everything up to and including this {@link Persist#seq} is durable. */
     record Persisted(long seq) implements Input {}
 
-    /** The disk failed; nothing after this can be promised, so the core halts. */
+    /** A write failed. The core halts because it can no longer guarantee durability. */
     record PersistFailed(String cause) implements Input {}
 
-    /** What the disk can take from now on; a core begins with {@link DiskState#HEALTHY}. */
+    /** The disk state changed. The initial state is {@link DiskState#HEALTHY}. */
     record DiskChanged(DiskState disk) implements Input {}
 
     /**
-     * Entries up to here stand in segments and may leave memory.
+     * Entries up to {@code index} are stored in segments and may be evicted from memory.
      *
-     * @param cacheBytes so many bytes of them may stay at most, because other groups need memory too
+     * @param cacheBytes this group's share of the cache for such entries
      */
     record Stored(long index, long cacheBytes) implements Input {}
 
-    /** Answer to {@link Effects.Read}. Empty when the read failed for a passing reason: the core asks again later. */
+    /** Completes an {@link Effects.Read}. Empty after a transient failure, which the core retries later. */
     record EntriesRead(ReplicaId forPeer, long session, long fromIndex, List<Entry> entries) implements Input {}
 
     /**
-     * Where each term begins in segments, oldest first, after a repair of them: what could not be read at the start is not known to the core.
+     * The first entry of each term in the segments, oldest first. Supplied after a repair, since the core does not know
+     * the terms of entries that were unreadable at startup.
      */
-    record TermsRead(List<EntryId> beginnings) implements Input {
+    record TermsRead(List<EntryId> termStarts) implements Input {
         public TermsRead {
-            beginnings = List.copyOf(beginnings);
+            termStarts = List.copyOf(termStarts);
         }
     }
 
-    /** Entries up to the anchor's have been removed from storage; all of them were stored. */
-    record LogStarts(Anchor anchor) implements Input {}
+    /** Storage has deleted the entries up to the snapshot index, all of which were in segments. */
+    record LogStartAdvanced(SnapshotMetadata snapshot) implements Input {}
 
-    /** Answer to {@link Effects.ReadSnapshot}. Null when there is nothing to give for a passing reason: the core asks again later. */
+    /**
+     * Completes an {@link Effects.ReadSnapshot}. The chunk is null after a transient failure, which the core retries
+     * later.
+     */
     record SnapshotRead(
             ReplicaId forPeer, long session, @Nullable SnapshotChunk chunk) implements Input {}
 
     /**
-     * Answer to {@link Effects.StageSnapshot}: everything up to {@code position} is kept for a restart. For the last chunk: all
-     * of it is durable.
+     * Completes an {@link Effects.StageSnapshot}: bytes up to {@code position} are staged. After the last chunk, the
+     * whole snapshot is durable.
      */
     record SnapshotStaged(long stagingId, long position) implements Input {}
 
-    /** The transport could not deliver to this peer; whatever was in flight may be lost. */
+    /** The transport could not reach this peer. In-flight messages may be lost. */
     record PeerUnreachable(ReplicaId peer) implements Input {}
 
-    /** The peer's process refused or reset its connection: it is probably dead, not slow. */
-    record PeerRefused(ReplicaId peer) implements Input {}
+    /** The connection to the peer was refused or reset, so the peer is probably down rather than slow. */
+    record ConnectionRefused(ReplicaId peer) implements Input {}
 
-    /** Give up leadership now; for an orderly stop. A voter that has the whole log is told to take over at once. */
+    /** Steps down for a graceful shutdown, sending TimeoutNow to the most up-to-date voter. */
     record Resign() implements Input {}
 
     /**
-     * Hand leadership to this voter, or to the one that is furthest if null. Proposals are rejected until it has led to
-     * something, for at most one election timeout. Answered by {@link Effects.Answer.Transferred} or
-     * {@link Effects.Answer.TransferFailed}.
+     * Transfers leadership to {@code target}, or to the most up-to-date voter if null. Proposals are rejected
+     * meanwhile, for at most one election timeout. Results in {@link Effects.Result.Transferred} or {@link
+     * Effects.Result.TransferFailed}.
      */
     record Transfer(long token, @Nullable ReplicaId target) implements Request {}
 
     /**
-     * Append this configuration, in which exactly one replica stands otherwise than in the one in force. Answered by
-     * {@link Effects.Answer.ChangeAppended} or {@link Effects.Answer.ChangeRefused}; it has succeeded when the entry commits.
+     * Appends a configuration that differs from the current one in exactly one replica. Results in {@link
+     * Effects.Result.ChangeAppended} or {@link Effects.Result.ChangeRejected}. The change succeeds when the entry
+     * commits.
      */
     record ChangeMembership(long token, Configuration configuration) implements Request {}
 
     /**
-     * A linearizable read (thesis, section 6.4). Answered by {@link Effects.Answer.ReadReady} or
-     * {@link Effects.Answer.ReadFailed}.
+     * Requests a linearizable read (Raft thesis, section 6.4). Results in {@link Effects.Result.ReadReady} or {@link
+     * Effects.Result.ReadFailed}.
      */
     record ReadIndex(long token) implements Request {}
 

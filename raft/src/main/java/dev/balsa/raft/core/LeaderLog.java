@@ -7,7 +7,7 @@ import dev.balsa.raft.membership.Configuration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What one leadership appends: entries of its term only, made by the entry factory, and no more uncommitted bytes than allowed. */
+/** Appends a leader's entries for one term and limits their uncommitted bytes. */
 final class LeaderLog {
     private final GroupState state;
     private final long firstIndex;
@@ -18,8 +18,8 @@ final class LeaderLog {
         this.firstIndex = state.log.lastIndex() + 1;
     }
 
-    /** With nothing under way anything is taken: a limit below the size of one proposal must not block for ever. */
-    boolean hasRoomFor(List<? extends Proposal> proposals) {
+    /** Always true if nothing is uncommitted, so that a proposal larger than the limit is not rejected forever. */
+    boolean hasCapacityFor(List<? extends Proposal> proposals) {
         long bytes = 0;
         for (Proposal proposal : proposals) {
             bytes += proposal.sizeBytes();
@@ -27,26 +27,26 @@ final class LeaderLog {
         return uncommittedBytes == 0 || uncommittedBytes + bytes <= state.settings.maxUncommittedBytes();
     }
 
-    /** @return the index of the first of them */
+    /** @return the index of the first appended entry */
     long append(List<? extends Proposal> proposals, Effects out) {
         long first = state.log.lastIndex() + 1;
-        // All are stamped before any is appended: a factory that fails must leave nothing behind.
-        for (Entry entry : stamped(proposals)) {
+        // Create all entries first, so that a factory failure leaves the log unchanged.
+        for (Entry entry : createEntries(proposals)) {
             append(entry, out);
         }
         return first;
     }
 
-    private List<Entry> stamped(List<? extends Proposal> proposals) {
+    private List<Entry> createEntries(List<? extends Proposal> proposals) {
         List<Entry> entries = new ArrayList<>(proposals.size());
         Predecessor previous = state.log.last();
         long index = state.log.lastIndex();
         for (Proposal proposal : proposals) {
             index++;
-            Entry entry = state.entryFactory.stamp(previous, index, state.term(), proposal);
+            Entry entry = state.entryFactory.create(previous, index, state.term(), proposal);
             if (entry.index() != index || entry.term() != state.term()) {
-                throw new IllegalStateException(
-                        "stamped " + entry + " where index " + index + " of term " + state.term() + " was due");
+                throw new IllegalStateException("entry factory returned " + entry + " although index " + index
+                        + " of term " + state.term() + " was requested");
             }
             entries.add(entry);
             previous = entry;
@@ -72,8 +72,8 @@ final class LeaderLog {
         uncommittedBytes += entry.sizeBytes();
     }
 
-    /** Everything after {@code before} up to {@code index} is about to count as committed. */
-    void commits(long before, long index) {
+    /** Releases the bytes of the entries in {@code (before, index]}, which are about to be committed. */
+    void onCommit(long before, long index) {
         for (long i = Math.max(before + 1, firstIndex); i <= index; i++) {
             uncommittedBytes -= state.log.get(i).sizeBytes();
         }

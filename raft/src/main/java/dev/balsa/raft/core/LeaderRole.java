@@ -6,7 +6,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Appends proposals, brings them to the peers, commits what a majority has on disk, and resigns when it cannot. */
+/**
+ * The leader role: appends proposals, replicates them and commits entries that are durable on a majority. Steps down if
+ * it loses its quorum or its disk stalls.
+ */
 final class LeaderRole implements RoleState {
     private final GroupState state;
     private final LeaderLog log;
@@ -17,7 +20,7 @@ final class LeaderRole implements RoleState {
     private final LeadershipTransfer transfer;
     private final MembershipRules membership;
     private final ReadIndexQueue reads = new ReadIndexQueue();
-    private final int ledTerm;
+    private final int leaderTerm;
     private final long campaignTick;
     private final long beginTick;
     private long nextHeartbeatTick;
@@ -30,22 +33,23 @@ final class LeaderRole implements RoleState {
         this.replicator = new Replicator(state, rounds);
         this.transfer = new LeadershipTransfer(state, peers);
         this.membership = new MembershipRules(state, peers);
-        this.ledTerm = state.term();
+        this.leaderTerm = state.term();
         this.campaignTick = campaignTick;
         this.beginTick = state.tick();
     }
 
     /**
-     * Takes over and appends a no-op: what earlier leaders left can only be committed together with an entry of this term.
+     * Becomes leader and appends a no-op, since entries of earlier terms commit only together with an entry of this
+     * term.
      *
-     * @param campaignTick when the election began: the votes prove a majority at no later time
+     * @param campaignTick the start of the election, the latest time at which the votes prove a quorum
      */
     static RoleState begin(GroupState state, long campaignTick, Effects out) {
-        state.leads();
+        state.becomeLeader();
         LeaderRole role = new LeaderRole(state, campaignTick);
-        role.peers.follow(state, role.rounds.latest());
+        role.peers.syncWithConfiguration(state, role.rounds.latest());
         role.log.appendNoop(out);
-        role.beginTimedRound(out);
+        role.beginPeriodicRound(out);
         return role;
     }
 
@@ -54,14 +58,14 @@ final class LeaderRole implements RoleState {
         return Role.LEADER;
     }
 
-    RoleState requested(Input.Request request, Effects out) {
+    RoleState onRequest(Input.Request request, Effects out) {
         switch (request) {
             case Input.ChangeMembership change -> {
                 return changeMembership(change, out);
             }
             case Input.Propose propose -> propose(propose, out);
             case Input.ReadIndex read -> readIndex(read, out);
-            case Input.Transfer wanted -> transfer.begin(wanted, out);
+            case Input.Transfer transferRequest -> transfer.begin(transferRequest, out);
         }
         return this;
     }
@@ -71,29 +75,29 @@ final class LeaderRole implements RoleState {
     private void propose(Input.Propose propose, Effects out) {
         List<? extends Proposal> proposals = propose.proposals();
         if (proposals.isEmpty()) {
-            throw new IllegalArgumentException("nothing is proposed");
+            throw new IllegalArgumentException("proposals must not be empty");
         }
-        // A leader on its way out takes nothing that it may not be there to commit.
-        if (transfer.isUnderWay() || !state.isVoter()) {
+        // A leader that is about to step down might not be able to commit new entries.
+        if (transfer.isInProgress() || !state.isVoter()) {
             reject(propose, RejectReason.TRANSFERRING, out);
             return;
         }
-        RejectReason refusal = Admission.refusal(state, peers, proposals);
-        if (refusal != null) {
-            reject(propose, refusal, out);
+        RejectReason rejection = DiskAdmission.rejectReason(state, peers, proposals);
+        if (rejection != null) {
+            reject(propose, rejection, out);
             return;
         }
-        if (!log.hasRoomFor(proposals)) {
+        if (!log.hasCapacityFor(proposals)) {
             reject(propose, RejectReason.OVERLOADED, out);
             return;
         }
         long firstIndex = log.append(proposals, out);
-        out.answer(new Effects.Answer.Proposed(propose.token(), firstIndex, state.term()));
-        pumpAll(out);
+        out.addResult(new Effects.Result.Proposed(propose.token(), firstIndex, state.term()));
+        replicateToAll(out);
     }
 
     private void reject(Input.Propose propose, RejectReason reason, Effects out) {
-        out.answer(new Effects.Answer.Rejected(propose.token(), reason, state.self));
+        out.addResult(new Effects.Result.Rejected(propose.token(), reason, state.self));
     }
 
     // ---- time ---------------------------------------------------------------------------------------------------
@@ -104,60 +108,63 @@ final class LeaderRole implements RoleState {
             out.mark("stalled-disk-leader-resigns");
             return FollowerRole.afterStepDown(state);
         }
-        if (state.tick() >= majorityLostTick()) {
+        if (state.tick() >= checkQuorumDeadline()) {
             out.mark("leader-without-majority-resigns");
             return FollowerRole.afterStepDown(state);
         }
         expireObservers(out);
         transfer.tick(out);
-        if (transfer.hasSentTimeoutNow() && !transfer.isUnderWay()) {
+        if (transfer.hasSentTimeoutNow() && !transfer.isInProgress()) {
             // TimeoutNow may still be in flight. Only a new term invalidates it and makes a read lease safe again.
             return Campaign.beginIfAllowed(state, out);
         }
         if (state.tick() >= nextHeartbeatTick) {
-            beginTimedRound(out);
+            beginPeriodicRound(out);
         }
         return this;
     }
 
-    /** Observers expire, and transfers time out, at ticks of their own. */
+    /** Observer expiry and transfer timeouts are checked on every tick. */
     @Override
     public long dueTick() {
-        return transfer.isUnderWay() || !peers.observers().isEmpty()
+        return transfer.isInProgress() || !peers.observers().isEmpty()
                 ? state.tick() + 1
-                : Math.min(nextHeartbeatTick, Math.min(majorityLostTick(), state.diskStalledTick()));
+                : Math.min(nextHeartbeatTick, Math.min(checkQuorumDeadline(), state.diskStalledTick()));
     }
 
-    /** A single voter is its own majority and never gets there. */
-    private long majorityLostTick() {
+    /**
+     * The tick at which the leader steps down without further contact from a majority (CheckQuorum). A single voter
+     * never reaches it.
+     */
+    private long checkQuorumDeadline() {
         return Math.max(tracker.contactTick(), beginTick) + state.settings.electionTicksMin();
     }
 
-    private void beginTimedRound(Effects out) {
+    private void beginPeriodicRound(Effects out) {
         nextHeartbeatTick = state.tick() + state.settings.heartbeatTicks();
-        membership.roundBegins();
-        long round = rounds.beginTimed(state.tick());
-        beginTimedRound(peers.members(), round, out);
-        beginTimedRound(peers.observers(), round, out);
+        membership.onRoundStart();
+        long round = rounds.beginPeriodic(state.tick());
+        beginPeriodicRound(peers.members(), round, out);
+        beginPeriodicRound(peers.observers(), round, out);
         if (hasCommittedInTerm()) {
-            reads.roundBegins(round, state.commitIndex());
+            reads.onRoundStart(round, state.commitIndex());
         }
-        transfer.tellIfCaughtUp(out);
+        transfer.maybeSendTimeoutNow(out);
     }
 
-    private void beginTimedRound(List<PeerProgress> recipients, long round, Effects out) {
+    private void beginPeriodicRound(List<PeerProgress> recipients, long round, Effects out) {
         for (int i = 0; i < recipients.size(); i++) {
             PeerProgress peer = recipients.get(i);
-            heartbeat(peer, round, out);
-            replicator.roundBegins(peer, out);
+            sendHeartbeat(peer, round, out);
+            replicator.onRoundStart(peer, out);
             if (membership.isCaughtUp(peer)) {
-                peer.recovered();
+                peer.onCaughtUp();
             }
         }
     }
 
-    private void heartbeat(PeerProgress peer, long round, Effects out) {
-        // A peer may not commit what it is not known to have, even if it happens to have something at that index.
+    private void sendHeartbeat(PeerProgress peer, long round, Effects out) {
+        // Cap at the match index: beyond it, the peer may have conflicting entries.
         long commitIndex = Math.min(state.commitIndex(), peer.matchIndex());
         out.send(peer.id, new RaftMessage.Heartbeat(state.term(), round, commitIndex));
     }
@@ -175,62 +182,62 @@ final class LeaderRole implements RoleState {
     // ---- messages -----------------------------------------------------------------------------------------------
 
     @Override
-    public RoleState received(ReplicaId from, RaftMessage message, Effects out) {
+    public RoleState onMessage(ReplicaId from, RaftMessage message, Effects out) {
         switch (message) {
-            case RaftMessage.AppendAccepted accepted -> accepted(from, accepted, out);
+            case RaftMessage.AppendAccepted accepted -> onAppendAccepted(from, accepted, out);
             case RaftMessage.AppendRejected rejected -> {
-                PeerProgress peer = contacted(from, out);
+                PeerProgress peer = recordContact(from, out);
                 if (peer != null) {
-                    replicator.rejected(peer, rejected, out);
+                    replicator.onAppendRejected(peer, rejected, out);
                 }
             }
-            case RaftMessage.HeartbeatResponse response -> answered(from, response, out);
-            case RaftMessage.RestartProgress progress -> {
-                PeerProgress peer = contacted(from, out);
+            case RaftMessage.HeartbeatResponse response -> onHeartbeatResponse(from, response, out);
+            case RaftMessage.SnapshotProgress progress -> {
+                PeerProgress peer = recordContact(from, out);
                 if (peer != null) {
-                    replicator.restartProgressed(peer, progress, out);
+                    replicator.onSnapshotProgress(peer, progress, out);
                 }
             }
-            case RaftMessage.AppendRequest _, RaftMessage.Heartbeat _, RaftMessage.Restart _ ->
+            case RaftMessage.AppendEntries _, RaftMessage.Heartbeat _, RaftMessage.InstallSnapshot _ ->
                 out.mark("second-leader-of-term-dropped");
-            // Answers to the election that was won.
+            // Late responses to the election.
             case RaftMessage.PreVoteResponse _,
                     RaftMessage.VoteResponse _,
                     RaftMessage.PreVoteRequest _,
-                    RaftMessage.VoteRequest _,
+                    RaftMessage.RequestVote _,
                     RaftMessage.TimeoutNow _,
                     RaftMessage.LeaderHint _,
                     RaftMessage.ObserverHello _ -> {}
         }
-        return unlessRemoved(out);
+        return stepDownIfRemoved(out);
     }
 
-    private void accepted(ReplicaId from, RaftMessage.AppendAccepted accepted, Effects out) {
-        PeerProgress peer = contacted(from, out);
+    private void onAppendAccepted(ReplicaId from, RaftMessage.AppendAccepted accepted, Effects out) {
+        PeerProgress peer = recordContact(from, out);
         if (peer == null || isBeyondLog(accepted.durableIndex(), out)) {
             return;
         }
         if (!peer.isOwnSession(accepted.session())) {
-            out.mark("answer-of-former-log-dropped");
+            out.mark("response-from-former-log-dropped");
             return;
         }
-        boolean moved = peer.accepted(accepted.durableIndex());
+        boolean advanced = peer.advanceMatch(accepted.durableIndex());
         if (accepted.session() == peer.session()) {
-            peer.stream();
+            peer.becomeReplicate();
         }
-        if (moved) {
-            matchMoved(out);
+        if (advanced) {
+            onMatchAdvanced(out);
         }
-        replicator.pump(peer, out);
+        replicator.replicate(peer, out);
     }
 
-    private void matchMoved(Effects out) {
-        commit(out);
-        transfer.tellIfCaughtUp(out);
+    private void onMatchAdvanced(Effects out) {
+        maybeCommit(out);
+        transfer.maybeSendTimeoutNow(out);
     }
 
-    private void answered(ReplicaId from, RaftMessage.HeartbeatResponse response, Effects out) {
-        PeerProgress peer = contacted(from, out);
+    private void onHeartbeatResponse(ReplicaId from, RaftMessage.HeartbeatResponse response, Effects out) {
+        PeerProgress peer = recordContact(from, out);
         if (peer == null || isBeyondLog(response.durableIndex(), out)) {
             return;
         }
@@ -239,28 +246,28 @@ final class LeaderRole implements RoleState {
             return;
         }
         if (!peer.isOwnRound(response.round())) {
-            out.mark("answer-of-former-log-dropped");
+            out.mark("response-from-former-log-dropped");
             return;
         }
-        if (response.round() >= peer.answeredRound()) {
-            replicator.diskTold(peer, response.disk(), out);
+        if (response.round() >= peer.ackedRound()) {
+            replicator.onDiskState(peer, response.disk(), out);
         }
-        peer.answered(response.round());
-        passReads(out);
-        // Rounds for reads follow each other as fast as they are answered. Whether something was lost or forgotten is
-        // judged by the clock's rounds alone.
-        boolean answersTimedRound = response.round() >= rounds.latestTimed();
-        if (answersTimedRound && peer.hasForgotten(response.durableIndex())) {
-            replicator.peerForgot(peer, out);
+        peer.onHeartbeatAck(response.round());
+        advanceReads(out);
+        // ReadIndex rounds run back to back, so only periodic rounds are used to detect a lost probe or a restarted
+        // peer.
+        boolean acksPeriodicRound = response.round() >= rounds.latestPeriodic();
+        if (acksPeriodicRound && peer.hasLostMatch(response.durableIndex())) {
+            replicator.onMatchLost(peer, out);
             return;
         }
-        if (peer.accepted(response.durableIndex())) {
-            matchMoved(out);
+        if (peer.advanceMatch(response.durableIndex())) {
+            onMatchAdvanced(out);
         }
-        if (answersTimedRound && peer.isProbeLost(rounds.latestTimed())) {
+        if (acksPeriodicRound && peer.isProbeLost(rounds.latestPeriodic())) {
             replicator.repeatProbe(peer, out);
         }
-        replicator.pump(peer, out);
+        replicator.replicate(peer, out);
     }
 
     private boolean isBeyondLog(long durableIndex, Effects out) {
@@ -271,26 +278,26 @@ final class LeaderRole implements RoleState {
         return isBeyond;
     }
 
-    /** Only members and observers count; anybody else is answered by nothing. */
-    private @Nullable PeerProgress contacted(ReplicaId from, Effects out) {
+    /** Returns the sender's progress, or null if it is neither a member nor an observer. */
+    private @Nullable PeerProgress recordContact(ReplicaId from, Effects out) {
         PeerProgress peer = peers.find(from);
         if (peer == null) {
-            out.mark("message-of-stranger-dropped");
+            out.mark("unknown-sender-dropped");
         } else {
-            peer.contacted(state.tick());
+            peer.recordContact(state.tick());
         }
         return peer;
     }
 
-    /** A broker that is no member wants to follow. It lives in this leader's memory only. */
-    void observerHello(ReplicaId from, RaftMessage.ObserverHello hello, Effects out) {
+    /** Registers a non-member that wants to replicate the log. Observers are tracked only in this leader's memory. */
+    void onObserverHello(ReplicaId from, RaftMessage.ObserverHello hello, Effects out) {
         if (hello.term() > state.term()) {
             out.mark("hello-of-later-term-ignored");
             return;
         }
         PeerProgress known = peers.find(from);
         if (known != null) {
-            known.contacted(state.tick());
+            known.recordContact(state.tick());
             return;
         }
         if (peers.observers().size() >= PeerSet.MAX_OBSERVERS) {
@@ -300,29 +307,32 @@ final class LeaderRole implements RoleState {
         long nextIndex = Math.min(hello.lastIndex(), state.log.lastIndex()) + 1;
         PeerProgress observer = new PeerProgress(from, nextIndex, state.nextSession(), rounds.latest(), state.tick());
         peers.observers().add(observer);
-        replicator.pump(observer, out);
+        replicator.replicate(observer, out);
     }
 
     // ---- membership ---------------------------------------------------------------------------------------------
 
     private RoleState changeMembership(Input.ChangeMembership change, Effects out) {
-        ChangeRefusal refusal =
-                transfer.isUnderWay() ? ChangeRefusal.TRANSFERRING : membership.refusal(change.configuration());
-        if (refusal != null) {
-            out.answer(new Effects.Answer.ChangeRefused(change.token(), refusal));
+        ChangeRejectReason rejection =
+                transfer.isInProgress() ? ChangeRejectReason.TRANSFERRING : membership.validate(change.configuration());
+        if (rejection != null) {
+            out.addResult(new Effects.Result.ChangeRejected(change.token(), rejection));
             return this;
         }
         long index = log.append(change.configuration(), out);
-        peers.follow(state, rounds.latest());
-        out.answer(new Effects.Answer.ChangeAppended(change.token(), index, state.term()));
-        pumpAll(out);
-        // What waited for a voter that is gone may be on a majority's disks now.
-        commit(out);
-        return unlessRemoved(out);
+        peers.syncWithConfiguration(state, rounds.latest());
+        out.addResult(new Effects.Result.ChangeAppended(change.token(), index, state.term()));
+        replicateToAll(out);
+        // Entries that were waiting for a removed voter may have a majority now.
+        maybeCommit(out);
+        return stepDownIfRemoved(out);
     }
 
-    /** A leader that is no voter any more leads until that is committed, without counting itself (thesis, section 4.2.2). */
-    private RoleState unlessRemoved(Effects out) {
+    /**
+     * A removed or demoted leader leads until that change commits, without counting itself (Raft thesis, section
+     * 4.2.2).
+     */
+    private RoleState stepDownIfRemoved(Effects out) {
         if (state.isVoter() || state.configurations.currentIndex() > state.commitIndex()) {
             return this;
         }
@@ -344,58 +354,58 @@ final class LeaderRole implements RoleState {
         List<PeerStatus> statuses = new ArrayList<>();
         for (PeerProgress peer : peers.members()) {
             boolean isVoter = state.configuration().isVoter(peer.id);
-            statuses.add(status(peer, isVoter ? PeerStatus.Standing.VOTER : PeerStatus.Standing.LEARNER));
+            statuses.add(status(peer, isVoter ? PeerStatus.MemberType.VOTER : PeerStatus.MemberType.LEARNER));
         }
         for (PeerProgress peer : peers.observers()) {
-            statuses.add(status(peer, PeerStatus.Standing.OBSERVER));
+            statuses.add(status(peer, PeerStatus.MemberType.OBSERVER));
         }
         return statuses;
     }
 
-    private PeerStatus status(PeerProgress peer, PeerStatus.Standing standing) {
+    private PeerStatus status(PeerProgress peer, PeerStatus.MemberType memberType) {
         return new PeerStatus(
                 peer.id,
-                standing,
+                memberType,
                 peer.matchIndex(),
                 state.tick() - peer.contactTick(),
                 membership.isCaughtUp(peer),
-                peer.mode() == PeerProgress.Mode.RESTART,
-                peer.mode() == PeerProgress.Mode.STREAM);
+                peer.state() == PeerProgress.State.SNAPSHOT,
+                peer.state() == PeerProgress.State.REPLICATE);
     }
 
     // ---- reads and transfer -------------------------------------------------------------------------------------
 
     private void readIndex(Input.ReadIndex read, Effects out) {
         if (!reads.add(read.token())) {
-            out.answer(new Effects.Answer.ReadFailed(read.token(), RejectReason.OVERLOADED, state.self));
+            out.addResult(new Effects.Result.ReadFailed(read.token(), RejectReason.OVERLOADED, state.self));
             return;
         }
-        passReads(out);
+        advanceReads(out);
     }
 
-    /** Ends the reads that a majority has confirmed, and asks it to confirm those that have come since. */
-    private void passReads(Effects out) {
-        reads.answered(tracker.answeredRound(rounds.latest()), out);
-        if (!reads.wantsRound() || !hasCommittedInTerm()) {
+    /** Completes the reads that a majority has confirmed and starts a heartbeat round for queued ones. */
+    private void advanceReads(Effects out) {
+        reads.onQuorumAck(tracker.ackedRound(rounds.latest()), out);
+        if (!reads.needsRound() || !hasCommittedInTerm()) {
             return;
         }
         long round = rounds.begin(state.tick());
         List<PeerProgress> members = peers.members();
         for (int i = 0; i < members.size(); i++) {
             if (state.configuration().isVoter(members.get(i).id)) {
-                heartbeat(members.get(i), round, out);
+                sendHeartbeat(members.get(i), round, out);
             }
         }
-        reads.roundBegins(round, state.commitIndex());
-        // Without another voter the majority has answered already.
-        reads.answered(tracker.answeredRound(round), out);
+        reads.onRoundStart(round, state.commitIndex());
+        // A single voter confirms its own round immediately.
+        reads.onQuorumAck(tracker.ackedRound(round), out);
     }
 
     private boolean hasCommittedInTerm() {
         return state.log.termAt(state.commitIndex()) == state.term();
     }
 
-    void nominateHeir(Effects out) {
+    void nominateSuccessor(Effects out) {
         transfer.nominate(out);
     }
 
@@ -404,66 +414,66 @@ final class LeaderRole implements RoleState {
         return FollowerRole.afterStepDown(state);
     }
 
-    /** This role is over, whatever ended it. Nobody may be left waiting for it. */
-    void ended(boolean isHalted, Effects out) {
+    /** Completes pending reads and any transfer when leadership ends, for any reason. */
+    void onLeadershipEnded(boolean isHalted, Effects out) {
         reads.failAll(isHalted ? RejectReason.HALTED : RejectReason.NOT_LEADER, state.leader(), out);
-        transfer.leadershipEnded(isHalted, ledTerm, out);
+        transfer.onLeadershipEnded(isHalted, leaderTerm, out);
     }
 
     // ---- other inputs -------------------------------------------------------------------------------------------
 
     @Override
-    public RoleState persisted(Effects out) {
-        commit(out);
-        return unlessRemoved(out);
+    public RoleState onPersisted(Effects out) {
+        maybeCommit(out);
+        return stepDownIfRemoved(out);
     }
 
-    void peerUnreachable(ReplicaId replica, Effects out) {
+    void onPeerUnreachable(ReplicaId replica, Effects out) {
         PeerProgress peer = peers.find(replica);
         if (peer != null) {
-            replicator.peerUnreachable(peer, out);
+            replicator.onPeerUnreachable(peer, out);
         }
     }
 
-    void entriesRead(Input.EntriesRead read, Effects out) {
+    void onEntriesRead(Input.EntriesRead read, Effects out) {
         PeerProgress peer = peers.find(read.forPeer());
         if (peer != null) {
-            replicator.entriesRead(peer, read, out);
+            replicator.onEntriesRead(peer, read, out);
         }
     }
 
-    void snapshotRead(Input.SnapshotRead read, Effects out) {
+    void onSnapshotRead(Input.SnapshotRead read, Effects out) {
         PeerProgress peer = peers.find(read.forPeer());
         if (peer != null) {
-            replicator.snapshotRead(peer, read, out);
+            replicator.onSnapshotRead(peer, read, out);
         }
     }
 
     // ---- commit -------------------------------------------------------------------------------------------------
 
     /**
-     * Only an entry of this term commits by being counted, and then all before it with it: an older one on a majority of disks
-     * can still be replaced by another leader (paper, section 5.4.2).
+     * Advances the commit index. Only entries of the current term commit by counting replicas: an older entry on a
+     * majority can still be overwritten by another leader (Raft paper, section 5.4.2).
      */
-    private void commit(Effects out) {
+    private void maybeCommit(Effects out) {
         long before = state.commitIndex();
         long index = tracker.durableIndex();
         if (index <= before || state.log.termAt(index) != state.term()) {
             return;
         }
-        log.commits(before, index);
+        log.onCommit(before, index);
         state.advanceCommit(index, out);
-        passReads(out);
+        advanceReads(out);
     }
 
-    private void pumpAll(Effects out) {
+    private void replicateToAll(Effects out) {
         List<PeerProgress> members = peers.members();
         for (int i = 0; i < members.size(); i++) {
-            replicator.pump(members.get(i), out);
+            replicator.replicate(members.get(i), out);
         }
         List<PeerProgress> observers = peers.observers();
         for (int i = 0; i < observers.size(); i++) {
-            replicator.pump(observers.get(i), out);
+            replicator.replicate(observers.get(i), out);
         }
     }
 
@@ -472,8 +482,8 @@ final class LeaderRole implements RoleState {
         if (transfer.hasSentTimeoutNow()) {
             return -1;
         }
-        long round = tracker.answeredRound(rounds.latest());
-        // Before the first answers, and in place of answers too old to be told apart, the election is what is certain.
+        long round = tracker.ackedRound(rounds.latest());
+        // Fall back to the election if no round is acknowledged yet or its send tick is no longer recorded.
         return rounds.isKnown(round) ? rounds.sentTick(round) : campaignTick;
     }
 }

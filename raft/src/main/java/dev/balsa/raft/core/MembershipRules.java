@@ -4,7 +4,10 @@ import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.membership.MembershipChange;
 import org.jspecify.annotations.Nullable;
 
-/** When a leader may append another configuration (thesis, sections 4.1 and 4.2; etcd-io/etcd#12359 for the own term's entry). */
+/**
+ * Validates membership changes on the leader (Raft thesis, sections 4.1 and 4.2; etcd-io/etcd#12359 for the need to
+ * commit in the current term first).
+ */
 final class MembershipRules {
     private final GroupState state;
     private final PeerSet peers;
@@ -15,14 +18,17 @@ final class MembershipRules {
         this.peers = peers;
     }
 
-    /** A timed round begins: what is committed now is what a learner has to have until the next one to count as caught up. */
-    void roundBegins() {
+    /** Records the commit index that a learner must reach to count as caught up until the next periodic round. */
+    void onRoundStart() {
         committedAtRound = state.commitIndex();
     }
 
-    /** Whether the replica keeps up with what is committed. A match alone would not do: under load it is always a little behind. */
+    /**
+     * Whether the peer has the entries committed at the last heartbeat. Under load it always lags the end of the log
+     * slightly.
+     */
     boolean isCaughtUp(PeerProgress peer) {
-        return peer.mode() == PeerProgress.Mode.STREAM
+        return peer.state() == PeerProgress.State.REPLICATE
                 && committedAtRound > 0
                 && peer.matchIndex() >= committedAtRound
                 && state.tick() - peer.contactTick() < state.settings.electionTicksMin();
@@ -30,26 +36,26 @@ final class MembershipRules {
 
     /** @return null if the change may be appended now */
     @Nullable
-    ChangeRefusal refusal(Configuration wanted) {
+    ChangeRejectReason validate(Configuration proposed) {
         if (state.log.termAt(state.commitIndex()) != state.term()) {
-            return ChangeRefusal.NOT_YET_COMMITTED_IN_TERM;
+            return ChangeRejectReason.NOT_YET_COMMITTED_IN_TERM;
         }
         if (state.configurations.currentIndex() > state.commitIndex()) {
-            return ChangeRefusal.CHANGE_UNDER_WAY;
+            return ChangeRejectReason.CHANGE_IN_PROGRESS;
         }
-        if (wanted.voters().isEmpty()) {
-            return ChangeRefusal.NO_VOTER_LEFT;
+        if (proposed.voters().isEmpty()) {
+            return ChangeRejectReason.NO_VOTER_LEFT;
         }
-        MembershipChange change = MembershipChange.between(state.configuration(), wanted);
+        MembershipChange change = MembershipChange.between(state.configuration(), proposed);
         if (change == null) {
-            return ChangeRefusal.NOT_ONE_REPLICA;
+            return ChangeRejectReason.NOT_ONE_REPLICA;
         }
         return switch (change.kind()) {
             case ADD_LEARNER, REMOVE_LEARNER, DEMOTE, REMOVE_VOTER -> null;
-            case ADD_VOTER -> ChangeRefusal.NOT_A_LEARNER;
+            case ADD_VOTER -> ChangeRejectReason.NOT_A_LEARNER;
             case PROMOTE -> {
                 PeerProgress learner = peers.find(change.replica());
-                yield learner != null && isCaughtUp(learner) ? null : ChangeRefusal.NOT_CAUGHT_UP;
+                yield learner != null && isCaughtUp(learner) ? null : ChangeRejectReason.NOT_CAUGHT_UP;
             }
         };
     }

@@ -4,74 +4,133 @@ import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.log.DiskState;
 import org.jspecify.annotations.Nullable;
 
-/** What a leader knows of one peer's log, and how it is sending to it. Lives as long as the leadership. */
+/**
+ * The leader's view of one peer's replication progress, valid for one term. Modeled on etcd's {@code tracker.Progress}.
+ *
+ * <p>A peer starts in PROBE and moves to REPLICATE when it accepts a request of the current session. A rejection or
+ * suspected message loss returns it to PROBE. From either state it enters SNAPSHOT if the entries it needs have been
+ * deleted.
+ */
 final class PeerProgress {
-    enum Mode {
-        /** Where the peer's log parts from the leader's is being found out: one append at a time. */
+    enum State {
+        /**
+         * The point where the logs diverge is unknown. The leader sends one AppendEntries request at a time and lowers
+         * {@code nextIndex} after each rejection.
+         */
         PROBE,
-        /** What the peer lacks is gone from the leader's log: it is brought to a place where the log goes on. */
-        RESTART,
-        /** The peer takes what it is sent: many appends are under way, each sent as if those before it had arrived. */
-        STREAM
+        /**
+         * {@code nextIndex} precedes the leader's first index, so the leader sends InstallSnapshot (Raft paper, section
+         * 7) and no entries. Moves to REPLICATE when the peer acknowledges the snapshot, or to PROBE if it turns out
+         * not to need one.
+         */
+        SNAPSHOT,
+        /**
+         * The steady state: the logs match, so the leader pipelines AppendEntries requests and advances {@code
+         * nextIndex} optimistically, limited by the in-flight window.
+         */
+        REPLICATE
     }
 
     final ReplicaId id;
-    final InFlightWindow window = new InFlightWindow();
-
-    private final long firstSession;
-    private final long roundBefore;
-
-    private Mode mode = Mode.PROBE;
-    private long session;
-    private long matchIndex;
-    private long nextIndex;
-    private long probedIndex;
-    private boolean probeUnderWay;
-    private long waitsSinceRound;
-    private long contactTick;
-    private long answeredRound;
-    private long matchAtRound;
-    private int quietRounds;
-    private boolean readUnderWay;
-    private boolean readDeferred;
-    private @Nullable SnapshotTransfer transfer;
-    private boolean isRecovering;
-    private DiskState disk = DiskState.HEALTHY;
-    private long restartIndex;
 
     /**
-     * @param session the first of its own; what answers an earlier one was said by an observer that may have deleted its log since
-     * @param roundBefore the newest round of heartbeats that was sent; answers to it and to earlier ones likewise
+     * Unacknowledged AppendEntries requests. A full window pauses replication. Cleared on entering PROBE or SNAPSHOT.
      */
-    PeerProgress(ReplicaId id, long nextIndex, long session, long roundBefore, long tick) {
+    final InFlightWindow window = new InFlightWindow();
+
+    /**
+     * The first session of this object. Responses to earlier sessions are ignored: the peer sent them as an observer
+     * and may have deleted its log since.
+     */
+    private final long firstSession;
+
+    /** The latest heartbeat round at creation. Responses up to this round are ignored for the same reason. */
+    private final long roundAtCreation;
+
+    /** Determines which messages the leader sends to this peer. */
+    private State state = State.PROBE;
+
+    /** Sent in requests and echoed in responses, to detect stale ones. Increases on entering PROBE or SNAPSHOT. */
+    private long session;
+
+    /**
+     * The highest index known to match the leader's log and to be durable on the peer. Starts at 0 and never decreases.
+     */
+    private long matchIndex;
+
+    /**
+     * The index of the next entry to send. In REPLICATE, the entries in {@code (matchIndex, nextIndex)} are in flight.
+     * Invariant: {@code 0 <= matchIndex < nextIndex}.
+     */
+    private long nextIndex;
+
+    /** The value of {@link #nextIndex} at the last probe. */
+    private long probedIndex;
+
+    /** Whether sending is paused, because a probe awaits its response or the peer is unreachable. Only in PROBE. */
+    private boolean probeInFlight;
+
+    /** The latest periodic heartbeat round when {@link #probeInFlight} was set. */
+    private long probeRound;
+
+    /** The tick of the peer's last message, initially the creation tick. Used for CheckQuorum and observer expiry. */
+    private long contactTick;
+
+    /** The latest heartbeat round the peer acknowledged, or 0. Used for ReadIndex and the read lease. */
+    private long ackedRound;
+
+    /** The value of {@link #matchIndex} when the latest periodic round started. */
+    private long matchAtRoundStart;
+
+    /** Consecutive periodic rounds in REPLICATE with entries in flight and no progress. */
+    private int stalledRounds;
+
+    /** Whether entries are being read from storage for this peer. At most one read is in flight. */
+    private boolean readInFlight;
+
+    /** Whether reads are paused until the next periodic round because the last one returned nothing. */
+    private boolean readDeferred;
+
+    /** The snapshot being sent. Invariant: non-null exactly in SNAPSHOT. */
+    private @Nullable SnapshotTransfer transfer;
+
+    /** True from entering SNAPSHOT until the peer has caught up. See {@link #pinnedIndex}. */
+    private boolean isRecovering;
+
+    /** From the peer's latest heartbeat response. Data entries are withheld while it does not accept them. */
+    private DiskState disk = DiskState.HEALTHY;
+
+    /** The index of the last snapshot the peer acknowledged, or 0. */
+    private long snapshotIndex;
+
+    PeerProgress(ReplicaId id, long nextIndex, long session, long roundAtCreation, long tick) {
         this.id = id;
         this.nextIndex = nextIndex;
         this.probedIndex = nextIndex;
         this.session = session;
         this.firstSession = session;
-        this.roundBefore = roundBefore;
+        this.roundAtCreation = roundAtCreation;
         this.contactTick = tick;
     }
 
-    Mode mode() {
-        return mode;
+    State state() {
+        return state;
     }
 
     long session() {
         return session;
     }
 
-    /** Whether an answer in this session speaks of the log that is followed here, and not of one before. */
-    boolean isOwnSession(long answeredSession) {
-        return answeredSession >= firstSession;
+    /** Whether the session started after this object was created. See {@link #firstSession}. */
+    boolean isOwnSession(long responseSession) {
+        return responseSession >= firstSession;
     }
 
-    /** Whether an answer to this round of heartbeats speaks of the log that is followed here, and not of one before. */
+    /** Whether the heartbeat round started after this object was created. See {@link #roundAtCreation}. */
     boolean isOwnRound(long round) {
-        return round > roundBefore;
+        return round > roundAtCreation;
     }
 
-    /** The peer has this on its disk; 0 until it has said so in this term. */
     long matchIndex() {
         return matchIndex;
     }
@@ -80,92 +139,95 @@ final class PeerProgress {
         return nextIndex;
     }
 
-    boolean isProbeUnderWay() {
-        return probeUnderWay;
+    boolean isProbeInFlight() {
+        return probeInFlight;
     }
 
     long contactTick() {
         return contactTick;
     }
 
-    void contacted(long tick) {
+    void recordContact(long tick) {
         contactTick = tick;
     }
 
     // ---- heartbeats ---------------------------------------------------------------------------------------------
 
     /**
-     * @return whether nothing was acknowledged since the round before although something is under way, and it is time to ask. Not in every
-     *     one of them: on a busy machine acknowledgements take longer than a round, and thousands of groups that ask keep it busy.
+     * Called at the start of each periodic heartbeat round.
+     *
+     * @return whether to check for a lost request because in-flight entries remain unacknowledged. Checks back off: on
+     *     a busy machine acknowledgements take longer than a round, and checks from thousands of groups would add to
+     *     the load.
      */
-    boolean roundBegins() {
-        quietRounds = isStreamUnderWay() && matchIndex == matchAtRound ? quietRounds + 1 : 0;
-        boolean isTimeToAsk = quietRounds == 1 || quietRounds == 4 || (quietRounds > 0 && quietRounds % 8 == 0);
-        matchAtRound = matchIndex;
+    boolean onRoundStart() {
+        stalledRounds = hasPipelinedAppends() && matchIndex == matchAtRoundStart ? stalledRounds + 1 : 0;
+        boolean shouldCheck = stalledRounds == 1 || stalledRounds == 4 || (stalledRounds > 0 && stalledRounds % 8 == 0);
+        matchAtRoundStart = matchIndex;
         readDeferred = false;
-        return isTimeToAsk;
+        return shouldCheck;
     }
 
-    /** The newest round this peer has answered, 0 for none. */
-    long answeredRound() {
-        return answeredRound;
+    long ackedRound() {
+        return ackedRound;
     }
 
-    void answered(long round) {
-        answeredRound = Math.max(answeredRound, round);
+    void onHeartbeatAck(long round) {
+        ackedRound = Math.max(ackedRound, round);
     }
 
     /**
-     * Whether an answer to the newest round shows that the peer no longer knows what it has in common with the leader, as
-     * after a restart. Compared with what was known when the round was sent, so that a slow answer does not look like it.
+     * Whether a response to the latest round shows that the peer has lost its match index, as after a restart. Compares
+     * with the match index when the round was sent, so that a slow response is not mistaken for this.
      */
-    boolean hasForgotten(long durableIndex) {
-        return durableIndex < matchAtRound;
+    boolean hasLostMatch(long durableIndex) {
+        return durableIndex < matchAtRoundStart;
     }
 
-    /** Whether a probe sent before this round is still unanswered: the way is open again, so it was lost. */
-    boolean isProbeLost(long roundAnswered) {
-        return mode == Mode.PROBE && probeUnderWay && roundAnswered > waitsSinceRound;
+    /** A probe counts as lost once the peer responds to a later heartbeat round. */
+    boolean isProbeLost(long responseRound) {
+        return state == State.PROBE && probeInFlight && responseRound > probeRound;
     }
 
-    /** As it last said. */
     DiskState disk() {
         return disk;
     }
 
-    void diskTold(DiskState told) {
-        disk = told;
+    void setDisk(DiskState reported) {
+        disk = reported;
     }
 
     // ---- appends ------------------------------------------------------------------------------------------------
 
-    /** Finds out anew from {@code fromIndex} on. Whatever is under way counts as lost. */
-    void probeFrom(long fromIndex, long newSession) {
-        mode = Mode.PROBE;
+    /**
+     * Enters PROBE at {@code fromIndex}, or after the match index if that is higher. In-flight requests count as lost.
+     */
+    void becomeProbe(long fromIndex, long newSession) {
+        state = State.PROBE;
         transfer = null;
         session = newSession;
         nextIndex = Math.max(fromIndex, matchIndex + 1);
-        probeUnderWay = false;
+        probeInFlight = false;
         window.releaseAll();
     }
 
     /**
-     * From where to find out anew if what is under way may be lost. A peer that has not said yet what it has is asked again where it was
-     * asked before: from the beginning, it would be sent everything that it has.
+     * The index to probe after suspected message loss. Without a known match it is the last probed index, since
+     * starting at 1 would resend the whole log.
      */
     long resumeIndex() {
         return matchIndex > 0 ? matchIndex + 1 : probedIndex;
     }
 
-    /** Nothing more is sent until the peer answers, or has answered a heartbeat of a later round. */
-    void waitForProbe(long latestRound) {
-        probeUnderWay = true;
+    /** Pauses sending until the peer responds to the probe or to a later heartbeat round. */
+    void pauseProbing(long latestRound) {
+        probeInFlight = true;
         probedIndex = nextIndex;
-        waitsSinceRound = latestRound;
+        probeRound = latestRound;
     }
 
-    /** @return whether the match moved */
-    boolean accepted(long durableIndex) {
+    /** @return whether the match index advanced */
+    boolean advanceMatch(long durableIndex) {
         if (durableIndex <= matchIndex) {
             return false;
         }
@@ -175,73 +237,70 @@ final class PeerProgress {
         return true;
     }
 
-    /** Whether appends are under way that were sent as if those before them had arrived. */
-    boolean isStreamUnderWay() {
-        return mode == Mode.STREAM && !window.isEmpty();
+    boolean hasPipelinedAppends() {
+        return state == State.REPLICATE && !window.isEmpty();
     }
 
-    /** The probe fits, or the peer has begun anew: everything up to {@code nextIndex} may follow without waiting. */
-    void stream() {
+    /** Enters REPLICATE after an accepted probe or an installed snapshot. */
+    void becomeReplicate() {
         if (transfer != null) {
-            restartIndex = transfer.anchorIndex();
-            nextIndex = Math.max(matchIndex, restartIndex) + 1;
+            snapshotIndex = transfer.snapshotIndex();
+            nextIndex = Math.max(matchIndex, snapshotIndex) + 1;
             transfer = null;
         }
-        mode = Mode.STREAM;
-        probeUnderWay = false;
+        state = State.REPLICATE;
+        probeInFlight = false;
     }
 
-    void sent(long lastIndex, int sizeBytes) {
+    void onEntriesSent(long lastIndex, int sizeBytes) {
         window.add(lastIndex, sizeBytes);
         nextIndex = lastIndex + 1;
     }
 
-    // ---- restart ------------------------------------------------------------------------------------------------
+    // ---- snapshots ----------------------------------------------------------------------------------------------
 
-    /** Begins to bring the peer to another place. Whatever is under way counts as lost. */
-    SnapshotTransfer restart(long newSession) {
-        probeFrom(matchIndex + 1, newSession);
-        mode = Mode.RESTART;
+    /** Enters SNAPSHOT. In-flight requests count as lost. */
+    SnapshotTransfer becomeSnapshot(long newSession) {
+        becomeProbe(matchIndex + 1, newSession);
+        state = State.SNAPSHOT;
         isRecovering = true;
-        SnapshotTransfer begun = new SnapshotTransfer();
-        transfer = begun;
-        return begun;
+        SnapshotTransfer started = new SnapshotTransfer();
+        transfer = started;
+        return started;
     }
 
-    /** Null unless in mode {@link Mode#RESTART}. */
     @Nullable
     SnapshotTransfer transfer() {
         return transfer;
     }
 
-    void recovered() {
+    void onCaughtUp() {
         isRecovering = false;
     }
 
     /**
-     * A peer that begins anew needs all entries after this one until it keeps up, or it has to begin anew again; {@link
-     * Long#MAX_VALUE} for a peer that keeps up.
+     * The index after which entries should be retained so that a recovering peer does not need another snapshot, or
+     * {@link Long#MAX_VALUE} if it is not recovering.
      */
     long pinnedIndex() {
         if (!isRecovering) {
             return Long.MAX_VALUE;
         }
-        return Math.max(matchIndex, transfer == null ? restartIndex : transfer.anchorIndex());
+        return Math.max(matchIndex, transfer == null ? snapshotIndex : transfer.snapshotIndex());
     }
 
     // ---- reads from storage -------------------------------------------------------------------------------------
 
-    /** At most one at a time; none until the next round if storage had nothing to give. */
     boolean mayRead() {
-        return !readUnderWay && !readDeferred;
+        return !readInFlight && !readDeferred;
     }
 
-    void readBegins() {
-        readUnderWay = true;
+    void onReadStarted() {
+        readInFlight = true;
     }
 
-    void readEnds() {
-        readUnderWay = false;
+    void onReadCompleted() {
+        readInFlight = false;
     }
 
     void deferRead() {

@@ -7,23 +7,23 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everybody a leader sends to: the other members, and observers that asked for it. Lists that are searched, not maps: members
- * are few, and the order in which messages leave must be the same in every run.
+ * The leader's replication targets: the other members and the registered observers. Uses lists rather than maps because
+ * members are few and the send order must be deterministic.
  */
 final class PeerSet {
-    /** Brokers that follow the metadata group; far more than a cluster has. */
+    /** Observers are brokers that replicate the metadata group. The limit far exceeds any cluster's size. */
     static final int MAX_OBSERVERS = 1024;
 
     private final List<PeerProgress> members = new ArrayList<>();
     private final List<PeerProgress> observers = new ArrayList<>();
 
     /**
-     * Takes the members from the configuration in force; those that stay keep their progress. Those that are removed become
-     * observers: so they hear that they are, and do not go on asking for votes.
+     * Updates the members from the current configuration, preserving existing progress. Removed members become
+     * observers, so that they learn of their removal and stop campaigning.
      *
-     * @param latestRound the newest round of heartbeats that was sent
+     * @param latestRound the latest heartbeat round sent
      */
-    void follow(GroupState state, long latestRound) {
+    void syncWithConfiguration(GroupState state, long latestRound) {
         Configuration configuration = state.configuration();
         for (int i = members.size() - 1; i >= 0; i--) {
             PeerProgress peer = members.get(i);
@@ -43,9 +43,9 @@ final class PeerSet {
             if (replica.equals(state.self) || find(members, replica) != null) {
                 continue;
             }
-            // What an observer once had says nothing: who is no member may delete its log and come back with none.
+            // Discard any progress as an observer: a non-member may have deleted its log.
             observers.remove(find(observers, replica));
-            // Optimistic: most peers have all there is. Nothing counts before they have said so.
+            // Assume the peer is up to date, as most are. Its match index stays 0 until it responds.
             long nextIndex = state.log.lastIndex() + 1;
             members.add(new PeerProgress(replica, nextIndex, state.nextSession(), latestRound, state.tick()));
         }

@@ -3,24 +3,24 @@ package dev.balsa.raft.core;
 import dev.balsa.raft.ReplicaId;
 
 /**
- * What a leader knows of one peer, for operators and for whoever plans changes of membership.
+ * The leader's view of one peer, for monitoring and for planning membership changes.
  *
- * @param standing in the leader's configuration
- * @param matchIndex the peer has this on its disk; 0 until it has said so in this term
- * @param ticksSinceContact since anything of this term was heard from it
- * @param isCaughtUp it has what was committed a heartbeat ago: a learner may be promoted
- * @param isRestarting its log ends before the leader's begins, and a newer beginning is being sent to it
+ * @param memberType in the leader's configuration
+ * @param matchIndex the highest index known to be durable on the peer; 0 until it responds in this term
+ * @param ticksSinceContact ticks since its last message in this term
+ * @param isCaughtUp it has the entries committed at the last heartbeat, as required to promote a learner
+ * @param isInstallingSnapshot the leader is sending it a snapshot
  * @param isReplicating its log is known to match the leader's, so the leader neither probes it nor sends it a snapshot
  */
 public record PeerStatus(
         ReplicaId replica,
-        Standing standing,
+        MemberType memberType,
         long matchIndex,
         long ticksSinceContact,
         boolean isCaughtUp,
-        boolean isRestarting,
+        boolean isInstallingSnapshot,
         boolean isReplicating) {
-    public enum Standing {
+    public enum MemberType {
         VOTER,
         LEARNER,
         OBSERVER

@@ -5,50 +5,50 @@ import dev.balsa.raft.message.RaftMessage;
 import java.util.List;
 
 /**
- * Asks whether an election would be won before disturbing anybody with a new term (thesis, section 9.6). Nothing is
- * persisted and no term changes on either side.
+ * The PreVote phase: checks that an election can be won before disrupting the group with a new term (Raft thesis,
+ * section 9.6). Neither side changes its term or persists anything.
  */
 final class PreCandidateRole implements RoleState {
     private final GroupState state;
-    private final Ballot ballot;
+    private final VoteTally votes;
     private final RaftMessage.PreVoteRequest request;
     private final long deadlineTick;
-    private long nextAskTick;
-    private int patienceTicks;
+    private long nextRetryTick;
+    private int backoffTicks;
 
     private PreCandidateRole(GroupState state) {
         this.state = state;
-        this.ballot = new Ballot(state.configuration());
+        this.votes = new VoteTally(state.configuration());
         this.request = new RaftMessage.PreVoteRequest(
                 state.term(), state.term() + 1, state.log.lastIndex(), state.log.lastTerm());
         this.deadlineTick = state.tick() + Campaign.timeoutTicks(state);
-        this.patienceTicks = state.settings.heartbeatTicks();
+        this.backoffTicks = state.settings.heartbeatTicks();
     }
 
-    /** Begins a round; a single voter goes straight on to the election. */
+    /** Starts a pre-vote round. A single voter proceeds directly to the election. */
     static RoleState begin(GroupState state, Effects out) {
-        state.forgetLeader();
+        state.clearLeader();
         PreCandidateRole role = new PreCandidateRole(state);
-        role.ballot.count(state.self, true);
-        if (role.ballot.isWon()) {
+        role.votes.record(state.self, true);
+        if (role.votes.isWon()) {
             return CandidateRole.begin(state, out);
         }
-        role.ask(out);
+        role.sendPreVotes(out);
         return role;
     }
 
     /**
-     * Also again, to those who have not answered: a question is lost while connections are still being made, as when a whole
-     * cluster starts, and asking twice changes nothing. Each time later than before: voters that are slow because thousands of
-     * groups ask them at once must not be asked even more.
+     * Sends the idempotent request to voters that have not responded. Retries are needed because requests are lost
+     * while connections are being established, as at cluster startup. Exponential backoff protects voters that are
+     * overloaded by thousands of groups.
      */
-    private void ask(Effects out) {
-        nextAskTick = state.tick() + patienceTicks;
-        patienceTicks *= 2;
+    private void sendPreVotes(Effects out) {
+        nextRetryTick = state.tick() + backoffTicks;
+        backoffTicks *= 2;
         List<ReplicaId> voters = state.configuration().voters();
         for (int i = 0; i < voters.size(); i++) {
             ReplicaId voter = voters.get(i);
-            if (!voter.equals(state.self) && ballot.awaits(voter)) {
+            if (!voter.equals(state.self) && votes.isPending(voter)) {
                 out.send(voter, request);
             }
         }
@@ -64,50 +64,50 @@ final class PreCandidateRole implements RoleState {
         if (state.tick() >= deadlineTick) {
             return Campaign.beginIfAllowed(state, out);
         }
-        if (state.tick() >= nextAskTick) {
-            ask(out);
+        if (state.tick() >= nextRetryTick) {
+            sendPreVotes(out);
         }
         return this;
     }
 
     @Override
     public long dueTick() {
-        return Math.min(deadlineTick, nextAskTick);
+        return Math.min(deadlineTick, nextRetryTick);
     }
 
     @Override
-    public RoleState received(ReplicaId from, RaftMessage message, Effects out) {
+    public RoleState onMessage(ReplicaId from, RaftMessage message, Effects out) {
         return switch (message) {
             case RaftMessage.PreVoteResponse response ->
-                counted(from, response.proposedTerm(), response.granted(), out);
-            case RaftMessage.AppendRequest append -> new FollowerRole(state).received(from, append, out);
-            case RaftMessage.Heartbeat heartbeat -> new FollowerRole(state).received(from, heartbeat, out);
-            case RaftMessage.Restart restart -> new FollowerRole(state).received(from, restart, out);
-            case RaftMessage.TimeoutNow order -> new FollowerRole(state).received(from, order, out);
-            // A vote of an election that is over, or an answer to what this replica sent as leader of this term.
+                onPreVoteResponse(from, response.proposedTerm(), response.granted(), out);
+            case RaftMessage.AppendEntries append -> new FollowerRole(state).onMessage(from, append, out);
+            case RaftMessage.Heartbeat heartbeat -> new FollowerRole(state).onMessage(from, heartbeat, out);
+            case RaftMessage.InstallSnapshot install -> new FollowerRole(state).onMessage(from, install, out);
+            case RaftMessage.TimeoutNow timeoutNow -> new FollowerRole(state).onMessage(from, timeoutNow, out);
+            // Late responses to an earlier election, or to requests this replica sent as leader of this term.
             case RaftMessage.VoteResponse _,
                     RaftMessage.AppendAccepted _,
                     RaftMessage.AppendRejected _,
                     RaftMessage.HeartbeatResponse _,
-                    RaftMessage.RestartProgress _,
+                    RaftMessage.SnapshotProgress _,
                     RaftMessage.PreVoteRequest _,
-                    RaftMessage.VoteRequest _,
+                    RaftMessage.RequestVote _,
                     RaftMessage.LeaderHint _,
                     RaftMessage.ObserverHello _ -> this;
         };
     }
 
-    /** A granted pre-vote may come from a voter in an earlier term: it must be able to help. */
-    RoleState counted(ReplicaId from, int proposedTerm, boolean granted, Effects out) {
+    /** Also counts pre-votes from voters in a lower term, which may be needed for a majority. */
+    RoleState onPreVoteResponse(ReplicaId from, int proposedTerm, boolean granted, Effects out) {
         if (proposedTerm != state.term() + 1) {
             out.mark("pre-vote-response-of-another-round");
             return this;
         }
-        ballot.count(from, granted);
-        if (ballot.isWon()) {
+        votes.record(from, granted);
+        if (votes.isWon()) {
             return CandidateRole.begin(state, out);
         }
-        if (ballot.isLost()) {
+        if (votes.isLost()) {
             out.mark("pre-vote-lost");
             return new FollowerRole(state);
         }
@@ -115,7 +115,7 @@ final class PreCandidateRole implements RoleState {
     }
 
     @Override
-    public RoleState persisted(Effects out) {
+    public RoleState onPersisted(Effects out) {
         return this;
     }
 }

@@ -1,12 +1,12 @@
 package dev.balsa.raft.core;
 
-/** Something a leader is asked to append. Opaque to Raft; the {@link EntryFactory} knows what it is. */
+/** A payload for the leader to append. Opaque to Raft and interpreted by the {@link EntryFactory}. */
 public interface Proposal {
-    /** Size of the entry it will become, at least approximately; used for limits before it is stamped. */
+    /** The approximate size of the resulting entry, used to enforce limits before it is created. */
     int sizeBytes();
 
-    /** Whether the entry will be of kind {@link dev.balsa.raft.log.EntryKind#DATA}, for which a full disk has no room. */
-    default boolean holdsData() {
+    /** Whether the entry will be of kind {@link dev.balsa.raft.log.EntryKind#DATA}, which a full disk rejects. */
+    default boolean isData() {
         return true;
     }
 }

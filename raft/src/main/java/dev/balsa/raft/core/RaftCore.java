@@ -3,10 +3,10 @@ package dev.balsa.raft.core;
 import dev.balsa.raft.Check;
 import dev.balsa.raft.InvariantViolation;
 import dev.balsa.raft.ReplicaId;
-import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.Predecessor;
 import dev.balsa.raft.log.RecoveredLog;
+import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.message.RaftMessage;
 import java.util.List;
@@ -15,8 +15,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One replica of one group. Single-threaded: one caller at a time, effects are carried out between turns. This class gives
- * every input to whom it concerns and applies the rules about terms, which are the same in every role.
+ * The Raft state machine of one replica. Applies the term rules common to all roles and dispatches each input to the
+ * current role. Not thread-safe. The caller executes the resulting {@link Effects} between turns.
  */
 public final class RaftCore {
     private final GroupState state;
@@ -24,8 +24,8 @@ public final class RaftCore {
     private long dueTick;
 
     /**
-     * @param random draws timeouts; its seed should differ between replicas
-     * @throws InvariantViolation if the recovered log contradicts itself, or has entries but no term
+     * @param random source of election timeouts; its seed should differ between replicas
+     * @throws InvariantViolation if the recovered log is inconsistent, or has entries but no term
      */
     public RaftCore(
             RaftSettings settings, ReplicaId self, RecoveredLog log, EntryFactory entries, RandomGenerator random) {
@@ -35,10 +35,10 @@ public final class RaftCore {
     }
 
     /**
-     * Runs one input to completion. Never throws for anything a peer may send: what contradicts the protocol is dropped with
-     * a mark, what contradicts committed entries halts the replica.
+     * Processes one input. Never throws because of a peer's message: a protocol violation is dropped, and a conflict
+     * with committed entries halts the replica.
      *
-     * @throws RuntimeException what the entry factory throws; nothing has been appended then
+     * @throws RuntimeException if the entry factory throws, in which case nothing was appended
      */
     public void step(Input input, Effects out) {
         RoleState before = role;
@@ -47,42 +47,42 @@ public final class RaftCore {
         ReplicaId leaderBefore = state.leader();
         try {
             role = dispatch(input, out);
-        } catch (InvariantViolation broken) {
-            // What this turn was about to say and write may rest on what is broken. Dropping it is like a crash before
-            // it.
+        } catch (InvariantViolation violation) {
+            // This turn's effects may depend on the invalid state. Dropping them is equivalent to crashing before the
+            // turn.
             out.clear();
-            role = halted(broken.getMessage(), out);
+            role = halt(violation.getMessage(), out);
         }
-        if (before instanceof LeaderRole led && !(role instanceof LeaderRole)) {
-            led.ended(role instanceof HaltedRole, out);
+        if (before instanceof LeaderRole formerLeader && !(role instanceof LeaderRole)) {
+            formerLeader.onLeadershipEnded(role instanceof HaltedRole, out);
         }
         if (role.role() != roleBefore || state.term() != termBefore || !Objects.equals(state.leader(), leaderBefore)) {
             out.roleChanged();
         }
-        // Known after a tick only: to work it out after every message would cost more than the tick that it may spare.
+        // Computed only after ticks: doing so after every message would cost more than the tick it might save.
         dueTick = input instanceof Input.Tick ? role.dueTick() : state.tick() + 1;
     }
 
-    /** How many ticks this core has been told of. */
+    /** The number of ticks elapsed. */
     public long tick() {
         return state.tick();
     }
 
-    /** Ticks before this one would do nothing, as long as there is no other input. */
+    /** The next tick that may have an effect, assuming no other input. */
     public long dueTick() {
         return dueTick;
     }
 
-    /** The same as so many {@link Input.Tick}, all of which must be before {@link #dueTick}. */
-    public void pass(long ticks) {
-        Check.that(ticks >= 0 && state.tick() + ticks < dueTick, "a tick that matters was passed over", ticks, dueTick);
+    /** Equivalent to stepping {@link Input.Tick} this many times. All skipped ticks must precede {@link #dueTick}. */
+    public void skipTicks(long ticks) {
+        Check.that(ticks >= 0 && state.tick() + ticks < dueTick, "cannot skip a due tick", ticks, dueTick);
         state.advance(ticks);
     }
 
     private RoleState dispatch(Input input, Effects out) {
         if (role instanceof HaltedRole) {
             if (input instanceof Input.Request request) {
-                Unserved.afterHalt(request, out);
+                RequestRejections.halted(request, out);
             }
             return role;
         }
@@ -91,70 +91,71 @@ public final class RaftCore {
                 state.advance(1);
                 yield role.tick(out);
             }
-            case Input.Received received -> received(received.from(), received.message(), out);
+            case Input.Received received -> onMessage(received.from(), received.message(), out);
             case Input.Request request -> {
-                if (role instanceof LeaderRole leading) {
-                    yield leading.requested(request, out);
+                if (role instanceof LeaderRole leaderRole) {
+                    yield leaderRole.onRequest(request, out);
                 }
-                Unserved.byFollower(request, state.leader(), out);
+                RequestRejections.notLeader(request, state.leader(), out);
                 yield role;
             }
-            case Input.Persisted persisted -> state.ledger.persisted(persisted.seq()) ? role.persisted(out) : role;
+            case Input.Persisted persisted ->
+                state.durability.onPersisted(persisted.seq()) ? role.onPersisted(out) : role;
             case Input.PersistFailed failed -> {
-                if (role instanceof LeaderRole leading) {
-                    // To tell of it needs no disk, and nobody has to wait for a timeout.
-                    leading.nominateHeir(out);
+                if (role instanceof LeaderRole leaderRole) {
+                    // TimeoutNow needs no disk I/O and saves the group an election timeout.
+                    leaderRole.nominateSuccessor(out);
                 }
-                yield halted("storage failed: " + failed.cause(), out);
+                yield halt("storage failed: " + failed.cause(), out);
             }
             case Input.Stored stored -> {
-                state.log.stored(stored.index(), stored.cacheBytes());
+                state.log.onStored(stored.index(), stored.cacheBytes());
                 yield role;
             }
             case Input.EntriesRead read -> {
-                if (role instanceof LeaderRole leading) {
-                    leading.entriesRead(read, out);
+                if (role instanceof LeaderRole leaderRole) {
+                    leaderRole.onEntriesRead(read, out);
                 }
                 yield role;
             }
             case Input.DiskChanged changed -> {
-                state.diskChanged(changed.disk());
+                state.setDisk(changed.disk());
                 yield role;
             }
             case Input.TermsRead read -> {
-                state.log.termsRead(read.beginnings());
+                state.log.repairTerms(read.termStarts());
                 yield role;
             }
-            case Input.LogStarts starts -> {
-                state.logStarts(starts.anchor(), out);
+            case Input.LogStartAdvanced advanced -> {
+                state.advanceLogStart(advanced.snapshot(), out);
                 yield role;
             }
             case Input.SnapshotRead read -> {
-                if (role instanceof LeaderRole leading) {
-                    leading.snapshotRead(read, out);
+                if (role instanceof LeaderRole leaderRole) {
+                    leaderRole.onSnapshotRead(read, out);
                 }
                 yield role;
             }
             case Input.SnapshotStaged staged -> {
                 if (role instanceof FollowerRole) {
-                    RestartRules.staged(state, staged, out);
+                    InstallSnapshotHandler.onStaged(state, staged, out);
                 } else {
                     state.receiver.reset();
                 }
                 yield role;
             }
             case Input.PeerUnreachable unreachable -> {
-                if (role instanceof LeaderRole leading) {
-                    leading.peerUnreachable(unreachable.peer(), out);
+                if (role instanceof LeaderRole leaderRole) {
+                    leaderRole.onPeerUnreachable(unreachable.peer(), out);
                 }
                 yield role;
             }
-            case Input.PeerRefused refused -> {
-                peerRefused(refused.peer(), out);
+            case Input.ConnectionRefused refused -> {
+                onConnectionRefused(refused.peer(), out);
                 yield role;
             }
             case Input.ForceQuorum force -> forceQuorum(force, out);
-            case Input.Resign _ -> role instanceof LeaderRole leading ? leading.resign(out) : role;
+            case Input.Resign _ -> role instanceof LeaderRole leaderRole ? leaderRole.resign(out) : role;
         };
     }
 
@@ -171,44 +172,44 @@ public final class RaftCore {
         return CandidateRole.begin(state, out);
     }
 
-    private RoleState halted(@Nullable String reason, Effects out) {
-        state.forgetLeader();
-        out.halt(reason == null ? "invariant broken" : reason);
+    private RoleState halt(@Nullable String reason, Effects out) {
+        state.clearLeader();
+        out.halt(reason == null ? "invariant violated" : reason);
         return new HaltedRole();
     }
 
-    private void peerRefused(ReplicaId peer, Effects out) {
-        if (role instanceof LeaderRole leading) {
-            leading.peerUnreachable(peer, out);
-        } else if (role instanceof FollowerRole following && peer.equals(state.leader())) {
-            following.leaderRefused(out);
+    private void onConnectionRefused(ReplicaId peer, Effects out) {
+        if (role instanceof LeaderRole leaderRole) {
+            leaderRole.onPeerUnreachable(peer, out);
+        } else if (role instanceof FollowerRole followerRole && peer.equals(state.leader())) {
+            followerRole.onLeaderConnectionRefused(out);
         }
     }
 
     // ---- messages -----------------------------------------------------------------------------------------------
 
-    private RoleState received(ReplicaId from, RaftMessage message, Effects out) {
-        if (from.equals(state.self) || !MessageCheck.isWellFormed(message)) {
+    private RoleState onMessage(ReplicaId from, RaftMessage message, Effects out) {
+        if (from.equals(state.self) || !MessageValidator.isWellFormed(message)) {
             out.mark("malformed-message-dropped");
             return role;
         }
         return switch (message) {
             case RaftMessage.PreVoteRequest request -> {
-                Voting.answerPreVote(state, from, request, out);
+                VoteHandler.handlePreVote(state, from, request, out);
                 yield role;
             }
-            case RaftMessage.VoteRequest request -> voteRequested(from, request, out);
+            case RaftMessage.RequestVote request -> onRequestVote(from, request, out);
             case RaftMessage.ObserverHello hello -> {
-                if (role instanceof LeaderRole leading) {
-                    leading.observerHello(from, hello, out);
+                if (role instanceof LeaderRole leaderRole) {
+                    leaderRole.onObserverHello(from, hello, out);
                 } else {
-                    hintAtLeader(from, out);
+                    sendLeaderHint(from, out);
                 }
                 yield role;
             }
-            case RaftMessage.AppendRequest append
+            case RaftMessage.AppendEntries append
             when append.term() < state.term() -> {
-                // Tells a deposed leader, which may be cut off from everybody else, that it is one.
+                // Return the current term to a stale leader, which may be unable to reach any other replica.
                 out.send(
                         from,
                         new RaftMessage.AppendRejected(
@@ -225,14 +226,14 @@ public final class RaftCore {
                 out.send(from, new RaftMessage.HeartbeatResponse(state.term(), heartbeat.round(), 0));
                 yield role;
             }
-            case RaftMessage.Restart restart
-            when restart.term() < state.term() -> {
-                out.send(from, new RaftMessage.RestartProgress(state.term(), restart.session(), 0));
+            case RaftMessage.InstallSnapshot install
+            when install.term() < state.term() -> {
+                out.send(from, new RaftMessage.SnapshotProgress(state.term(), install.session(), 0));
                 yield role;
             }
-            case RaftMessage.AppendRequest _,
-                    RaftMessage.Restart _,
-                    RaftMessage.RestartProgress _,
+            case RaftMessage.AppendEntries _,
+                    RaftMessage.InstallSnapshot _,
+                    RaftMessage.SnapshotProgress _,
                     RaftMessage.Heartbeat _,
                     RaftMessage.PreVoteResponse _,
                     RaftMessage.VoteResponse _,
@@ -240,38 +241,40 @@ public final class RaftCore {
                     RaftMessage.AppendRejected _,
                     RaftMessage.HeartbeatResponse _,
                     RaftMessage.LeaderHint _,
-                    RaftMessage.TimeoutNow _ -> receivedAtItsTerm(from, message, out);
+                    RaftMessage.TimeoutNow _ -> checkTermAndDispatch(from, message, out);
         };
     }
 
-    private void hintAtLeader(ReplicaId observer, Effects out) {
+    private void sendLeaderHint(ReplicaId observer, Effects out) {
         ReplicaId leader = state.leader();
         if (leader != null && !leader.equals(observer) && !state.isLeaderSuspected()) {
             out.send(observer, new RaftMessage.LeaderHint(state.term(), leader));
         }
     }
 
-    private RoleState voteRequested(ReplicaId from, RaftMessage.VoteRequest request, Effects out) {
+    private RoleState onRequestVote(ReplicaId from, RaftMessage.RequestVote request, Effects out) {
         if (request.term() < state.term()) {
             out.send(from, new RaftMessage.VoteResponse(state.term(), false));
             return role;
         }
         if (!request.transfer() && state.isStickyAgainst(from)) {
-            // Its term is not taken over either: that alone would depose the leader.
+            // Do not adopt the candidate's term either, as that alone would depose the leader.
             out.mark("vote-ignored-leader-alive");
             return role;
         }
-        RoleState next = request.term() > state.term() ? entered(request.term(), out) : role;
-        if (Voting.answerVote(state, from, request, out) && next instanceof FollowerRole following) {
-            following.gaveVote();
+        RoleState next = request.term() > state.term() ? enterTerm(request.term(), out) : role;
+        if (VoteHandler.handleVote(state, from, request, out) && next instanceof FollowerRole followerRole) {
+            followerRole.onVoteGranted();
         }
         return next;
     }
 
-    /** A term never makes an answer true: what comes with a later one only says that this replica is behind. */
-    private RoleState receivedAtItsTerm(ReplicaId from, RaftMessage message, Effects out) {
+    /**
+     * A higher term makes this replica a follower first, so such a response never counts as a vote or acknowledgement.
+     */
+    private RoleState checkTermAndDispatch(ReplicaId from, RaftMessage message, Effects out) {
         if (message instanceof RaftMessage.PreVoteResponse response && response.term() < state.term()) {
-            return preVoteOfEarlierTerm(from, response, out);
+            return onLowerTermPreVote(from, response, out);
         }
         if (message.term() < state.term()) {
             out.mark("message-of-earlier-term-dropped");
@@ -280,24 +283,27 @@ public final class RaftCore {
         if (message.term() > state.term()) {
             state.preserveLease(from);
         }
-        RoleState next = message.term() > state.term() ? entered(message.term(), out) : role;
-        return next.received(from, message, out);
+        RoleState next = message.term() > state.term() ? enterTerm(message.term(), out) : role;
+        return next.onMessage(from, message, out);
     }
 
-    /** A voter that missed elections must be able to help with the next one (canonical/raft#279). */
-    private RoleState preVoteOfEarlierTerm(ReplicaId from, RaftMessage.PreVoteResponse response, Effects out) {
-        return role instanceof PreCandidateRole asking
-                ? asking.counted(from, response.proposedTerm(), response.granted(), out)
+    /** The pre-vote of a voter that missed elections must still count (canonical/raft#279). */
+    private RoleState onLowerTermPreVote(ReplicaId from, RaftMessage.PreVoteResponse response, Effects out) {
+        return role instanceof PreCandidateRole preCandidate
+                ? preCandidate.onPreVoteResponse(from, response.proposedTerm(), response.granted(), out)
                 : role;
     }
 
-    /** Takes over a later term. A follower keeps its timeout: only a leader's word or its own vote may put that off. */
-    private RoleState entered(int term, Effects out) {
+    /**
+     * Adopts a higher term. A follower keeps its election deadline, which only leader contact or granting a vote
+     * resets.
+     */
+    private RoleState enterTerm(int term, Effects out) {
         state.adoptTerm(term, out);
         return role instanceof FollowerRole ? role : new FollowerRole(state);
     }
 
-    // ---- what the replica is ------------------------------------------------------------------------------------
+    // ---- status -------------------------------------------------------------------------------------------------
 
     public RaftStatus status() {
         boolean isLeader = role instanceof LeaderRole;
@@ -310,10 +316,10 @@ public final class RaftCore {
                 state.log.base().index(),
                 state.log.lastIndex(),
                 state.log.lastTerm(),
-                state.ledger.durableIndex(),
+                state.durability.durableIndex(),
                 state.commitIndex(),
                 state.tick(),
-                role instanceof LeaderRole leading ? leading.quorumTick() : 0,
+                role instanceof LeaderRole leaderRole ? leaderRole.quorumTick() : 0,
                 isLeader && state.log.termAt(state.commitIndex()) == state.term(),
                 state.configuration());
     }
@@ -332,26 +338,26 @@ public final class RaftCore {
         return role.role();
     }
 
-    /** What this replica knows of the others; empty unless it leads. */
+    /** The replication status of each peer. Empty unless this replica is the leader. */
     public List<PeerStatus> peers() {
-        return role instanceof LeaderRole leading ? leading.peers() : List.of();
+        return role instanceof LeaderRole leaderRole ? leaderRole.peers() : List.of();
     }
 
     public long commitIndex() {
         return state.commitIndex();
     }
 
-    /** Where the log begins. */
-    public Anchor base() {
-        return state.log.anchor();
+    /** Metadata of the snapshot that precedes the first log entry. */
+    public SnapshotMetadata base() {
+        return state.log.snapshot();
     }
 
     /**
-     * On a leader: a member that has to begin anew needs all entries after this one until it keeps up, so that removing them
-     * now would throw it back. {@link Long#MAX_VALUE} if there is none, or on another replica.
+     * The index after which entries should be retained for members catching up from a snapshot, or {@link
+     * Long#MAX_VALUE} if there are none or this replica is not the leader.
      */
     public long pinnedIndex() {
-        return role instanceof LeaderRole leading ? leading.pinnedIndex() : Long.MAX_VALUE;
+        return role instanceof LeaderRole leaderRole ? leaderRole.pinnedIndex() : Long.MAX_VALUE;
     }
 
     /** Whether this replica knows that exactly this entry is committed. */
@@ -360,10 +366,10 @@ public final class RaftCore {
     }
 
     public long durableIndex() {
-        return state.ledger.durableIndex();
+        return state.durability.durableIndex();
     }
 
-    /** Index of the oldest entry in memory; entries up to what {@link Input.Stored} named may have left. */
+    /** Index of the oldest entry in memory. Entries reported by {@link Input.Stored} may have been evicted. */
     public long firstIndexInMemory() {
         return state.log.firstIndexInMemory();
     }

@@ -1,19 +1,19 @@
 package dev.balsa.raft.core;
 
 /**
- * All times in ticks.
+ * Raft timeouts, in ticks, and size limits.
  *
- * @param heartbeatTicks a leader sends a round of heartbeats this often
- * @param electionTicksMin shortest election timeout; also the time without a majority after which a leader steps down
- * @param electionTicksMax longest election timeout; each replica draws anew between the two
- * @param reconnectTicksMin shortest wait before a pre-vote after the connection to the leader was refused or reset
- * @param reconnectTicksMax longest such wait; the voters take turns between the two, so that they do not split the votes
- * @param firstElectionTicks first timeout after start, for a replica that is to campaign before the others (the placement's first one) or
- *     behind them; 0: drawn like every other
- * @param maxAppendBytes entries in one append request, by encoded size; one entry always fits
- * @param maxInFlightBytes bytes sent to one peer and not yet answered
- * @param maxUncommittedBytes beyond this the leader rejects proposals
- * @param cacheBytes entries that storage has released but which are kept for slightly lagging peers, at most
+ * @param heartbeatTicks heartbeat interval
+ * @param electionTicksMin minimum election timeout; also how long a leader continues without a quorum
+ * @param electionTicksMax maximum of the randomized election timeout
+ * @param reconnectTicksMin minimum delay before a pre-vote after the connection to the leader is refused or reset
+ * @param reconnectTicksMax maximum such delay; voters are staggered over the range to avoid split votes
+ * @param firstElectionTicks first election timeout after startup, used to favor the preferred leader; 0 for a random
+ *     one
+ * @param maxAppendBytes encoded size of the entries in one AppendEntries request; one entry is always allowed
+ * @param maxInFlightBytes unacknowledged bytes per peer
+ * @param maxUncommittedBytes uncommitted bytes above which the leader rejects proposals
+ * @param cacheBytes maximum size of stored entries cached for slightly lagging peers
  */
 public record RaftSettings(
         int heartbeatTicks,

@@ -5,7 +5,7 @@ import dev.balsa.raft.membership.Configuration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A snapshot of a core for tests, metrics and publishing.
+ * An immutable view of a replica's Raft state.
  *
  * @param quorumTick on a leader, the send tick of the latest heartbeat round that a majority acknowledged, or -1 after
  *     a leadership transfer revoked the read lease.

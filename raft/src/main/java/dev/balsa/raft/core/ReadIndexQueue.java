@@ -6,67 +6,66 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Linearizable reads that wait for proof that this leader was still the leader after they were asked for (thesis, section
- * 6.4). The proof is a majority's answer to a round of heartbeats that began later than the read. One round carries all reads that
- * have gathered; those that come meanwhile share the next one.
+ * Pending ReadIndex requests (Raft thesis, section 6.4). A read completes when a majority acknowledges a heartbeat
+ * round that started after it arrived. Reads are batched: those that arrive during a round share the next one.
  */
 final class ReadIndexQueue {
-    /** Reads of one group that may wait; each costs a few words, and a round trip settles all of them. */
+    /** Limit on pending reads per group. Each uses little memory, and one round trip completes a whole batch. */
     static final int MAX_WAITING = 4096;
 
-    private List<Long> gathering = new ArrayList<>();
-    private List<Long> riding = new ArrayList<>();
-    private long ridingRound;
-    private long ridingIndex;
+    private List<Long> queued = new ArrayList<>();
+    private List<Long> inFlight = new ArrayList<>();
+    private long inFlightRound;
+    private long readIndex;
 
-    /** @return false if too many reads wait already */
+    /** @return false if the queue is full */
     boolean add(long token) {
-        if (gathering.size() + riding.size() >= MAX_WAITING) {
+        if (queued.size() + inFlight.size() >= MAX_WAITING) {
             return false;
         }
-        gathering.add(token);
+        queued.add(token);
         return true;
     }
 
-    /** Whether reads wait for a round to begin and none is under way for others. */
-    boolean wantsRound() {
-        return riding.isEmpty() && !gathering.isEmpty();
+    /** Whether reads are queued and no round is in flight. */
+    boolean needsRound() {
+        return inFlight.isEmpty() && !queued.isEmpty();
     }
 
     /**
-     * A round begins now. Only called by a leader that has committed in its term: before that its commit index may be behind what
-     * an earlier leader has acknowledged (etcd-io/etcd#7331).
+     * Assigns the queued reads to a new round. The leader must have committed in its term; until then its commit index
+     * may lag writes that an earlier leader acknowledged (etcd-io/etcd#7331).
      */
-    void roundBegins(long round, long commitIndex) {
-        if (!wantsRound()) {
+    void onRoundStart(long round, long commitIndex) {
+        if (!needsRound()) {
             return;
         }
-        List<Long> empty = riding;
-        riding = gathering;
-        gathering = empty;
-        ridingRound = round;
-        ridingIndex = commitIndex;
+        List<Long> empty = inFlight;
+        inFlight = queued;
+        queued = empty;
+        inFlightRound = round;
+        readIndex = commitIndex;
     }
 
-    /** @param round the newest round that a majority has answered */
-    void answered(long round, Effects out) {
-        if (riding.isEmpty() || round < ridingRound) {
+    /** @param round the latest round acknowledged by a majority */
+    void onQuorumAck(long round, Effects out) {
+        if (inFlight.isEmpty() || round < inFlightRound) {
             return;
         }
-        for (int i = 0; i < riding.size(); i++) {
-            out.answer(new Effects.Answer.ReadReady(riding.get(i), ridingIndex));
+        for (int i = 0; i < inFlight.size(); i++) {
+            out.addResult(new Effects.Result.ReadReady(inFlight.get(i), readIndex));
         }
-        riding.clear();
+        inFlight.clear();
     }
 
     void failAll(RejectReason reason, @Nullable ReplicaId leader, Effects out) {
-        fail(riding, reason, leader, out);
-        fail(gathering, reason, leader, out);
+        fail(inFlight, reason, leader, out);
+        fail(queued, reason, leader, out);
     }
 
     private static void fail(List<Long> tokens, RejectReason reason, @Nullable ReplicaId leader, Effects out) {
         for (int i = 0; i < tokens.size(); i++) {
-            out.answer(new Effects.Answer.ReadFailed(tokens.get(i), reason, leader));
+            out.addResult(new Effects.Result.ReadFailed(tokens.get(i), reason, leader));
         }
         tokens.clear();
     }

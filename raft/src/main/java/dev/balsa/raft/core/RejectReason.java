@@ -1,13 +1,13 @@
 package dev.balsa.raft.core;
 
-/** Why a proposal was not appended, or a read not served. In every case nothing was written. */
+/** Reasons for rejecting a proposal or read. Nothing was written. */
 public enum RejectReason {
     NOT_LEADER,
-    /** Too many uncommitted bytes, or too many reads that wait; try again when some are done. */
+    /** Backpressure: too many uncommitted bytes or pending reads. Retriable. */
     OVERLOADED,
-    /** Leadership is being handed over; whoever leads next takes it, within an election timeout. */
+    /** A leadership transfer is in progress, for at most an election timeout. Retry on the next leader. */
     TRANSFERRING,
-    /** No majority has room for data on its disks; passes when there is space again. */
+    /** No majority has disk space for data. Retriable once space is freed. */
     DISK_FULL,
     HALTED
 }

@@ -4,15 +4,15 @@ import dev.balsa.raft.Check;
 import dev.balsa.raft.log.DiskState;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.LogView;
+import dev.balsa.raft.message.RaftMessage.AppendEntries;
 import dev.balsa.raft.message.RaftMessage.AppendRejected;
-import dev.balsa.raft.message.RaftMessage.AppendRequest;
-import dev.balsa.raft.message.RaftMessage.RestartProgress;
+import dev.balsa.raft.message.RaftMessage.SnapshotProgress;
 import java.util.List;
 
 /**
- * Brings peers to the leader's log. A peer is probed until an append fits, then streamed to. Every rejection, send failure
- * or lost connection leads back to probing under a new session number and gives the whole window back; answers
- * of older sessions then move the match, which stays true for the term, but nothing else.
+ * Leader side of log replication; drives each {@link PeerProgress}. A rejection, send failure or lost connection
+ * returns the peer to PROBE under a new session and clears its in-flight window. Responses from older sessions can only
+ * advance the match index, which is valid for the whole term.
  */
 final class Replicator {
     private final GroupState state;
@@ -25,40 +25,40 @@ final class Replicator {
         this.snapshots = new SnapshotSender(state, rounds);
     }
 
-    /** A timed round begins: what seems to be lost is asked for or sent again. */
-    void roundBegins(PeerProgress peer, Effects out) {
-        boolean isTimeToAsk = peer.roundBegins();
+    /** Detects and resends lost messages on each periodic heartbeat round. */
+    void onRoundStart(PeerProgress peer, Effects out) {
+        boolean shouldCheck = peer.onRoundStart();
         SnapshotTransfer transfer = peer.transfer();
         if (transfer != null) {
-            snapshots.roundBegins(peer, transfer, out);
-        } else if (isTimeToAsk && !isBehindStart(peer)) {
-            askForGap(peer, out);
+            snapshots.onRoundStart(peer, transfer, out);
+        } else if (shouldCheck && !needsSnapshot(peer)) {
+            checkForGap(peer, out);
         }
-        pump(peer, out);
+        replicate(peer, out);
     }
 
-    /** Whether what comes before the peer's next entry is gone from this log, so that no append can be made for it. */
-    private boolean isBehindStart(PeerProgress peer) {
+    /** Whether the peer's next entry has been deleted from this log. */
+    private boolean needsSnapshot(PeerProgress peer) {
         return peer.nextIndex() <= state.log.base().index();
     }
 
-    /** Sends what the peer lacks and its window allows. */
-    void pump(PeerProgress peer, Effects out) {
-        if (peer.mode() == PeerProgress.Mode.RESTART) {
+    /** Sends the peer's missing entries, as far as its in-flight window allows. */
+    void replicate(PeerProgress peer, Effects out) {
+        if (peer.state() == PeerProgress.State.SNAPSHOT) {
             return;
         }
-        if (peer.mode() == PeerProgress.Mode.PROBE) {
-            if (!peer.isProbeUnderWay()) {
+        if (peer.state() == PeerProgress.State.PROBE) {
+            if (!peer.isProbeInFlight()) {
                 probe(peer, true, out);
             }
             return;
         }
         LogView log = state.log;
-        if (isBehindStart(peer)) {
+        if (needsSnapshot(peer)) {
             snapshots.begin(peer, out);
             return;
         }
-        while (peer.nextIndex() <= log.lastIndex() && peer.window.hasRoom(state.settings.maxInFlightBytes())) {
+        while (peer.nextIndex() <= log.lastIndex() && peer.window.hasCapacity(state.settings.maxInFlightBytes())) {
             if (peer.nextIndex() < log.firstIndexInMemory()) {
                 read(peer, out);
                 return;
@@ -67,80 +67,84 @@ final class Replicator {
             if (entries.isEmpty()) {
                 return;
             }
-            stream(peer, entries, out);
+            sendEntries(peer, entries, out);
         }
     }
 
     /**
-     * What the peer was sent and had no room for is lost, so it is sent again when there is room, and not over and over before: that is
-     * what its answers to heartbeats tell.
+     * Handles the disk state in a heartbeat response. A peer without disk capacity drops data entries, so they are
+     * resent only once it reports capacity again.
      */
-    void diskTold(PeerProgress peer, DiskState disk, Effects out) {
-        boolean isOther = disk.acceptsData() != peer.disk().acceptsData();
-        peer.diskTold(disk);
-        if (isOther && peer.mode() != PeerProgress.Mode.RESTART) {
-            out.mark(disk.acceptsData() ? "peer-has-room" : "peer-without-room");
-            peer.probeFrom(peer.resumeIndex(), state.nextSession());
+    void onDiskState(PeerProgress peer, DiskState disk, Effects out) {
+        boolean hasChanged = disk.acceptsData() != peer.disk().acceptsData();
+        peer.setDisk(disk);
+        if (hasChanged && peer.state() != PeerProgress.State.SNAPSHOT) {
+            out.mark(disk.acceptsData() ? "peer-accepts-data" : "peer-rejects-data");
+            peer.becomeProbe(peer.resumeIndex(), state.nextSession());
             probe(peer, false, out);
         }
     }
 
     private static List<Entry> admitted(PeerProgress peer, List<Entry> entries, Effects out) {
-        return peer.disk().acceptsData() ? entries : Admission.withoutData(entries, 0, out);
+        return peer.disk().acceptsData() ? entries : DiskAdmission.withoutData(entries, 0, out);
     }
 
-    /** Something sent to the peer may be lost. Nothing is sent into the dark: an answered heartbeat resumes. */
-    void peerUnreachable(PeerProgress peer, Effects out) {
-        if (peer.mode() == PeerProgress.Mode.RESTART) {
-            // A chunk that is lost is sent again, one that is not is recognised.
+    /** Treats in-flight requests as lost and pauses replication until the peer responds to a heartbeat. */
+    void onPeerUnreachable(PeerProgress peer, Effects out) {
+        if (peer.state() == PeerProgress.State.SNAPSHOT) {
+            // The snapshot transfer resends lost chunks itself, and the peer detects duplicates.
             return;
         }
         out.mark("window-released-unreachable");
-        peer.probeFrom(peer.resumeIndex(), state.nextSession());
-        peer.waitForProbe(rounds.latestTimed());
+        peer.becomeProbe(peer.resumeIndex(), state.nextSession());
+        peer.pauseProbing(rounds.latestPeriodic());
     }
 
-    /** The peer restarted and no longer knows what it has in common with this leader; until it does it commits nothing. */
-    void peerForgot(PeerProgress peer, Effects out) {
-        out.mark("peer-forgot-match");
-        peer.probeFrom(peer.resumeIndex(), state.nextSession());
+    /**
+     * Probes a peer that lost its match index in a restart. It cannot advance its commit index until the match is
+     * restored.
+     */
+    void onMatchLost(PeerProgress peer, Effects out) {
+        out.mark("peer-lost-match");
+        peer.becomeProbe(peer.resumeIndex(), state.nextSession());
         probe(peer, false, out);
     }
 
-    /** Asks again, without entries: if the peer is only slow at writing them, they must not be sent twice a second. */
+    /** Repeats a probe without entries, to avoid resending them to a peer that is merely slow to write. */
     void repeatProbe(PeerProgress peer, Effects out) {
         out.mark("probe-repeated");
-        peer.probeFrom(peer.nextIndex(), state.nextSession());
+        peer.becomeProbe(peer.nextIndex(), state.nextSession());
         probe(peer, false, out);
     }
 
     /**
-     * Nothing was acknowledged for a round. The last append may be lost and no later one will show the gap, so the peer is
-     * asked whether it has all that was sent: it says so at once, even if its disk is still busy with it.
+     * Sends an empty AppendEntries request after a round without progress, since no later request would reveal that the
+     * last one was lost. The peer responds immediately, even while its write is in flight.
      */
-    private void askForGap(PeerProgress peer, Effects out) {
-        out.mark("asked-for-gap");
+    private void checkForGap(PeerProgress peer, Effects out) {
+        out.mark("gap-check-sent");
         long prevIndex = peer.nextIndex() - 1;
         out.send(peer.id, appendRequest(peer, prevIndex, List.of()));
     }
 
-    void rejected(PeerProgress peer, AppendRejected rejection, Effects out) {
+    void onAppendRejected(PeerProgress peer, AppendRejected rejection, Effects out) {
         if (rejection.session() != peer.session()) {
             out.mark("stale-rejection-ignored");
             return;
         }
         long prevIndex = rejection.rejectedPrevIndex();
         boolean isAcknowledged = prevIndex <= peer.matchIndex();
-        if (isAcknowledged && peer.isStreamUnderWay()) {
-            // What it had to have first came later, and its acknowledgement sooner than this. What followed is lost.
-            out.mark("rejection-overtaken");
-            peer.probeFrom(peer.resumeIndex(), state.nextSession());
+        if (isAcknowledged && peer.hasPipelinedAppends()) {
+            // Reordering: the missing entries arrived late and were acknowledged before this rejection came. The
+            // rejected entries must still be resent.
+            out.mark("rejection-reordered");
+            peer.becomeProbe(peer.resumeIndex(), state.nextSession());
             probe(peer, true, out);
             return;
         }
-        if (isAcknowledged || prevIndex >= peer.nextIndex() || peer.mode() == PeerProgress.Mode.RESTART) {
-            // It refuses what it has acknowledged, or what it was not sent. A probe stays unanswered then, and is
-            // repeated at the pace of heartbeats, not of messages.
+        if (isAcknowledged || prevIndex >= peer.nextIndex() || peer.state() == PeerProgress.State.SNAPSHOT) {
+            // The peer rejects an index that it acknowledged or was never sent. Ignore it, so that any probe is retried
+            // at the heartbeat rate rather than in a tight loop.
             out.mark("contradictory-rejection-dropped");
             return;
         }
@@ -148,13 +152,13 @@ final class Replicator {
             snapshots.begin(peer, out);
             return;
         }
-        long hint = hint(rejection);
-        peer.probeFrom(Math.clamp(hint, 1, prevIndex), state.nextSession());
+        long hint = nextProbeIndex(rejection);
+        peer.becomeProbe(Math.clamp(hint, 1, prevIndex), state.nextSession());
         probe(peer, true, out);
     }
 
-    /** Where both logs may still agree, by skipping a whole term at a time (paper, section 5.3). */
-    private long hint(AppendRejected rejection) {
+    /** Backtracks by a whole term per rejection (Raft paper, section 5.3). */
+    private long nextProbeIndex(AppendRejected rejection) {
         LogView log = state.log;
         int ownTerm = log.termAt(rejection.rejectedPrevIndex());
         int conflictTerm = rejection.conflictTerm();
@@ -167,74 +171,78 @@ final class Replicator {
         return rejection.conflictIndex();
     }
 
-    /** Entries that storage has read for a peer that is behind what is in memory. */
-    void entriesRead(PeerProgress peer, Input.EntriesRead read, Effects out) {
-        peer.readEnds();
+    /** Sends entries that were read from storage for a lagging peer. */
+    void onEntriesRead(PeerProgress peer, Input.EntriesRead read, Effects out) {
+        peer.onReadCompleted();
         List<Entry> entries = read.entries();
         if (entries.isEmpty()) {
             out.mark("read-deferred");
             peer.deferRead();
             return;
         }
-        boolean isWanted = read.session() == peer.session()
-                && peer.mode() == PeerProgress.Mode.STREAM
-                && !isBehindStart(peer)
+        boolean isCurrent = read.session() == peer.session()
+                && peer.state() == PeerProgress.State.REPLICATE
+                && !needsSnapshot(peer)
                 && read.fromIndex() == peer.nextIndex()
                 && peer.disk().acceptsData();
-        if (isWanted) {
+        if (isCurrent) {
             checkRead(read.fromIndex(), entries);
-            stream(peer, entries, out);
+            sendEntries(peer, entries, out);
         } else {
             out.mark("outdated-read-dropped");
         }
-        pump(peer, out);
+        replicate(peer, out);
     }
 
-    void snapshotRead(PeerProgress peer, Input.SnapshotRead read, Effects out) {
-        snapshots.snapshotRead(peer, read, out);
+    void onSnapshotRead(PeerProgress peer, Input.SnapshotRead read, Effects out) {
+        snapshots.onSnapshotRead(peer, read, out);
     }
 
-    void restartProgressed(PeerProgress peer, RestartProgress progress, Effects out) {
-        snapshots.progressed(peer, progress, out);
+    void onSnapshotProgress(PeerProgress peer, SnapshotProgress progress, Effects out) {
+        snapshots.onProgress(peer, progress, out);
     }
 
-    /** What storage gave is about to be called the leader's log. */
+    /** Verifies entries from storage before they are replicated. */
     private void checkRead(long fromIndex, List<Entry> entries) {
         long index = fromIndex;
         for (Entry entry : entries) {
-            Check.that(entry.index() == index, "storage read another entry", entry.index(), index);
-            Check.that(entry.term() == state.log.termAt(index), "storage read another term", index, entry.term());
+            Check.that(entry.index() == index, "entry read from storage has an unexpected index", entry.index(), index);
+            Check.that(
+                    entry.term() == state.log.termAt(index),
+                    "entry read from storage has an unexpected term",
+                    index,
+                    entry.term());
             index++;
         }
     }
 
     private void probe(PeerProgress peer, boolean withEntries, Effects out) {
         LogView log = state.log;
-        if (isBehindStart(peer)) {
+        if (needsSnapshot(peer)) {
             snapshots.begin(peer, out);
             return;
         }
-        peer.waitForProbe(rounds.latestTimed());
+        peer.pauseProbing(rounds.latestPeriodic());
         long prevIndex = peer.nextIndex() - 1;
         List<Entry> entries = List.of();
         if (withEntries && prevIndex < log.lastIndex() && peer.nextIndex() >= log.firstIndexInMemory()) {
             entries = admitted(peer, log.slice(peer.nextIndex(), state.settings.maxAppendBytes()), out);
         }
         out.send(peer.id, appendRequest(peer, prevIndex, entries));
-        noteSent(peer, entries);
+        trackInFlight(peer, entries);
     }
 
-    private void stream(PeerProgress peer, List<Entry> entries, Effects out) {
+    private void sendEntries(PeerProgress peer, List<Entry> entries, Effects out) {
         out.send(peer.id, appendRequest(peer, peer.nextIndex() - 1, entries));
-        noteSent(peer, entries);
+        trackInFlight(peer, entries);
     }
 
-    private AppendRequest appendRequest(PeerProgress peer, long prevIndex, List<Entry> entries) {
-        return new AppendRequest(
+    private AppendEntries appendRequest(PeerProgress peer, long prevIndex, List<Entry> entries) {
+        return new AppendEntries(
                 state.term(), peer.session(), prevIndex, state.log.termAt(prevIndex), state.commitIndex(), entries);
     }
 
-    private static void noteSent(PeerProgress peer, List<Entry> entries) {
+    private static void trackInFlight(PeerProgress peer, List<Entry> entries) {
         if (entries.isEmpty()) {
             return;
         }
@@ -242,12 +250,12 @@ final class Replicator {
         for (int i = 0; i < entries.size(); i++) {
             bytes += entries.get(i).sizeBytes();
         }
-        peer.sent(entries.getLast().index(), (int) Math.min(bytes, Integer.MAX_VALUE));
+        peer.onEntriesSent(entries.getLast().index(), (int) Math.min(bytes, Integer.MAX_VALUE));
     }
 
     private void read(PeerProgress peer, Effects out) {
         if (peer.mayRead() && peer.disk().acceptsData()) {
-            peer.readBegins();
+            peer.onReadStarted();
             out.read(new Effects.Read(peer.id, peer.session(), peer.nextIndex(), state.settings.maxAppendBytes()));
         }
     }

@@ -1,6 +1,6 @@
 package dev.balsa.raft.core;
 
-/** What a replica is at the moment, for publishing. A learner or observer is a {@link #FOLLOWER}. */
+/** The Raft role of a replica. Learners and observers report {@link #FOLLOWER}. */
 public enum Role {
     FOLLOWER,
     PRE_CANDIDATE,

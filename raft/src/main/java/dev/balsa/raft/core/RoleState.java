@@ -4,20 +4,20 @@ import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.message.RaftMessage;
 
 /**
- * What a replica does as long as it is in one role. Each method returns the role to go on with: itself, or another one
- * whose beginning has already been carried out. A role object is never used again once it has returned another.
+ * The behavior of one Raft role. Each handler returns the next role: this object, or a new, already initialized one,
+ * after which this object is discarded.
  */
 sealed interface RoleState permits FollowerRole, PreCandidateRole, CandidateRole, LeaderRole, HaltedRole {
     Role role();
 
     RoleState tick(Effects out);
 
-    /** No tick before this one does anything, as long as nothing else comes in. */
+    /** The next tick that may have an effect, assuming no other input. */
     long dueTick();
 
-    /** A well-formed message that carries the current term and is no request for a vote or a pre-vote. */
-    RoleState received(ReplicaId from, RaftMessage message, Effects out);
+    /** Handles a well-formed message of the current term, other than a vote or pre-vote request. */
+    RoleState onMessage(ReplicaId from, RaftMessage message, Effects out);
 
-    /** A write has become durable. */
-    RoleState persisted(Effects out);
+    /** Called when a write has become durable. */
+    RoleState onPersisted(Effects out);
 }

@@ -1,50 +1,50 @@
 package dev.balsa.raft.core;
 
-import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.SnapshotChunk;
+import dev.balsa.raft.log.SnapshotMetadata;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How much of the state for a restart this replica has set aside. One at a time, and one chunk of it at a time: the leader
- * sends the next one when it hears that the one before is kept, so that nothing gathers here.
+ * Tracks the snapshot a follower is receiving. The leader sends a chunk only after the previous one is staged, so
+ * chunks never queue up here.
  */
 final class SnapshotReceiver {
     private long lastStagingId;
     private long session;
-    private @Nullable Anchor anchor;
+    private @Nullable SnapshotMetadata snapshot;
     private long position;
     private long endWhenStaged;
     private boolean isStaging;
     private boolean isLast;
 
-    /** Begins to receive another state; what was set aside of an earlier one is void. */
-    void begin(long newSession, Anchor newAnchor) {
+    /** Starts receiving a snapshot, discarding any partial one. */
+    void begin(long newSession, SnapshotMetadata newSnapshot) {
         lastStagingId++;
         session = newSession;
-        anchor = newAnchor;
+        snapshot = newSnapshot;
         position = 0;
         isStaging = false;
         isLast = false;
     }
 
-    /** Gives up; a chunk that is being staged will not be recognised. */
+    /** Aborts the transfer. The completion of a chunk still being staged will be ignored. */
     void reset() {
-        if (anchor != null) {
+        if (snapshot != null) {
             lastStagingId++;
-            anchor = null;
+            snapshot = null;
             isStaging = false;
         }
     }
 
-    boolean isReceiving(long ofSession, Anchor ofAnchor) {
-        return session == ofSession && ofAnchor.equals(anchor);
+    boolean isReceiving(long requestSession, SnapshotMetadata requestSnapshot) {
+        return session == requestSession && requestSnapshot.equals(snapshot);
     }
 
     long session() {
         return session;
     }
 
-    /** What is kept. */
+    /** The number of bytes staged. */
     long position() {
         return position;
     }
@@ -60,8 +60,8 @@ final class SnapshotReceiver {
         return new Effects.StageSnapshot(lastStagingId, chunk);
     }
 
-    /** @return false if this was of a state that is no longer being received */
-    boolean staged(Input.SnapshotStaged staged) {
+    /** @return false if the chunk belongs to an aborted transfer */
+    boolean onStaged(Input.SnapshotStaged staged) {
         if (!isStaging || staged.stagingId() != lastStagingId || staged.position() != endWhenStaged) {
             return false;
         }
@@ -70,9 +70,9 @@ final class SnapshotReceiver {
         return true;
     }
 
-    /** The anchor, once the whole state is set aside. */
+    /** The snapshot's metadata once all chunks are staged, otherwise null. */
     @Nullable
-    Anchor complete() {
-        return isLast && !isStaging ? anchor : null;
+    SnapshotMetadata completedSnapshot() {
+        return isLast && !isStaging ? snapshot : null;
     }
 }

@@ -6,13 +6,12 @@ import dev.balsa.raft.log.SnapshotChunk;
 import dev.balsa.raft.message.RaftMessage;
 
 /**
- * Brings peers that lack what this log no longer has to a place where it goes on: sends them an anchor and the state there, one
- * chunk after the other. Which anchor that is says the host when the first chunk is read; if the log has moved past it before the
- * peer is there, everything begins anew.
+ * Leader side of InstallSnapshot: sends a snapshot one chunk at a time. The host selects the snapshot when the first
+ * chunk is read. The transfer starts over if the log start passes the snapshot before it completes.
  */
 final class SnapshotSender {
-    /** Rounds without an answer after which a chunk counts as lost. Writing it may take the peer longer than an answer does. */
-    static final int PATIENCE_ROUNDS = 8;
+    /** Heartbeat rounds after which an unacknowledged chunk is resent. Allows time for the peer to write it. */
+    static final int CHUNK_TIMEOUT_ROUNDS = 8;
 
     private final GroupState state;
     private final HeartbeatRounds rounds;
@@ -23,90 +22,96 @@ final class SnapshotSender {
     }
 
     void begin(PeerProgress peer, Effects out) {
-        out.mark("peer-behind-log-start");
-        SnapshotTransfer transfer = peer.restart(state.nextSession());
+        out.mark("peer-needs-snapshot");
+        SnapshotTransfer transfer = peer.becomeSnapshot(state.nextSession());
         read(peer, transfer, out);
     }
 
     private void read(PeerProgress peer, SnapshotTransfer transfer, Effects out) {
-        transfer.readBegins(rounds.latest());
+        transfer.onReadStarted(rounds.latest());
         out.readSnapshot(new Effects.ReadSnapshot(
                 peer.id, peer.session(), transfer.position(), state.settings.maxAppendBytes()));
     }
 
-    void snapshotRead(PeerProgress peer, Input.SnapshotRead read, Effects out) {
+    void onSnapshotRead(PeerProgress peer, Input.SnapshotRead read, Effects out) {
         SnapshotTransfer transfer = peer.transfer();
         if (transfer == null || read.session() != peer.session() || !transfer.isReading()) {
             out.mark("outdated-snapshot-read-dropped");
             return;
         }
         SnapshotChunk chunk = read.chunk();
-        if (chunk == null || chunk.anchor().id().index() < state.log.base().index()) {
-            // Nothing to send, or its peer would be behind the log's start again. The next round begins anew.
+        if (chunk == null || chunk.metadata().id().index() < state.log.base().index()) {
+            // The snapshot is unavailable or already older than the log start. Retry in a later round.
             out.mark(chunk == null ? "snapshot-deferred" : "snapshot-overtaken-by-log-start");
-            transfer.readFailed();
+            transfer.onReadFailed();
             return;
         }
         check(transfer, chunk);
-        transfer.read(chunk);
+        transfer.onChunkRead(chunk);
         send(peer, transfer, chunk, out);
     }
 
-    /** What storage gave is about to be called the group's state. */
+    /** Verifies a chunk from storage before it is sent. */
     private void check(SnapshotTransfer transfer, SnapshotChunk chunk) {
-        EntryId id = chunk.anchor().id();
+        EntryId id = chunk.metadata().id();
         Check.that(
                 id.index() <= state.commitIndex(),
-                "snapshot of what is not committed",
+                "snapshot index exceeds the commit index",
                 id.index(),
                 state.commitIndex());
-        Check.that(state.log.termAt(id.index()) == id.term(), "snapshot of another log", id.index(), id.term());
-        Check.that(chunk.position() == transfer.position(), "snapshot read elsewhere", chunk.position());
         Check.that(
-                transfer.anchorIndex() == 0 || transfer.anchorIndex() == id.index(),
-                "chunk of another snapshot",
+                state.log.termAt(id.index()) == id.term(),
+                "snapshot term does not match the log",
                 id.index(),
-                transfer.anchorIndex());
-        Check.that(chunk.isLast() || chunk.bytes().length > 0, "empty chunk of a snapshot", chunk.position());
+                id.term());
+        Check.that(
+                chunk.position() == transfer.position(), "snapshot chunk has an unexpected position", chunk.position());
+        Check.that(
+                transfer.snapshotIndex() == 0 || transfer.snapshotIndex() == id.index(),
+                "chunk belongs to a different snapshot",
+                id.index(),
+                transfer.snapshotIndex());
+        Check.that(chunk.isLast() || chunk.bytes().length > 0, "non-final snapshot chunk is empty", chunk.position());
     }
 
     private void send(PeerProgress peer, SnapshotTransfer transfer, SnapshotChunk chunk, Effects out) {
-        transfer.sent(rounds.latest());
-        out.send(peer.id, new RaftMessage.Restart(state.term(), peer.session(), chunk));
+        transfer.onChunkSent(rounds.latest());
+        out.send(peer.id, new RaftMessage.InstallSnapshot(state.term(), peer.session(), chunk));
     }
 
-    void progressed(PeerProgress peer, RaftMessage.RestartProgress progress, Effects out) {
+    void onProgress(PeerProgress peer, RaftMessage.SnapshotProgress progress, Effects out) {
         SnapshotTransfer transfer = peer.transfer();
         SnapshotChunk chunk = transfer == null ? null : transfer.chunk();
         if (transfer == null || chunk == null || progress.session() != peer.session()) {
-            out.mark("stale-restart-progress-ignored");
+            out.mark("stale-snapshot-progress-ignored");
             return;
         }
         if (progress.position() < chunk.position()) {
-            out.mark("peer-lost-restart-progress");
+            out.mark("peer-lost-snapshot-progress");
             begin(peer, out);
         } else if (progress.position() == chunk.end() && !chunk.isLast()) {
-            transfer.taken(chunk);
+            transfer.onChunkAcked(chunk);
             read(peer, transfer, out);
         }
-        // Otherwise the chunk is still on its way, or it was the last one and the peer says so when its log is there.
+        // Otherwise the chunk is still in flight, or it is the last one, which the peer acknowledges after resetting
+        // its log.
     }
 
-    /** A timed round has begun: what is lost is sent again, to a peer that has been heard from since. */
-    void roundBegins(PeerProgress peer, SnapshotTransfer transfer, Effects out) {
+    /** Retries on a periodic heartbeat round, provided the peer has responded since the last attempt. */
+    void onRoundStart(PeerProgress peer, SnapshotTransfer transfer, Effects out) {
         if (peer.matchIndex() >= state.log.base().index()) {
-            // It has turned out to have what it was thought to lack.
-            peer.probeFrom(peer.matchIndex() + 1, state.nextSession());
+            // The peer does not need a snapshot after all.
+            peer.becomeProbe(peer.matchIndex() + 1, state.nextSession());
             return;
         }
-        if (peer.answeredRound() <= transfer.sinceRound() || transfer.isReading()) {
+        if (peer.ackedRound() <= transfer.lastActivityRound() || transfer.isReading()) {
             return;
         }
         SnapshotChunk chunk = transfer.chunk();
-        if (chunk == null || chunk.anchor().id().index() < state.log.base().index()) {
+        if (chunk == null || chunk.metadata().id().index() < state.log.base().index()) {
             begin(peer, out);
-        } else if (rounds.latest() - transfer.sinceRound() > PATIENCE_ROUNDS) {
-            out.mark("restart-chunk-sent-again");
+        } else if (rounds.latest() - transfer.lastActivityRound() > CHUNK_TIMEOUT_ROUNDS) {
+            out.mark("snapshot-chunk-resent");
             send(peer, transfer, chunk, out);
         }
     }

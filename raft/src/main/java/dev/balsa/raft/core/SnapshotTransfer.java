@@ -3,60 +3,59 @@ package dev.balsa.raft.core;
 import dev.balsa.raft.log.SnapshotChunk;
 import org.jspecify.annotations.Nullable;
 
-/** How far the state for a restart has got to one peer. Keeps the one chunk that is under way, to send it again if it is lost. */
+/** The progress of a snapshot transfer to one peer. Retains the in-flight chunk for retransmission. */
 final class SnapshotTransfer {
     private long position;
-    private long anchorIndex;
+    private long snapshotIndex;
     private boolean isReading;
     private @Nullable SnapshotChunk chunk;
-    private long sinceRound;
+    private long lastActivityRound;
 
-    /** Where the chunk begins that is wanted next. */
+    /** The byte position of the first unacknowledged chunk. */
     long position() {
         return position;
     }
 
-    /** Index of the anchor, 0 until the first chunk has been read. */
-    long anchorIndex() {
-        return anchorIndex;
+    /** The snapshot's last included index, or 0 until the first chunk is read. */
+    long snapshotIndex() {
+        return snapshotIndex;
     }
 
     boolean isReading() {
         return isReading;
     }
 
-    void readBegins(long round) {
+    void onReadStarted(long round) {
         isReading = true;
-        sinceRound = round;
+        lastActivityRound = round;
     }
 
-    void readFailed() {
+    void onReadFailed() {
         isReading = false;
     }
 
-    /** The chunk that is under way, null while one is read. */
+    /** The in-flight chunk, or null while one is being read. */
     @Nullable
     SnapshotChunk chunk() {
         return chunk;
     }
 
-    void read(SnapshotChunk next) {
+    void onChunkRead(SnapshotChunk next) {
         isReading = false;
         chunk = next;
-        anchorIndex = next.anchor().id().index();
+        snapshotIndex = next.metadata().id().index();
     }
 
-    void sent(long round) {
-        sinceRound = round;
+    void onChunkSent(long round) {
+        lastActivityRound = round;
     }
 
-    /** The newest round when something was last done for this transfer. */
-    long sinceRound() {
-        return sinceRound;
+    /** The heartbeat round of the last read or send. */
+    long lastActivityRound() {
+        return lastActivityRound;
     }
 
-    /** The peer has the chunk that was under way. */
-    void taken(SnapshotChunk last) {
+    void onChunkAcked(SnapshotChunk last) {
         position = last.end();
         chunk = null;
     }

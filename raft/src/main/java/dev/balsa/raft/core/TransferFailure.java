@@ -1,15 +1,15 @@
 package dev.balsa.raft.core;
 
-/** Why leadership was not handed over. The replica that was asked goes on as before. */
+/** Reasons for a failed leadership transfer. */
 public enum TransferFailure {
     NOT_LEADER,
-    /** Another transfer is under way. */
+    /** Another transfer is in progress. */
     ALREADY_TRANSFERRING,
-    /** The target is this replica or no voter, or there is no other voter that has been heard from and can lead. */
+    /** The target is this replica or a non-voter, or no other voter is active and eligible. */
     NO_SUCH_TARGET,
     /** The target did not catch up, or did not take over, within an election timeout. */
     TIMED_OUT,
-    /** Leadership ended before the target was told to take over. */
+    /** Leadership ended before TimeoutNow was sent to the target. */
     LEADERSHIP_LOST,
     HALTED
 }

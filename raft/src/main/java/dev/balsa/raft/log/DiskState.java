@@ -1,58 +1,58 @@
 package dev.balsa.raft.log;
 
 /**
- * What the disk behind a replica can take, as its storage sees it and as it tells its leader. Never decides what is true of the log:
- * only who is sent data, who campaigns and who hands leadership over.
+ * The health of a replica's disk, reported by storage and forwarded to the leader. Affects flow control, campaigning
+ * and leadership transfer, but never safety.
  *
- * @param room for entries with data
- * @param isDamaged a committed entry cannot be read and has not been repaired yet
- * @param isSlow writes take so long that a leader with such a disk holds everybody up
+ * @param capacity whether data entries are accepted
+ * @param isCorrupt a committed entry is unreadable and not yet repaired
+ * @param isSlow writes are so slow that this replica would delay the group as leader
  */
-public record DiskState(Room room, boolean isDamaged, boolean isSlow) {
-    /** Room for entries with data; terms, votes and entries without data find some in any case. */
-    public enum Room {
-        OPEN,
-        /** More is under way than the disk takes; passes soon. */
+public record DiskState(Capacity capacity, boolean isCorrupt, boolean isSlow) {
+    /** Capacity for data entries. Hard state and control entries are always accepted. */
+    public enum Capacity {
+        AVAILABLE,
+        /** Transient backpressure: too many writes are in flight. */
         CONGESTED,
-        /** The disk is full; may last. */
+        /** The disk is full, possibly for a long time. */
         FULL
     }
 
-    public static final DiskState HEALTHY = new DiskState(Room.OPEN, false, false);
+    public static final DiskState HEALTHY = new DiskState(Capacity.AVAILABLE, false, false);
 
-    private static final int ROOM_BITS = 3;
-    private static final int DAMAGED_BIT = 4;
+    private static final int CAPACITY_BITS = 3;
+    private static final int CORRUPT_BIT = 4;
     private static final int SLOW_BIT = 8;
 
     public boolean acceptsData() {
-        return room == Room.OPEN;
+        return capacity == Capacity.AVAILABLE;
     }
 
-    /** Whether somebody else had better lead, if there is anybody. */
+    /** Whether another replica should lead if one can. */
     public boolean shouldNotLead() {
-        return room == Room.FULL || isDamaged || isSlow;
+        return capacity == Capacity.FULL || isCorrupt || isSlow;
     }
 
-    /** For the wire: 0 is {@link #HEALTHY}. */
+    /** The wire encoding; 0 is {@link #HEALTHY}. */
     public int code() {
-        int bits = switch (room) {
-            case OPEN -> 0;
+        int bits = switch (capacity) {
+            case AVAILABLE -> 0;
             case CONGESTED -> 1;
             case FULL -> 2;
         };
-        return bits | (isDamaged ? DAMAGED_BIT : 0) | (isSlow ? SLOW_BIT : 0);
+        return bits | (isCorrupt ? CORRUPT_BIT : 0) | (isSlow ? SLOW_BIT : 0);
     }
 
-    /** What a later version means by other bits is no reason to send it data. */
+    /** Decodes {@link #code}. An unknown capacity value from a newer version is treated as full. */
     public static DiskState ofCode(int code) {
         if (code == 0) {
             return HEALTHY;
         }
-        Room room = switch (code & ROOM_BITS) {
-            case 0 -> Room.OPEN;
-            case 1 -> Room.CONGESTED;
-            default -> Room.FULL;
+        Capacity capacity = switch (code & CAPACITY_BITS) {
+            case 0 -> Capacity.AVAILABLE;
+            case 1 -> Capacity.CONGESTED;
+            default -> Capacity.FULL;
         };
-        return new DiskState(room, (code & DAMAGED_BIT) != 0, (code & SLOW_BIT) != 0);
+        return new DiskState(capacity, (code & CORRUPT_BIT) != 0, (code & SLOW_BIT) != 0);
     }
 }

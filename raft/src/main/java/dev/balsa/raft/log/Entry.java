@@ -4,13 +4,13 @@ import dev.balsa.raft.membership.Configuration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One entry of a group's log. The frame is the encoded entry, header included, exactly as it stands in the journal, in
- * segments and on the wire; it is stamped once by the leader and shared from then on by everybody, so nobody may
- * change it. Raft looks at index, term, kind, size and configuration only.
+ * A Raft log entry.
  *
- * @param index position in the log, from 1, without gaps
- * @param term the leader's term when it was stamped, at least 1
- * @param configuration set exactly for {@link EntryKind#CONFIGURATION}
+ * @param index position in the log, contiguous from 1
+ * @param term the term in which the leader created it, at least 1
+ * @param frame the encoded entry with its header, identical in the journal, in segments and on the wire. Opaque to Raft
+ *     and shared, so it must not be modified.
+ * @param configuration non-null exactly for {@link EntryKind#CONFIGURATION}
  */
 public record Entry(
         long index,

@@ -1,6 +1,9 @@
 package dev.balsa.raft.log;
 
-/** What an entry is for. Only {@link #DATA} entries hold records and take offsets; the codes are on disk and on the wire. */
+/**
+ * The type of a log entry. Only {@link #DATA} entries hold records and consume offsets. The codes are part of the disk
+ * and wire formats.
+ */
 public enum EntryKind {
     DATA(1),
     NOOP(2),
@@ -28,7 +31,7 @@ public enum EntryKind {
             case 4 -> ROLL;
             case 5 -> LOG_START;
             case 6 -> MARKER;
-            default -> throw new IllegalArgumentException("no entry kind has the code " + code);
+            default -> throw new IllegalArgumentException("unknown entry kind " + code);
         };
     }
 }

@@ -3,7 +3,7 @@ package dev.balsa.raft.log;
 import dev.balsa.raft.Check;
 import org.jspecify.annotations.Nullable;
 
-/** The contiguous entries that are in memory: a ring addressed by index, so that every access is one array read. */
+/** A ring buffer of the contiguous in-memory entries, with constant-time access by index. */
 final class EntryWindow {
     private static final int MIN_CAPACITY = 16;
 
@@ -41,7 +41,8 @@ final class EntryWindow {
     }
 
     void append(Entry entry) {
-        Check.that(entry.index() == firstIndex + size, "entry does not follow", entry.index(), firstIndex + size);
+        Check.that(
+                entry.index() == firstIndex + size, "entry index is not contiguous", entry.index(), firstIndex + size);
         if (size == ring.length) {
             resize(ring.length * 2);
         }
@@ -68,8 +69,8 @@ final class EntryWindow {
         shrink();
     }
 
-    /** Forgets everything; the next entry will have this index. */
-    void restart(long nextIndex) {
+    /** Removes all entries and continues at {@code nextIndex}. */
+    void reset(long nextIndex) {
         ring = new @Nullable Entry[MIN_CAPACITY];
         head = 0;
         size = 0;
@@ -80,7 +81,7 @@ final class EntryWindow {
         return (head + offset) & (ring.length - 1);
     }
 
-    /** An idle replica must not keep the array of its busiest moment: there may be a thousand of them. */
+    /** Releases peak capacity, since a broker may host a thousand idle replicas. */
     private void shrink() {
         if (ring.length > MIN_CAPACITY && size < ring.length / 4) {
             resize(ring.length / 2);

@@ -7,31 +7,33 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log as a core sees it: the terms of all entries, and the entries themselves from some index on. Entries that storage
- * has moved to segments leave memory once more than the cache allows are kept.
+ * The core's in-memory view of the log: the terms of all entries, and a suffix of the entries themselves. Stored
+ * entries (those in segments) are evicted when they exceed the cache limit.
  *
- * <p>The entry at {@link #storedIndex} never leaves while it is the newest stored one. A truncation never reaches
- * what is stored, so the entry before the next one is always in memory, which the entry factory relies on; if the disk did not give it
- * back, what stands for it is.
+ * <p>The entry at {@link #storedIndex} is never evicted and stored entries are never truncated. The last entry, which
+ * the entry factory needs, is therefore always in memory, or represented by an {@link UnreadableEntry}.
  */
 public final class LogView {
-    private Anchor anchor;
+    private SnapshotMetadata snapshot;
     private final int cacheBytes;
     private final TermBoundaries terms;
     private final EntryWindow window;
     private long lastIndex;
     private long storedIndex;
 
-    /** What stood at {@link #storedIndex} at the start, if it could not be read; null once it is not the newest stored one. */
+    /**
+     * Placeholder for the entry at {@link #storedIndex} if it was unreadable at startup. Cleared when that index
+     * advances.
+     */
     private @Nullable UnreadableEntry unreadable;
 
     /** Bytes in memory of entries up to {@link #storedIndex}. */
     private long cachedBytes;
 
-    /** @throws dev.balsa.raft.InvariantViolation if the parts of the recovered log do not fit together */
+    /** @throws dev.balsa.raft.InvariantViolation if the recovered log is inconsistent */
     public LogView(RecoveredLog recovered, int cacheBytes) {
         EntryId base = recovered.baseId();
-        this.anchor = recovered.base();
+        this.snapshot = recovered.base();
         this.cacheBytes = cacheBytes;
         this.terms = new TermBoundaries(base);
         this.lastIndex = recovered.lastIndex();
@@ -45,20 +47,27 @@ public final class LogView {
         this.window =
                 new EntryWindow(tail.isEmpty() ? lastIndex + 1 : tail.getFirst().index());
         for (Entry entry : tail) {
-            Check.that(entry.term() == termAt(entry.index()), "tail disagrees with terms", entry.index(), entry.term());
+            Check.that(
+                    entry.term() == termAt(entry.index()),
+                    "recovered entry conflicts with the term boundaries",
+                    entry.index(),
+                    entry.term());
             window.append(entry);
             cachedBytes += entry.index() <= storedIndex ? entry.sizeBytes() : 0;
         }
-        Check.that(window.firstIndex() + window.size() == lastIndex + 1, "tail does not end with the log", lastIndex);
-        Check.that(storedIndex <= lastIndex, "stored beyond the end of the log", storedIndex, lastIndex);
-        // Also the entry at storedIndex itself, if it exists: see the class comment.
-        UnreadableEntry standIn = unreadable;
         Check.that(
-                standIn == null || standIn.id().equals(new EntryId(storedIndex, termAt(storedIndex))),
-                "another entry than the newest stored one is unreadable",
+                window.firstIndex() + window.size() == lastIndex + 1,
+                "recovered tail does not end at the last index",
+                lastIndex);
+        Check.that(storedIndex <= lastIndex, "stored beyond the end of the log", storedIndex, lastIndex);
+        // The tail must include the entry at storedIndex, if there is one. See the class comment.
+        UnreadableEntry placeholder = unreadable;
+        Check.that(
+                placeholder == null || placeholder.id().equals(new EntryId(storedIndex, termAt(storedIndex))),
+                "unreadable entry is not the last stored entry",
                 storedIndex);
         Check.that(
-                window.firstIndex() <= Math.max(storedIndex + (standIn == null ? 0 : 1), base.index() + 1),
+                window.firstIndex() <= Math.max(storedIndex + (placeholder == null ? 0 : 1), base.index() + 1),
                 "tail begins after the newest stored entry",
                 window.firstIndex(),
                 storedIndex);
@@ -66,11 +75,11 @@ public final class LogView {
 
     /** The entry before the first one; everything up to it is committed. */
     public EntryId base() {
-        return anchor.id();
+        return snapshot.id();
     }
 
-    public Anchor anchor() {
-        return anchor;
+    public SnapshotMetadata snapshot() {
+        return snapshot;
     }
 
     public long lastIndex() {
@@ -93,20 +102,20 @@ public final class LogView {
         return window.firstIndex();
     }
 
-    /** What the next entry follows: the last entry, or what stands for it, or the anchor in a log that has none behind it. */
+    /** The last entry, its placeholder if unreadable, or the snapshot metadata if the log is empty. */
     public Predecessor last() {
         if (window.contains(lastIndex)) {
             return window.get(lastIndex);
         }
-        UnreadableEntry standIn = unreadable;
-        if (standIn != null && standIn.id().index() == lastIndex) {
-            return standIn;
+        UnreadableEntry placeholder = unreadable;
+        if (placeholder != null && placeholder.id().index() == lastIndex) {
+            return placeholder;
         }
-        Check.that(lastIndex == anchor.id().index(), "the last entry is not in memory", lastIndex);
-        return anchor;
+        Check.that(lastIndex == snapshot.id().index(), "the last entry is not in memory", lastIndex);
+        return snapshot;
     }
 
-    /** An entry that is in memory. */
+    /** Returns an entry, which must be in memory. */
     public Entry get(long index) {
         return window.get(index);
     }
@@ -118,16 +127,16 @@ public final class LogView {
     }
 
     /**
-     * Learns the terms of entries that could not be read at the start: until then the log takes each for an entry of the last term that is known
-     * to have begun before it.
+     * Corrects the terms of entries that were unreadable at startup. Until then each is assumed to have the last known
+     * preceding term.
      *
-     * @param beginnings of terms in segments, all of which can be read
-     * @throws dev.balsa.raft.InvariantViolation if this cannot be the same log
+     * @param termStarts the first entry of each term in the repaired segments
+     * @throws dev.balsa.raft.InvariantViolation if the terms are inconsistent with this log
      */
-    public void termsRead(List<EntryId> beginnings) {
-        for (EntryId first : beginnings) {
-            boolean isHere = first.index() > anchor.id().index() && first.index() <= storedIndex;
-            if (isHere && first.term() != termAt(first.index())) {
+    public void repairTerms(List<EntryId> termStarts) {
+        for (EntryId first : termStarts) {
+            boolean isStored = first.index() > snapshot.id().index() && first.index() <= storedIndex;
+            if (isStored && first.term() != termAt(first.index())) {
                 terms.correct(first.index(), first.term());
             }
         }
@@ -149,7 +158,7 @@ public final class LogView {
         lastIndex = entry.index();
     }
 
-    /** Discards this entry and all after it. They must not be stored: what is stored is committed. */
+    /** Discards this entry and all later ones. Stored entries are committed and cannot be truncated. */
     public void truncateFrom(long index) {
         Check.that(index > storedIndex && index <= lastIndex, "truncation outside of the tail", index, storedIndex);
         window.truncateFrom(index);
@@ -157,8 +166,8 @@ public final class LogView {
         lastIndex = index - 1;
     }
 
-    /** Entries up to here stand in segments and may leave memory; no more than {@code shareBytes} of them stay. */
-    public void stored(long index, long shareBytes) {
+    /** Records that entries up to {@code index} are in segments, and evicts them down to {@code shareBytes}. */
+    public void onStored(long index, long shareBytes) {
         Check.that(index <= lastIndex, "stored beyond the end of the log", index, lastIndex);
         for (long i = Math.max(storedIndex + 1, window.firstIndex()); i <= index; i++) {
             cachedBytes += window.get(i).sizeBytes();
@@ -167,31 +176,31 @@ public final class LogView {
             storedIndex = index;
             unreadable = null;
         }
-        long mostBytes = Math.min(cacheBytes, shareBytes);
-        while (cachedBytes > mostBytes && window.firstIndex() < storedIndex) {
+        long limitBytes = Math.min(cacheBytes, shareBytes);
+        while (cachedBytes > limitBytes && window.firstIndex() < storedIndex) {
             cachedBytes -= window.get(window.firstIndex()).sizeBytes();
             window.removeFirst();
         }
     }
 
-    /** The log begins later from now on; what is gone was stored. Entries that are still in memory stay until they have to go. */
-    public void startAfter(Anchor newAnchor) {
-        EntryId id = newAnchor.id();
+    /** Advances the log start to just after a stored entry. Cached entries remain until evicted. */
+    public void startAfter(SnapshotMetadata newSnapshot) {
+        EntryId id = newSnapshot.id();
         Check.that(
                 id.index() > base().index() && id.index() <= storedIndex,
-                "log starts beyond what is stored",
+                "new log start is outside the stored range",
                 id.index());
         terms.startAfter(id, lastIndex);
-        anchor = newAnchor;
+        snapshot = newSnapshot;
     }
 
-    /** Everything is gone, and the log begins anew at a place it may never have reached. */
-    public void restartAfter(Anchor newAnchor) {
-        EntryId id = newAnchor.id();
-        terms.restartAfter(id);
-        window.restart(id.index() + 1);
+    /** Discards all entries and continues after the snapshot, which may lie beyond the end of the log. */
+    public void resetTo(SnapshotMetadata newSnapshot) {
+        EntryId id = newSnapshot.id();
+        terms.resetTo(id);
+        window.reset(id.index() + 1);
         unreadable = null;
-        anchor = newAnchor;
+        snapshot = newSnapshot;
         lastIndex = id.index();
         storedIndex = id.index();
         cachedBytes = 0;

@@ -1,6 +1,9 @@
 package dev.balsa.raft.log;
 
-/** What an entry follows: the entry before it, as far as the disk gives it back, or the place where the log begins. */
-public sealed interface Predecessor permits Entry, UnreadableEntry, Anchor {
+/**
+ * The predecessor of an entry: the previous entry, a placeholder if that is unreadable, or the snapshot at the log
+ * start.
+ */
+public sealed interface Predecessor permits Entry, UnreadableEntry, SnapshotMetadata {
     EntryId id();
 }

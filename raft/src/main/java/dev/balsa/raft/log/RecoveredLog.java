@@ -5,24 +5,23 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What storage hands to a core at start. Everything in it is durable on this disk.
+ * The durable state that storage passes to a core at startup.
  *
- * @param hardState the last durable one
- * @param base where the log begins; {@link Anchor#beginning} for a log that begins at 1
- * @param terms where each term begins, oldest first, from the index after the base on: (first index, term)
- * @param configurations every configuration entry after the base as (index, configuration), oldest first
- * @param tail the last entries, contiguous, ending with the last one; holds all entries that no segment has, and the newest
- *     one that a segment has: whatever the log is cut to later, the entry it then ends with has to be in memory. Empty only
- *     if the log is, or if nothing follows an {@code unreadable} one
- * @param lastIndex index of the last entry, the base's if there is none
- * @param storedIndex entries up to here stand in segments
- * @param commitHint an index known to have been committed; a hint, never needed for safety
- * @param unreadable stands for the newest entry that a segment has, at {@code storedIndex}, if it cannot be read; the tail begins
- *     behind it then
+ * @param hardState the last durable term and vote
+ * @param base the snapshot before the first entry; {@link SnapshotMetadata#initial} if the log starts at 1
+ * @param terms the first entry of each term after the base, oldest first
+ * @param configurations all configuration entries after the base, oldest first
+ * @param tail all entries not in segments, and at least the last one that is, so that the last entry is in memory after
+ *     any truncation. Contiguous; empty only if the log is empty or ends with {@code unreadable}
+ * @param lastIndex index of the last entry, or of the base if there is none
+ * @param storedIndex index of the last entry in segments
+ * @param commitHint an index known to be committed; not needed for safety
+ * @param unreadable placeholder if the entry at {@code storedIndex} is unreadable, in which case the tail starts after
+ *     it
  */
 public record RecoveredLog(
         HardState hardState,
-        Anchor base,
+        SnapshotMetadata base,
         List<EntryId> terms,
         List<ConfigurationAt> configurations,
         List<Entry> tail,
@@ -34,7 +33,7 @@ public record RecoveredLog(
     /** A log whose newest stored entry is in the tail. */
     public RecoveredLog(
             HardState hardState,
-            Anchor base,
+            SnapshotMetadata base,
             List<EntryId> terms,
             List<ConfigurationAt> configurations,
             List<Entry> tail,
@@ -57,6 +56,7 @@ public record RecoveredLog(
 
     /** The log of a replica that was just created with the topic. */
     public static RecoveredLog empty(Configuration initial) {
-        return new RecoveredLog(HardState.INITIAL, Anchor.beginning(initial), List.of(), List.of(), List.of(), 0, 0, 0);
+        return new RecoveredLog(
+                HardState.INITIAL, SnapshotMetadata.initial(initial), List.of(), List.of(), List.of(), 0, 0, 0);
     }
 }

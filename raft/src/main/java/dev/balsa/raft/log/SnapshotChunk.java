@@ -5,25 +5,25 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A piece of the state at an anchor. A group whose log is all there is has one piece without bytes.
+ * A chunk of a snapshot. A group with no state beyond its log sends a single empty chunk.
  *
- * @param position where the piece begins in the state's bytes
- * @param bytes shared by everybody who handles the piece, so nobody may change them
- * @param isLast the state ends with this piece
+ * @param position byte position of the chunk in the snapshot
+ * @param bytes shared, so it must not be modified
+ * @param isLast whether this is the final chunk
  */
-public record SnapshotChunk(Anchor anchor, long position, byte[] bytes, boolean isLast) {
+public record SnapshotChunk(SnapshotMetadata metadata, long position, byte[] bytes, boolean isLast) {
     public SnapshotChunk {
         if (position < 0) {
-            throw new IllegalArgumentException("a piece cannot begin at " + position);
+            throw new IllegalArgumentException("chunk position must not be negative: " + position);
         }
     }
 
-    /** All of the state of a group that has none besides its log. */
-    public static SnapshotChunk nothingBut(Anchor anchor) {
-        return new SnapshotChunk(anchor, 0, new byte[0], true);
+    /** The complete snapshot of a group with no state beyond its log. */
+    public static SnapshotChunk metadataOnly(SnapshotMetadata metadata) {
+        return new SnapshotChunk(metadata, 0, new byte[0], true);
     }
 
-    /** Where the next piece begins. */
+    /** The position of the next chunk. */
     public long end() {
         return position + bytes.length;
     }
@@ -31,7 +31,7 @@ public record SnapshotChunk(Anchor anchor, long position, byte[] bytes, boolean 
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof SnapshotChunk chunk
-                && anchor.equals(chunk.anchor)
+                && metadata.equals(chunk.metadata)
                 && position == chunk.position
                 && isLast == chunk.isLast
                 && Arrays.equals(bytes, chunk.bytes);
@@ -39,11 +39,11 @@ public record SnapshotChunk(Anchor anchor, long position, byte[] bytes, boolean 
 
     @Override
     public int hashCode() {
-        return Objects.hash(anchor, position, isLast, Arrays.hashCode(bytes));
+        return Objects.hash(metadata, position, isLast, Arrays.hashCode(bytes));
     }
 
     @Override
     public String toString() {
-        return anchor + ", bytes " + position + " to " + end() + (isLast ? " (end)" : "");
+        return metadata + ", bytes " + position + " to " + end() + (isLast ? " (end)" : "");
     }
 }

@@ -4,8 +4,8 @@ import dev.balsa.raft.Check;
 import java.util.Arrays;
 
 /**
- * Where each term begins in the log. Answers "which term has this index" for the whole log in the memory of a few
- * elections, so that followers far behind need no disk read to find where they part from the leader.
+ * The first index of each term, like Kafka's leader epoch cache. Gives the term of any entry from memory, so finding
+ * where a lagging follower diverges needs no disk read.
  */
 public final class TermBoundaries {
     private EntryId base;
@@ -18,10 +18,10 @@ public final class TermBoundaries {
         this.base = base;
     }
 
-    /** Notes the term of the entry at {@code index}, which must be the one after the last noted. */
+    /** Records the term of the next entry. */
     public void append(long index, int term) {
         int lastTerm = lastTerm();
-        Check.that(term >= lastTerm, "terms of entries must not go down", term, lastTerm);
+        Check.that(term >= lastTerm, "entry terms must not decrease", term, lastTerm);
         if (size > 0 && term == lastTerm) {
             return;
         }
@@ -29,15 +29,15 @@ public final class TermBoundaries {
     }
 
     /**
-     * An entry turns out to have a higher term than the last one before it whose term was known.
+     * Raises the term of an entry whose term had been assumed from the preceding entries.
      *
-     * @param index not the base
-     * @param term higher than what {@link #termAt} says, and no higher than that of any entry known to come later
+     * @param index an index after the base
+     * @param term higher than {@link #termAt} and no higher than any known later term
      */
     public void correct(long index, int term) {
         int next = boundaryOf(index) + 1;
-        boolean fits = index > base.index() && term > termAt(index) && next < size && term <= terms[next];
-        Check.that(fits, "an entry has another term than this log can have there", index, term);
+        boolean isConsistent = index > base.index() && term > termAt(index) && next < size && term <= terms[next];
+        Check.that(isConsistent, "corrected term is inconsistent with the log", index, term);
         if (terms[next] == term) {
             firstIndexes[next] = index;
         } else {
@@ -58,8 +58,9 @@ public final class TermBoundaries {
     }
 
     /**
-     * Forgets this index and all after it. A term that began exactly there goes too: an election without data leaves a
-     * boundary at the end of the log, and keeping it would give the next entry a false beginning (KAFKA-10706).
+     * Removes this index and all later ones, including a term that starts exactly there. An election without data
+     * leaves such a boundary at the end of the log, and keeping it would give the next entry a wrong term start
+     * (KAFKA-10706).
      */
     public void truncateFrom(long index) {
         Check.that(index > base.index(), "truncation at or before the base", index, base.index());
@@ -69,19 +70,22 @@ public final class TermBoundaries {
     }
 
     /**
-     * The log begins later from now on.
+     * Advances the base.
      *
      * @param newBase an entry of this log
      * @param lastIndex the last index of the log
      */
     public void startAfter(EntryId newBase, long lastIndex) {
-        Check.that(termAt(newBase.index()) == newBase.term(), "log starts after another entry", newBase.index());
+        Check.that(
+                termAt(newBase.index()) == newBase.term(),
+                "term of the new base does not match the log",
+                newBase.index());
         int at = boundaryOf(newBase.index());
         long runEnd = at + 1 < size ? firstIndexes[at + 1] - 1 : lastIndex;
-        // A term that began before the base and goes on behind it keeps its place, right behind it.
-        boolean goesOn = at >= 0 && runEnd > newBase.index();
-        int from = goesOn ? at : at + 1;
-        if (goesOn) {
+        // A term that spans the new base now starts directly after it.
+        boolean spansBase = at >= 0 && runEnd > newBase.index();
+        int from = spansBase ? at : at + 1;
+        if (spansBase) {
             firstIndexes[at] = newBase.index() + 1;
         }
         System.arraycopy(firstIndexes, from, firstIndexes, 0, size - from);
@@ -90,8 +94,8 @@ public final class TermBoundaries {
         base = newBase;
     }
 
-    /** Everything is forgotten but the base. */
-    public void restartAfter(EntryId newBase) {
+    /** Removes all boundaries and sets a new base. */
+    public void resetTo(EntryId newBase) {
         size = 0;
         base = newBase;
     }

@@ -5,20 +5,20 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest entry that a segment has, where the disk does not give it back: what storage knows of it without having read it. It is
- * committed and others have it, so that it will be repaired; until then it can be followed, but neither sent nor applied.
+ * Placeholder for the last entry in the segments if it is corrupt. The entry is committed and will be repaired from a
+ * peer. Until then entries can be appended after it, but it cannot be replicated or applied.
  *
- * @param detail as {@link Anchor#detail}
+ * @param context see {@link SnapshotMetadata#context}
  */
-public record UnreadableEntry(EntryId id, byte[] detail) implements Predecessor {
+public record UnreadableEntry(EntryId id, byte[] context) implements Predecessor {
     @Override
     public boolean equals(@Nullable Object other) {
-        return other instanceof UnreadableEntry entry && id.equals(entry.id) && Arrays.equals(detail, entry.detail);
+        return other instanceof UnreadableEntry entry && id.equals(entry.id) && Arrays.equals(context, entry.context);
     }
 
     @Override
     public int hashCode() {
-        return Objects.hash(id, Arrays.hashCode(detail));
+        return Objects.hash(id, Arrays.hashCode(context));
     }
 
     @Override

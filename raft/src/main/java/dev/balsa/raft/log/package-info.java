@@ -1,6 +1,6 @@
 /**
- * Entries, hard state and the log as the core sees it. Entries are opaque bytes with an index and a term: nothing here
- * may interpret record offsets, touch a file or know a thread.
+ * Entries, hard state and the core's view of the log. Entries are opaque bytes with an index and a term. This package
+ * must not interpret record offsets or use files or threads.
  */
 @NullMarked
 package dev.balsa.raft.log;

@@ -7,13 +7,13 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * The members of a group. Voters count for elections and commits, learners only receive. An empty configuration
- * belongs to a replica that has not yet learned its group's members: it never campaigns.
+ * The members of a group. Voters count toward elections and commits; learners only replicate. A replica that has not
+ * learned its group's members has an empty configuration and never campaigns.
  */
 public record Configuration(List<ReplicaId> voters, List<ReplicaId> learners) {
     public static final Configuration EMPTY = new Configuration(List.of(), List.of());
 
-    /** Far more than any group has; keeps what a peer sends from being expensive to check. */
+    /** Far above any real group size. Bounds the cost of validating a peer's input. */
     public static final int MAX_MEMBERS = 64;
 
     private static final int BYTES_PER_REPLICA = 4 + 16;
@@ -28,13 +28,13 @@ public record Configuration(List<ReplicaId> voters, List<ReplicaId> learners) {
         requireDistinct(voters, learners);
     }
 
-    /** A voter that is named twice would be counted twice. */
+    /** A duplicate voter would be counted twice. */
     private static void requireDistinct(List<ReplicaId> voters, List<ReplicaId> learners) {
         List<ReplicaId> members = new ArrayList<>(voters);
         members.addAll(learners);
         for (int i = 0; i < members.size(); i++) {
             if (members.indexOf(members.get(i)) < i) {
-                throw new IllegalArgumentException("replica " + members.get(i) + " is named twice");
+                throw new IllegalArgumentException("replica " + members.get(i) + " is listed twice");
             }
         }
     }
@@ -54,21 +54,21 @@ public record Configuration(List<ReplicaId> voters, List<ReplicaId> learners) {
     /** Big-endian: count and replicas of the voters, then of the learners; a replica is broker id and incarnation. */
     public byte[] encode() {
         ByteBuffer out = ByteBuffer.allocate(8 + (voters.size() + learners.size()) * BYTES_PER_REPLICA);
-        put(out, voters);
-        put(out, learners);
+        writeReplicas(out, voters);
+        writeReplicas(out, learners);
         return out.array();
     }
 
-    /** @throws IllegalArgumentException if the bytes are not what {@link #encode} makes, or name a replica twice */
+    /** @throws IllegalArgumentException if the bytes are malformed or list a replica twice */
     public static Configuration decode(ByteBuffer in) {
-        Configuration decoded = new Configuration(take(in), take(in));
+        Configuration decoded = new Configuration(readReplicas(in), readReplicas(in));
         if (in.hasRemaining()) {
-            throw new IllegalArgumentException("configuration has " + in.remaining() + " bytes too many");
+            throw new IllegalArgumentException("configuration has " + in.remaining() + " trailing bytes");
         }
         return decoded;
     }
 
-    private static void put(ByteBuffer out, List<ReplicaId> replicas) {
+    private static void writeReplicas(ByteBuffer out, List<ReplicaId> replicas) {
         out.putInt(replicas.size());
         for (ReplicaId replica : replicas) {
             out.putInt(replica.brokerId());
@@ -77,15 +77,15 @@ public record Configuration(List<ReplicaId> voters, List<ReplicaId> learners) {
         }
     }
 
-    private static List<ReplicaId> take(ByteBuffer in) {
+    private static List<ReplicaId> readReplicas(ByteBuffer in) {
         if (in.remaining() < 4) {
-            throw new IllegalArgumentException("configuration is cut short");
+            throw new IllegalArgumentException("configuration is truncated");
         }
         int count = in.getInt();
-        // The count is a claim: checked against the bytes that are there before anything is allocated for it.
+        // Validate the untrusted count before allocating.
         if (count < 0 || count > in.remaining() / BYTES_PER_REPLICA) {
             throw new IllegalArgumentException(
-                    "configuration claims " + count + " replicas in " + in.remaining() + " bytes");
+                    "configuration declares " + count + " replicas in " + in.remaining() + " bytes");
         }
         List<ReplicaId> replicas = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {

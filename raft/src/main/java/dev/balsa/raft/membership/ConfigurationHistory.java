@@ -5,8 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The configurations in the log. The newest one is in force from the moment it is appended, committed or not, and the
- * one before it again when it is cut off (raft thesis, section 4.1).
+ * The configurations in the log. The latest takes effect as soon as it is appended, committed or not, and is rolled
+ * back if its entry is truncated (Raft thesis, section 4.1).
  */
 public final class ConfigurationHistory {
     private record Appended(long index, Configuration configuration) {}
@@ -16,8 +16,8 @@ public final class ConfigurationHistory {
     private final List<Appended> appended = new ArrayList<>();
 
     /**
-     * @param base in force before the first entry
-     * @param baseIndex index of the entry that holds it, 0 for the initial one
+     * @param base the configuration before the first entry
+     * @param baseIndex index of the entry that holds it, or 0 for the initial one
      */
     public ConfigurationHistory(Configuration base, long baseIndex) {
         this.base = base;
@@ -28,7 +28,7 @@ public final class ConfigurationHistory {
         return appended.isEmpty() ? base : appended.getLast().configuration();
     }
 
-    /** The one that is in force again if the current one is cut off; the current one if nothing can be cut. */
+    /** The configuration before the current one, or the base configuration if the log contains none. */
     public Configuration previous() {
         return appended.size() < 2 ? base : appended.get(appended.size() - 2).configuration();
     }
@@ -43,14 +43,14 @@ public final class ConfigurationHistory {
         appended.add(new Appended(index, configuration));
     }
 
-    /** The log begins after {@code index} from now on; this was in force there. What comes later stays. */
+    /** Makes the configuration as of {@code index} the new base. Later ones are retained. */
     public void startAfter(long index, Configuration configuration, long configurationIndex) {
         appended.removeIf(one -> one.index() <= index);
         base = configuration;
         baseIndex = configurationIndex;
     }
 
-    /** The log was cut from {@code index} on. */
+    /** Rolls back the configurations at or after {@code index}. */
     public void truncateFrom(long index) {
         while (!appended.isEmpty() && appended.getLast().index() >= index) {
             appended.removeLast();

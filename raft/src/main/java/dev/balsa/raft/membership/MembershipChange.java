@@ -6,33 +6,32 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one replica that a configuration treats differently from another. Changing one at a time is what makes a new
- * configuration safe the moment it is appended: any majority of the old voters and any majority of the new ones share a voter
- * (thesis, section 4.1).
+ * A single-server membership change. Any old majority overlaps any new majority, so the change can safely take effect
+ * as soon as it is appended (Raft thesis, section 4.1).
  */
 public record MembershipChange(Kind kind, ReplicaId replica) {
     public enum Kind {
         ADD_LEARNER,
         REMOVE_LEARNER,
-        /** A stranger becomes a voter at once, without having been shown to have the log. */
+        /** A non-member becomes a voter directly, without catching up as a learner. */
         ADD_VOTER,
         PROMOTE,
         DEMOTE,
         REMOVE_VOTER
     }
 
-    /** Null if none or several replicas have another standing; the order in which they are named does not matter. */
+    /** Returns null unless the configurations differ in exactly one replica. Member order is ignored. */
     public static @Nullable MembershipChange between(Configuration from, Configuration to) {
-        List<ReplicaId> named = new ArrayList<>(from.voters());
-        named.addAll(from.learners());
+        List<ReplicaId> replicas = new ArrayList<>(from.voters());
+        replicas.addAll(from.learners());
         for (ReplicaId replica : to.voters()) {
-            addIfMissing(named, replica);
+            addIfMissing(replicas, replica);
         }
         for (ReplicaId replica : to.learners()) {
-            addIfMissing(named, replica);
+            addIfMissing(replicas, replica);
         }
         MembershipChange only = null;
-        for (ReplicaId replica : named) {
+        for (ReplicaId replica : replicas) {
             Kind kind = kind(from, to, replica);
             if (kind != null) {
                 if (only != null) {

@@ -1,6 +1,4 @@
-/**
- * Who votes and who only listens. Pure values and their encoding; nothing here decides when a configuration changes.
- */
+/** Group configurations (voters and learners) and their encoding. Values only; the core decides when they change. */
 @NullMarked
 package dev.balsa.raft.membership;
 

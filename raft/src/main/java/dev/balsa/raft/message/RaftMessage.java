@@ -6,28 +6,31 @@ import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.SnapshotChunk;
 import java.util.List;
 
-/** A message of one group from one replica to another. Every one carries the sender's term. */
+/** A message between two replicas of a group. */
 public sealed interface RaftMessage {
     /** The sender's current term; a pre-vote request carries the term the sender is in, not the one it would start. */
     int term();
 
-    /** Would you vote for me in {@code proposedTerm}? Changes no state on either side (thesis, section 9.6). */
+    /**
+     * Asks whether the receiver would grant its vote in {@code proposedTerm}. Changes no state (Raft thesis, section
+     * 9.6).
+     */
     record PreVoteRequest(int term, int proposedTerm, long lastIndex, int lastTerm) implements RaftMessage {}
 
     record PreVoteResponse(int term, int proposedTerm, boolean granted) implements RaftMessage {}
 
     /** @param transfer the current leader asked for this election, so stickiness does not apply */
-    record VoteRequest(int term, long lastIndex, int lastTerm, boolean transfer) implements RaftMessage {}
+    record RequestVote(int term, long lastIndex, int lastTerm, boolean transfer) implements RaftMessage {}
 
     record VoteResponse(int term, boolean granted) implements RaftMessage {}
 
     /**
-     * @param session changes whenever the leader starts to probe this peer anew, so that answers to older appends are told apart
-     * @param commitIndex the leader's; the receiver may not use it beyond what it has matched
+     * @param session changes whenever the leader restarts probing, to identify stale responses
+     * @param commitIndex the leader's commit index; the receiver caps it at its match index
      */
-    record AppendRequest(int term, long session, long prevIndex, int prevTerm, long commitIndex, List<Entry> entries)
+    record AppendEntries(int term, long session, long prevIndex, int prevTerm, long commitIndex, List<Entry> entries)
             implements RaftMessage {
-        public AppendRequest {
+        public AppendEntries {
             entries = List.copyOf(entries);
         }
     }
@@ -36,8 +39,8 @@ public sealed interface RaftMessage {
     record AppendAccepted(int term, long session, long durableIndex) implements RaftMessage {}
 
     /**
-     * @param rejectedPrevIndex the {@code prevIndex} of the append that did not fit
-     * @param conflictTerm the term found there, 0 if the log is shorter
+     * @param rejectedPrevIndex the {@code prevIndex} of the rejected request
+     * @param conflictTerm the sender's term at that index, or 0 if its log is shorter
      * @param conflictIndex the first index of that term, or the index after the last one
      * @param lastIndex the sender's last index
      */
@@ -46,14 +49,14 @@ public sealed interface RaftMessage {
             implements RaftMessage {}
 
     /**
-     * @param round counts the leader's heartbeat rounds; the answer returns it
-     * @param commitIndex never beyond what the receiver is known to have matched
+     * @param round the heartbeat round number, echoed in the response
+     * @param commitIndex capped at the receiver's match index
      */
     record Heartbeat(int term, long round, long commitIndex) implements RaftMessage {}
 
     /**
-     * @param durableIndex what the sender has matched with this leader and has on disk
-     * @param disk what it can take
+     * @param durableIndex the highest durable index that matches this leader's log
+     * @param disk the sender's disk state
      */
     record HeartbeatResponse(int term, long round, long durableIndex, DiskState disk) implements RaftMessage {
         public HeartbeatResponse(int term, long round, long durableIndex) {
@@ -61,24 +64,26 @@ public sealed interface RaftMessage {
         }
     }
 
-    /** The leader's order to campaign at once, without a pre-vote: the receiver has all of its log (thesis, section 3.10). */
+    /** Instructs an up-to-date voter to campaign immediately, without a pre-vote (Raft thesis, section 3.10). */
     record TimeoutNow(int term) implements RaftMessage {}
 
     /**
-     * The receiver's log ends before the leader's begins: it is to begin anew at the chunk's anchor, with the state there. The
-     * chunks of one session come one after the other, each once the one before has been taken.
+     * A snapshot chunk for a peer whose log ends before the leader's starts (Raft paper, section 7). Each chunk of a
+     * session is sent after the previous one is acknowledged.
      */
-    record Restart(int term, long session, SnapshotChunk chunk) implements RaftMessage {}
+    record InstallSnapshot(int term, long session, SnapshotChunk chunk) implements RaftMessage {}
 
-    /** The sender has taken the state of this session up to {@code position}; less than before if it has lost it. */
-    record RestartProgress(int term, long session, long position) implements RaftMessage {}
+    /**
+     * The sender has staged this session's snapshot up to {@code position}, which decreases if it lost the staged data.
+     */
+    record SnapshotProgress(int term, long session, long position) implements RaftMessage {}
 
-    /** A broker that is no member asks the leader to send it the log; repeated while it wants to follow. */
+    /** Registers a non-member with the leader as an observer. Repeated until a leader replicates to it. */
     record ObserverHello(int term, long lastIndex, int lastTerm) implements RaftMessage {}
 
     /**
-     * Answer to a hello that reached somebody else: the voters that the observer knows of may all have been replaced. Says
-     * nothing about anybody's life.
+     * A non-leader's response to {@link ObserverHello}, needed because all voters the observer knows may have been
+     * replaced. Does not imply that the leader is alive.
      */
     record LeaderHint(int term, ReplicaId leader) implements RaftMessage {}
 }

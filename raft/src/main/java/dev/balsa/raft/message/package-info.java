@@ -1,6 +1,4 @@
-/**
- * What replicas of one group say to each other. Immutable values only; how they travel is the transport's business.
- */
+/** Immutable Raft messages. Encoding and delivery belong to the transport. */
 @NullMarked
 package dev.balsa.raft.message;
 

@@ -1,27 +1,26 @@
 package dev.balsa.raft.quorum;
 
-/** What more than half of the voters have in common. */
+/** Majority quorum arithmetic. */
 public final class Majority {
     private Majority() {}
 
-    /** How many of {@code voters} are a majority. Two majorities always share a voter. */
+    /** The quorum size for this many voters. */
     public static int size(int voters) {
         return voters / 2 + 1;
     }
 
-    /** Whether {@code count} of {@code voters} are a majority. Nobody is a majority of no voters. */
+    /** Whether {@code count} of {@code voters} form a majority. Always false without voters. */
     public static boolean isReached(int count, int voters) {
         return voters > 0 && count >= size(voters);
     }
 
     /**
-     * The greatest value that a majority has reached: as many of the first {@code voters} values as {@link #size} are at
-     * least this.
+     * The highest value that a majority of the first {@code voters} values has reached.
      *
-     * @param values one per voter; reordered
+     * @param values one per voter; reordered by this call
      * @param voters at least 1
      */
-    public static long reached(long[] values, int voters) {
+    public static long quorumValue(long[] values, int voters) {
         if (voters < 1 || voters > values.length) {
             throw new IllegalArgumentException(voters + " voters in " + values.length + " values");
         }

@@ -1,6 +1,4 @@
-/**
- * Majority arithmetic. Pure functions over small arrays; nothing here knows roles or messages.
- */
+/** Quorum arithmetic: pure functions over small arrays, independent of roles and messages. */
 @NullMarked
 package dev.balsa.raft.quorum;
 

@@ -1,15 +1,19 @@
 package dev.balsa.raft.runtime;
 
-import dev.balsa.raft.core.ChangeRefusal;
+import dev.balsa.raft.core.ChangeRejectReason;
 
-/** Outcome of {@link RaftGroup#changeMembership}; one of the three is called once, on the group's loop. */
+/**
+ * Receives the result of {@link RaftGroup#changeMembership}. Exactly one method is called, on the group's event loop.
+ */
 public interface ChangeCallback {
-    /** The configuration is committed in the entry at this index: it stays until it is changed again. */
-    void committed(long index);
+    /** The configuration was committed at this index. */
+    void onCommitted(long index);
 
     /** Nothing was appended. */
-    void refused(ChangeRefusal reason);
+    void onRejected(ChangeRejectReason reason);
 
-    /** Leadership was lost, or the replica halted or stopped, before the entry committed: the next leader decides what becomes of it. */
-    void unknown();
+    /**
+     * The replica lost leadership, halted or stopped before the entry committed. The next leader may still commit it.
+     */
+    void onUnknownOutcome();
 }

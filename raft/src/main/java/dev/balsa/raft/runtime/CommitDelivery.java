@@ -2,23 +2,23 @@ package dev.balsa.raft.runtime;
 
 import dev.balsa.raft.core.EntryFactory;
 import dev.balsa.raft.core.RaftCore;
-import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.Entry;
+import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hands committed entries to a group's listener: in order, each once, from memory or, where they have left it (a listener whose
- * applied index is older than the segments, after a restart), from segments.
+ * Delivers committed entries to a group's listener, in order and exactly once. Reads them from segments if they are no
+ * longer in memory, as when the listener replays the log after a restart.
  */
 final class CommitDelivery {
     private static final int FAILURES_TO_HALT = 3;
 
     private final HostedGroup group;
     private final RaftCore core;
-    private final ColdReads reads;
+    private final BlockingIo reads;
     private final int readBytes;
 
     private final EntryFactory entries;
@@ -28,13 +28,18 @@ final class CommitDelivery {
     private boolean isWaiting;
     private boolean isPaused;
     private int generation;
-    private int failuresInRow;
+    private int consecutiveFailures;
     private Configuration configuration;
     private long configurationIndex;
-    private @Nullable Anchor appliedAnchor;
+    private @Nullable SnapshotMetadata appliedSnapshot;
 
     CommitDelivery(
-            HostedGroup group, RaftCore core, ColdReads reads, int readBytes, EntryFactory entries, AppliedAt applied) {
+            HostedGroup group,
+            RaftCore core,
+            BlockingIo reads,
+            int readBytes,
+            EntryFactory entries,
+            AppliedPosition applied) {
         this.group = group;
         this.core = core;
         this.reads = reads;
@@ -45,26 +50,26 @@ final class CommitDelivery {
         this.configurationIndex = applied.configurationIndex();
     }
 
-    /** The place after the last entry delivered; null as long as nothing has been delivered since the start. */
+    /** Snapshot metadata for the last delivered entry. Null while paused or before the first delivery. */
     @Nullable
-    Anchor appliedAnchor() {
-        return isPaused ? null : appliedAnchor;
+    SnapshotMetadata appliedSnapshot() {
+        return isPaused ? null : appliedSnapshot;
     }
 
-    /** Nothing is delivered until {@link #restartAfter}; what is being read is not delivered at all. */
+    /** Suspends delivery until {@link #resetTo} and discards any in-flight read. */
     void pause() {
         isPaused = true;
         generation++;
         isReading = false;
     }
 
-    /** The listener has the state at this place. */
-    void restartAfter(Anchor anchor) {
+    /** Resumes delivery after the listener has installed this snapshot. */
+    void resetTo(SnapshotMetadata snapshot) {
         isPaused = false;
-        deliveredIndex = anchor.id().index();
-        configuration = anchor.configuration();
-        configurationIndex = anchor.configurationIndex();
-        appliedAnchor = anchor;
+        deliveredIndex = snapshot.id().index();
+        configuration = snapshot.configuration();
+        configurationIndex = snapshot.configurationIndex();
+        appliedSnapshot = snapshot;
         run();
     }
 
@@ -74,7 +79,7 @@ final class CommitDelivery {
         run();
     }
 
-    /** Goes on; also the retry of a read that could not be started or failed. */
+    /** Delivers pending entries. Also retries a rejected or failed read. */
     void run() {
         while (!isPaused && !isReading && deliveredIndex < targetIndex && group.isRunning()) {
             long from = deliveredIndex + 1;
@@ -82,18 +87,18 @@ final class CommitDelivery {
                 deliver(core.entries(from, targetIndex));
             } else if (startRead(from)) {
                 isReading = true;
-                group.readStarted();
+                group.onReadStarted();
             } else {
-                await();
+                awaitCapacity();
                 return;
             }
         }
     }
 
-    private void await() {
+    private void awaitCapacity() {
         if (!isWaiting) {
             isWaiting = true;
-            reads.whenThereIsRoom(group.id(), () -> {
+            reads.whenAvailable(group.id(), () -> {
                 isWaiting = false;
                 run();
             });
@@ -102,42 +107,42 @@ final class CommitDelivery {
 
     private boolean startRead(long fromIndex) {
         int started = generation;
-        return reads.start(group.log(), fromIndex, readBytes, (read, failure) -> {
-            group.readEnded();
+        return reads.submitRead(group.log(), fromIndex, readBytes, (read, failure) -> {
+            group.onReadCompleted();
             if (started == generation) {
                 isReading = false;
-                done(read, failure);
+                onReadCompleted(read, failure);
             }
         });
     }
 
-    private void done(List<Entry> read, @Nullable IOException failure) {
+    private void onReadCompleted(List<Entry> read, @Nullable IOException failure) {
         if (!group.isRunning()) {
             return;
         }
         if (failure == null) {
-            failuresInRow = 0;
+            consecutiveFailures = 0;
             deliver(upToTarget(read));
             run();
-        } else if (group.log().diskState().isDamaged()) {
-            // It is being repaired with a peer's bytes, and read again with the next tick.
-            failuresInRow = 0;
-        } else if (++failuresInRow >= FAILURES_TO_HALT) {
+        } else if (group.log().diskState().isCorrupt()) {
+            // The segment is being repaired from a peer. Retry on the next tick.
+            consecutiveFailures = 0;
+        } else if (++consecutiveFailures >= FAILURES_TO_HALT) {
             group.fail("committed entries from " + (deliveredIndex + 1) + " on cannot be read", failure);
         }
     }
 
     /** Segments may hold more than this core already knows to be committed. */
     private List<Entry> upToTarget(List<Entry> read) {
-        long wanted = Math.min(read.size(), targetIndex - deliveredIndex);
-        return read.subList(0, (int) wanted);
+        long count = Math.min(read.size(), targetIndex - deliveredIndex);
+        return read.subList(0, (int) count);
     }
 
     private void deliver(List<Entry> committed) {
         if (committed.isEmpty()) {
             return;
         }
-        // Before the call: whatever the listener does, nothing is delivered twice.
+        // Advance before calling the listener, so that no entry is ever delivered twice.
         Entry last = committed.getLast();
         deliveredIndex = last.index();
         for (Entry entry : committed) {
@@ -147,7 +152,8 @@ final class CommitDelivery {
                 configurationIndex = entry.index();
             }
         }
-        appliedAnchor = new Anchor(last.id(), configurationIndex, configuration, entries.detailAfter(last));
-        group.tell(listener -> listener.committed(committed));
+        appliedSnapshot =
+                new SnapshotMetadata(last.id(), configurationIndex, configuration, entries.snapshotContext(last));
+        group.callListener(listener -> listener.onCommitted(committed));
     }
 }

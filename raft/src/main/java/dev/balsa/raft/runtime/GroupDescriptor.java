@@ -6,12 +6,12 @@ import dev.balsa.raft.membership.Configuration;
 import java.util.UUID;
 
 /**
- * What is fixed when a replica is created on this broker.
+ * The immutable identity of a replica on this broker.
  *
- * @param topic name of the topic, for people and directory names; internal ones begin with {@code __}
- * @param topicId tells a topic from a later one of the same name
+ * @param topic the topic name, for display and directory names; internal topics start with {@code __}
+ * @param topicId distinguishes topics re-created under the same name
  * @param self this replica
- * @param initialConfiguration of the group for replicas created with it; {@link Configuration#EMPTY} for later ones
+ * @param initialConfiguration the group's first configuration, or {@link Configuration#EMPTY} for a replica added later
  */
 public record GroupDescriptor(
         GroupId group, String topic, UUID topicId, int partition, ReplicaId self, Configuration initialConfiguration) {}

@@ -2,56 +2,65 @@ package dev.balsa.raft.runtime;
 
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.core.RejectReason;
-import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.Entry;
+import dev.balsa.raft.log.SnapshotMetadata;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The application above one group. Every call comes on the group's loop and must not block. */
+/**
+ * The state machine of one Raft group. All methods are called on the group's event loop and must not block. An
+ * exception from a callback halts the replica.
+ */
 public interface GroupListener {
-    /** Role, term or known leader changed; also called once when the group has started. A deposed leader must end everything it still owes as unknown. */
-    void roleChanged(RaftStatus status);
-
-    /** The proposals of this token stand in the leader's log from {@code firstIndex} on; not durable, not committed. */
-    void proposed(long token, long firstIndex, int term);
-
-    /** Nothing of this token was written. */
-    void rejected(long token, RejectReason reason);
-
-    /** Everything up to here is on this replica's disk. May go back when the log is cut. */
-    void durable(long durableIndex);
+    /**
+     * Called at startup and when the role, term or known leader changes. A deposed leader must complete its pending
+     * requests with an unknown outcome.
+     */
+    void onRoleChanged(RaftStatus status);
 
     /**
-     * Entries that are committed and durable here, in order, each once in the life of the process. After a restart it begins
-     * after the index the listener named as applied.
+     * The token's proposals were appended to the leader's log from {@code firstIndex}. They are not yet durable or
+     * committed.
      */
-    void committed(List<Entry> entries);
+    void onProposed(long token, long firstIndex, int term);
+
+    /** The token's proposals were rejected. Nothing was written. */
+    void onRejected(long token, RejectReason reason);
+
+    /** The local log is durable up to this index, which decreases after a truncation. */
+    void onDurable(long durableIndex);
 
     /**
-     * The log begins after this place from now on, and {@link #committed} goes on with the entry behind it. What was built from
-     * earlier entries is void: what {@link GroupSnapshots#install} has put in place counts. May also be called right after the
-     * start. An application that is not made for it stops here.
+     * Delivers committed, locally durable entries in order, exactly once per process. Delivery starts after the applied
+     * index passed to {@link RaftHost#start}.
      */
-    default void restarted(Anchor anchor) {
-        throw new IllegalStateException("this application needs every entry, and the log begins " + anchor);
+    void onCommitted(List<Entry> entries);
+
+    /**
+     * Called after {@link GroupSnapshots#install}, possibly right after startup. The listener must discard state built
+     * from earlier entries; {@link #onCommitted} continues after the snapshot. The default implementation halts the
+     * replica.
+     */
+    default void onSnapshotInstalled(SnapshotMetadata snapshot) {
+        throw new IllegalStateException("state machine does not support snapshots, but the log starts " + snapshot);
     }
 
-    /** The state besides the log; null if the log is all there is. The same object for as long as the replica runs. */
+    /** Snapshot support, or null if the group has no state beyond its log. Must always return the same object. */
     default @Nullable GroupSnapshots snapshots() {
         return null;
     }
 
-    /** Once per tick, after the core's; less often while {@link #isAtRest}. */
-    void tick(long nowNanos);
+    /** Called after each tick of the core, or less often while {@link #isIdle}. */
+    void onTick(long nowNanos);
 
     /**
-     * Whether half a second may pass before the next tick, unless something happens before that. Asked after each tick: of thousands of groups
-     * most are at rest, and to look at each of them costs more than all else they do.
+     * Whether the next tick may be delayed by half a second if no event occurs. Polled after each tick. Most of a
+     * broker's thousands of groups are idle, and ticking them would dominate their cost.
      */
-    default boolean isAtRest() {
+    default boolean isIdle() {
         return false;
     }
 
-    /** The replica stopped for good. */
-    void halted(String reason);
+    /** The replica has halted permanently. */
+    void onHalted(String reason);
 }

@@ -7,29 +7,32 @@ import dev.balsa.raft.log.RecoveredLog;
 import java.io.IOException;
 import java.util.List;
 
-/** Storage of one group. Except for {@link #read} it is called by the group's loop only and never blocks. */
+/**
+ * The log storage of one replica. Except for {@link #read}, methods are called only on the group's event loop and never
+ * block.
+ */
 public interface GroupLog {
     GroupDescriptor descriptor();
 
-    /** What was found on disk; call once, before the first write. */
+    /** The state recovered from disk. Call once, before the first write. */
     RecoveredLog recovered();
 
-    /** Entries up to here are committed and may be moved to segments; what is not yet durable here waits for it. */
-    void committed(long commitIndex);
+    /** Entries up to this index are committed and may move to segments once locally durable. */
+    void onCommitted(long commitIndex);
 
-    /** What may be handed in at this moment; asked often. */
+    /** The current disk state. Polled frequently. */
     default DiskState diskState() {
         return DiskState.HEALTHY;
     }
 
-    /** Where each term begins in segments, oldest first, as far as they can be read. Asked after a repair. */
+    /** The first readable entry of each term in the segments, oldest first. Called after a repair. */
     List<EntryId> terms();
 
     /**
-     * Reads entries from segments, for peers that lag behind memory. Blocks; any thread.
+     * Reads entries that are no longer in memory from segments. Blocking and thread-safe.
      *
-     * @return contiguous entries from {@code fromIndex} on, at least one, up to {@code maxBytes} encoded bytes
-     * @throws IOException if the range is not in segments, cannot be read or is corrupt
+     * @return at least one contiguous entry from {@code fromIndex}, up to {@code maxBytes} encoded bytes
+     * @throws IOException if the range is not in segments, is unreadable or is corrupt
      */
     List<Entry> read(long fromIndex, int maxBytes) throws IOException;
 }

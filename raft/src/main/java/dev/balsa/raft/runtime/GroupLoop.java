@@ -4,7 +4,7 @@ import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.Input;
 import dev.balsa.raft.core.Persist;
-import dev.balsa.raft.log.Anchor;
+import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -19,28 +19,28 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * The single writer of many groups. One {@link #turn} takes what has come in, steps the groups it is for and then carries out what
- * all of them want at once, so that batches form by themselves from whatever gathered during the turn before. Has no thread of its
- * own: whoever calls {@code turn} is the loop.
+ * The single-threaded event loop of many Raft groups. Each iteration ({@link #turn}) drains pending events, steps the
+ * affected groups and executes their effects together, which batches whatever arrived during the previous turn. The
+ * caller supplies the thread.
  */
 final class GroupLoop {
-    /** A listener that answers every answer with a new proposal must not keep the loop from hearing anything else. */
+    /** Limits flush rounds, so that a listener that proposes from every callback cannot starve other events. */
     private static final int MAX_ROUNDS = 8;
 
-    private static final int EVENTS_BETWEEN_LOOKS = 32;
-    private static final int LAST_TURNS = 16;
+    private static final int EVENTS_PER_CLOCK_CHECK = 32;
+    private static final int SHUTDOWN_TURNS = 16;
 
     private final HostSettings settings;
     private final HostPorts ports;
     private final Runnable wakeUp;
-    private final ColdReads coldReads;
+    private final BlockingIo blockingIo;
     private final TickSchedule ticks;
-    private final TickRoster<HostedGroup> roster = new TickRoster<>();
-    private final Map<LogJournal, WriteLane> lanes = new LinkedHashMap<>();
+    private final TickDeadlines<HostedGroup> deadlines = new TickDeadlines<>();
+    private final Map<LogJournal, JournalWriteQueue> writeQueues = new LinkedHashMap<>();
 
     /**
-     * Bounded by whoever adds. This queue cuts the links of nodes that it is done with. Otherwise one that has got old while the loop rested would
-     * keep all later ones alive, and every young collection would walk that chain.
+     * Bounded by its producers. This queue type unlinks consumed nodes. Otherwise a node promoted to the old generation
+     * while the loop was idle would keep all later nodes alive, and every young collection would traverse them.
      */
     private final Queue<Runnable> mailbox = new ConcurrentLinkedQueue<>();
 
@@ -50,23 +50,21 @@ final class GroupLoop {
     private final Map<GroupId, HostedGroup> groups = new LinkedHashMap<>();
     private final Map<Integer, ReplicaId> lastSeen = new HashMap<>();
     private final Outbox outbox = new Outbox();
-    private List<HostedGroup> touched = new ArrayList<>();
-    private List<HostedGroup> settling = new ArrayList<>();
+    private List<HostedGroup> dirty = new ArrayList<>();
+    private List<HostedGroup> flushing = new ArrayList<>();
     private boolean isStoreFailed;
 
-    /** @param wakeUp called by any thread after it has left something to do */
+    /** @param wakeUp called from any thread after it enqueues work */
     GroupLoop(HostSettings settings, HostPorts ports, Runnable wakeUp) {
         this.settings = settings;
         this.ports = ports;
         this.wakeUp = wakeUp;
-        this.coldReads = new ColdReads(ports.coldReads(), this::execute, settings.maxColdReads());
+        this.blockingIo = new BlockingIo(ports.blockingIo(), this::execute, settings.maxBlockingTasks());
         this.ticks = new TickSchedule(
                 settings.tickNanos(), settings.maxCatchUpTicks(), ports.clock().nanos());
-        // All of them, also those without a group here: whichever fails ends this loop's groups.
-        ports.store().journals().forEach(journal -> lanes.put(journal, new WriteLane(this, journal)));
+        // Include journals that hold none of this loop's groups: any journal failure halts all groups.
+        ports.store().journals().forEach(journal -> writeQueues.put(journal, new JournalWriteQueue(this, journal)));
     }
-
-    // ---- any thread ---------------------------------------------------------------------------------------------
 
     void execute(Runnable task) {
         mailbox.add(task);
@@ -85,98 +83,98 @@ final class GroupLoop {
         return true;
     }
 
-    void received(List<GroupMessage> messages, Runnable taken) {
+    void onMessages(List<GroupMessage> messages, Runnable processed) {
         execute(() -> {
             messages.forEach(this::deliver);
-            taken.run();
+            processed.run();
         });
     }
 
-    void peerUnreachable(int brokerId) {
+    void onPeerUnreachable(int brokerId) {
         execute(() -> stepPeerEvent(brokerId, Input.PeerUnreachable::new));
     }
 
-    void peerRefused(int brokerId) {
-        execute(() -> stepPeerEvent(brokerId, Input.PeerRefused::new));
+    void onConnectionRefused(int brokerId) {
+        execute(() -> stepPeerEvent(brokerId, Input.ConnectionRefused::new));
     }
 
     void wakeUp() {
         wakeUp.run();
     }
 
-    void stored(GroupLog log, long index) {
+    void onStored(GroupLog log, long index) {
         execute(() -> release(log, index, new Input.Stored(index, settings.cacheBytes() / Math.max(1, groups.size()))));
     }
 
-    void logStarts(GroupLog log, Anchor anchor) {
-        execute(() -> release(log, anchor.id().index(), new Input.LogStarts(anchor)));
+    void onLogStartAdvanced(GroupLog log, SnapshotMetadata snapshot) {
+        execute(() -> release(log, snapshot.id().index(), new Input.LogStartAdvanced(snapshot)));
     }
 
     /**
-     * Tells a core that entries up to the index stand in segments, or did. It has to hear first that they are durable, and its listener to get them
-     * while they are in memory: for the replica that syncs last all this comes in one turn, and it would read back what it has just written.
+     * Notifies a core that entries up to the index were stored or deleted. First reports them durable and delivers them
+     * while they are still in memory. On the replica that syncs last all this happens in one turn, and it would
+     * otherwise read back the entries it just wrote.
      */
     private void release(GroupLog log, long index, Input input) {
-        takeDurable();
+        completeDurableWrites();
         HostedGroup group = groups.get(log.descriptor().group());
         if (group != null && group.log().equals(log)) {
-            Anchor applied = group.appliedAnchor();
+            SnapshotMetadata applied = group.appliedSnapshot();
             if (applied == null || applied.id().index() < index) {
-                settle();
+                flush();
             }
             group.step(input);
         }
     }
 
-    void failed(String cause) {
-        execute(() -> storeFailed(cause));
-        ports.failures().hostFailed(cause);
+    void onJournalFailed(String cause) {
+        execute(() -> onStoreFailed(cause));
+        ports.failures().onHostFailed(cause);
     }
 
     long droppedMessages() {
         return droppedMessages.get();
     }
 
-    // ---- the loop -----------------------------------------------------------------------------------------------
+    // ---- event loop only ----------------------------------------------------------------------------------------
 
     /**
-     * Does what there is to do, within the bounds of one turn.
+     * Runs one bounded iteration of the event loop.
      *
-     * @return whether there is more to do at once
+     * @return whether more work is ready
      */
     boolean turn(long nowNanos) {
-        // Before the mailbox: a heartbeat that waits there then restarts its follower's timeout after these ticks, so
-        // that the timeout is counted from its receipt on, as a leader that serves reads relies on.
+        // Run ticks before the mailbox, so that a queued heartbeat resets the election timeout after them. The leader's
+        // read lease relies on that timeout counting from receipt.
         runDueTicks(nowNanos);
-        takeDurable();
+        completeDurableWrites();
         drainMailbox();
-        settle();
+        flush();
         return hasWork();
     }
 
-    /** A few turns after the order to stop, for what the last commands cause. */
-    void lastTurns() {
-        for (int i = 0; i < LAST_TURNS && turn(ports.clock().nanos()); i++) {
+    /** Runs a few more turns at shutdown to execute the effects of the last commands. */
+    void drainForShutdown() {
+        for (int i = 0; i < SHUTDOWN_TURNS && turn(ports.clock().nanos()); i++) {
             Thread.onSpinWait();
         }
     }
 
-    /** Whether a turn would find something to do, apart from ticks. */
+    /** Whether any work other than ticks is pending. */
     boolean hasWork() {
-        boolean isDurableNews = lanes.values().stream().anyMatch(WriteLane::hasDurableNews);
-        return isDurableNews || !touched.isEmpty() || !mailbox.isEmpty();
+        boolean hasDurableWrites = writeQueues.values().stream().anyMatch(JournalWriteQueue::hasDurableWrites);
+        return hasDurableWrites || !dirty.isEmpty() || !mailbox.isEmpty();
     }
 
-    /** When the next tick is due. */
     long nextTickNanos() {
         return ticks.nextNanos();
     }
 
     void start(HostedGroup group) {
         groups.put(group.id(), group);
-        group.started();
+        group.start();
         if (isStoreFailed) {
-            group.storeFailed("the log store has failed");
+            group.onStoreFailed("the log store has failed");
         }
     }
 
@@ -188,9 +186,9 @@ final class GroupLoop {
         groups.values().forEach(group -> group.step(new Input.Resign()));
     }
 
-    void touch(HostedGroup group) {
-        if (group.touch()) {
-            touched.add(group);
+    void markDirty(HostedGroup group) {
+        if (group.markDirty()) {
+            dirty.add(group);
         }
     }
 
@@ -198,24 +196,25 @@ final class GroupLoop {
         if (isStoreFailed) {
             return;
         }
-        WriteLane lane = Objects.requireNonNull(lanes.get(ports.store().journalOf(group.log())));
-        lane.write(group, write);
+        JournalWriteQueue queue =
+                Objects.requireNonNull(writeQueues.get(ports.store().journalOf(group.log())));
+        queue.write(group, write);
     }
 
     void post(GroupMessage message) {
         outbox.add(message);
     }
 
-    ColdReads coldReads() {
-        return coldReads;
+    BlockingIo blockingIo() {
+        return blockingIo;
     }
 
     TickSchedule ticks() {
         return ticks;
     }
 
-    TickRoster<HostedGroup> roster() {
-        return roster;
+    TickDeadlines<HostedGroup> deadlines() {
+        return deadlines;
     }
 
     HostSettings settings() {
@@ -226,45 +225,49 @@ final class GroupLoop {
         int missed = ticks.due(nowNanos);
         for (int i = 0; i < missed; i++) {
             ticks.advance(nowNanos);
-            List<HostedGroup> due = roster.due(ticks.tick());
+            List<HostedGroup> due = deadlines.due(ticks.tick());
             due.forEach(HostedGroup::tick);
-            settle();
-            due.forEach(group -> group.tickEnded(nowNanos));
+            flush();
+            due.forEach(group -> group.afterTick(nowNanos));
         }
     }
 
-    private void takeDurable() {
-        lanes.values().forEach(WriteLane::takeDurable);
+    private void completeDurableWrites() {
+        writeQueues.values().forEach(JournalWriteQueue::completeDurableWrites);
     }
 
     /**
-     * Time counts from the first event on, and is looked at now and then: a loop whose ticks took long, or whose thread had to wait for a
-     * processor, would otherwise take one event a turn, and leaders would not hear for a second what their followers have answered.
+     * The time limit counts from the first event and is checked periodically. Otherwise slow ticks or CPU starvation
+     * would limit the loop to one event per turn and delay follower responses by a second.
      */
     private void drainMailbox() {
         long startNanos = ports.clock().nanos();
-        for (int taken = 1; taken <= settings.maxTurnEvents(); taken++) {
+        for (int processed = 1; processed <= settings.maxTurnEvents(); processed++) {
             Runnable event = mailbox.poll();
             if (event == null) {
                 return;
             }
             event.run();
-            if (taken % EVENTS_BETWEEN_LOOKS == 0 && ports.clock().nanos() - startNanos > settings.maxTurnNanos()) {
+            if (processed % EVENTS_PER_CLOCK_CHECK == 0
+                    && ports.clock().nanos() - startNanos > settings.maxTurnNanos()) {
                 return;
             }
         }
     }
 
-    /** Writes first, then sends, then answers: nobody hears of anything that has not been handed to storage and network. */
-    private void settle() {
-        for (int round = 0; round < MAX_ROUNDS && !touched.isEmpty(); round++) {
-            List<HostedGroup> now = touched;
-            touched = settling;
-            settling = now;
-            now.forEach(HostedGroup::carryOut);
+    /**
+     * Submits writes, then sends messages, then notifies listeners, so that listeners see only effects already passed
+     * to storage and transport.
+     */
+    private void flush() {
+        for (int round = 0; round < MAX_ROUNDS && !dirty.isEmpty(); round++) {
+            List<HostedGroup> batch = dirty;
+            dirty = flushing;
+            flushing = batch;
+            batch.forEach(HostedGroup::executeEffects);
             outbox.flush(ports.transport());
-            now.forEach(HostedGroup::notifyListener);
-            now.clear();
+            batch.forEach(HostedGroup::notifyListener);
+            batch.clear();
         }
         outbox.flush(ports.transport());
     }
@@ -287,26 +290,26 @@ final class GroupLoop {
         }
     }
 
-    /** Members of the group on that broker, and the replica that last spoke from there: it may follow without being a member. */
+    /** Visits the group's members on that broker, and the broker's last sender, which may be an observer. */
     private void forEachReplicaOn(int brokerId, HostedGroup group, Consumer<ReplicaId> action) {
         Configuration configuration = group.status().configuration();
         List<ReplicaId> replicas = new ArrayList<>(configuration.voters());
         replicas.addAll(configuration.learners());
         replicas.removeIf(replica -> replica.brokerId() != brokerId);
-        ReplicaId spoke = lastSeen.get(brokerId);
-        if (spoke != null && !replicas.contains(spoke)) {
-            replicas.add(spoke);
+        ReplicaId lastSender = lastSeen.get(brokerId);
+        if (lastSender != null && !replicas.contains(lastSender)) {
+            replicas.add(lastSender);
         }
         replicas.forEach(action);
     }
 
-    private void storeFailed(String cause) {
+    private void onStoreFailed(String cause) {
         if (isStoreFailed) {
             return;
         }
         isStoreFailed = true;
-        lanes.values().forEach(WriteLane::abandon);
-        // A copy: a group that was only waiting for its last write to be stopped leaves the map here.
-        List.copyOf(groups.values()).forEach(group -> group.storeFailed(cause));
+        writeQueues.values().forEach(JournalWriteQueue::abandon);
+        // Iterate over a copy: a stopping group that was waiting for its last write removes itself.
+        List.copyOf(groups.values()).forEach(group -> group.onStoreFailed(cause));
     }
 }

@@ -7,105 +7,109 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which of its loop's ticks one group takes part in. Nearly all of thousands of groups are at rest, and to touch everything they consist of
- * twenty times a second is most of what an idle broker does. So a core hears of the ticks in which nothing is due together, before the next
- * input, and what surrounds it is looked after now and then. Loop only.
+ * Lets one group skip event loop ticks. Ticking thousands of idle groups twenty times a second would dominate an idle
+ * broker's CPU time, so ticks with nothing due are applied in bulk before the next input, and maintenance runs less
+ * often. Event loop only.
  */
 final class GroupTicks {
-    /** Half a second with the usual ticks: what is noticed by looking only, such as a disk's state, is noticed after that. */
-    private static final int REST_TICKS = 10;
+    /**
+     * Maintenance interval of an idle group, half a second by default. Bounds the delay in noticing polled conditions
+     * such as disk state.
+     */
+    private static final int IDLE_TICKS = 10;
 
     private final HostedGroup group;
     private final TickSchedule schedule;
-    private final TickRoster<HostedGroup> roster;
+    private final TickDeadlines<HostedGroup> deadlines;
     private final RaftCore core;
     private final int electionTicksMin;
-    /** Null before the group begins and after its end. */
-    private TickRoster.@Nullable Place<HostedGroup> place;
+    /** Null unless the group is running. */
+    private TickDeadlines.@Nullable Slot<HostedGroup> slot;
 
     private long firstTick;
     private long coreDueTick;
-    private long upkeepDueTick;
+    private long maintenanceDueTick;
 
     GroupTicks(
             HostedGroup group,
             TickSchedule schedule,
-            TickRoster<HostedGroup> roster,
+            TickDeadlines<HostedGroup> deadlines,
             RaftCore core,
             int electionTicksMin) {
         this.group = group;
         this.schedule = schedule;
-        this.roster = roster;
+        this.deadlines = deadlines;
         this.core = core;
         this.electionTicksMin = electionTicksMin;
     }
 
     void begin() {
         firstTick = schedule.tick() - core.tick();
-        place = roster.add(group);
+        slot = deadlines.add(group);
     }
 
     void end() {
-        if (place != null) {
-            roster.remove(place);
-            place = null;
+        if (slot != null) {
+            deadlines.remove(slot);
+            slot = null;
         }
     }
 
-    /** Has the core take an input at the tick at which it comes, which its timeouts count from. */
+    /** Applies skipped ticks before stepping, so that timeouts count from the input's arrival. */
     void step(Input input, Effects effects) {
         catchUp(input instanceof Input.Tick ? 1 : 0);
         core.step(input, effects);
         coreDueTick = firstTick + core.dueTick();
-        dueChanged();
+        updateDeadline();
     }
 
-    /** Before the core is asked for anything that counts in ticks. */
+    /** Applies skipped ticks. Call before reading any tick-based value from the core. */
     void catchUp() {
         catchUp(0);
     }
 
-    private void catchUp(int butTicks) {
-        long ticks = schedule.tick() - firstTick - core.tick() - butTicks;
-        if (place != null && ticks > 0) {
-            core.pass(ticks);
+    private void catchUp(int excludedTicks) {
+        long ticks = schedule.tick() - firstTick - core.tick() - excludedTicks;
+        if (slot != null && ticks > 0) {
+            core.skipTicks(ticks);
         }
     }
 
-    /** Whether the core has to hear of this tick now. */
+    /** Whether the core must process the current tick. */
     boolean isCoreDue() {
         return schedule.tick() >= coreDueTick;
     }
 
-    boolean isUpkeepDue() {
-        return schedule.tick() >= upkeepDueTick;
+    boolean isMaintenanceDue() {
+        return schedule.tick() >= maintenanceDueTick;
     }
 
-    /** @param isAtRest whether nothing waits for the next tick, unless something happens before it */
-    void upkeepDone(boolean isAtRest) {
-        upkeepDueTick = schedule.tick() + (isAtRest ? REST_TICKS : 1);
-        dueChanged();
+    /** @param isIdle whether maintenance can be deferred if no event occurs */
+    void onMaintenanceDone(boolean isIdle) {
+        maintenanceDueTick = schedule.tick() + (isIdle ? IDLE_TICKS : 1);
+        updateDeadline();
     }
 
-    /** Something has happened that may need the next tick. */
+    /** Schedules maintenance for the next tick. */
     void wake() {
-        upkeepDueTick = 0;
-        dueChanged();
+        maintenanceDueTick = 0;
+        updateDeadline();
     }
 
-    private void dueChanged() {
-        if (place != null) {
-            roster.setDue(place, Math.min(coreDueTick, upkeepDueTick));
+    private void updateDeadline() {
+        if (slot != null) {
+            deadlines.setDue(slot, Math.min(coreDueTick, maintenanceDueTick));
         }
     }
 
     /**
-     * Until when nobody else can lead. The round of {@code quorumTick} was sent after that tick began, and a follower that got it campaigns no
-     * sooner than the shortest election timeout later; one tick is taken off because its first tick after that may come at once.
+     * The end of the leader's read lease. The heartbeat round was sent after {@code quorumTick} began, and its
+     * recipients wait at least the minimum election timeout before campaigning. One tick is subtracted because a
+     * follower's next tick may come immediately.
      */
     OptionalLong leaseEndNanos(long quorumTick) {
         long tick = firstTick + quorumTick;
-        return quorumTick < 0 || !schedule.remembers(tick)
+        return quorumTick < 0 || !schedule.isInHistory(tick)
                 ? OptionalLong.empty()
                 : OptionalLong.of(schedule.nanosOf(tick) + (electionTicksMin - 1L) * schedule.tickNanos());
     }

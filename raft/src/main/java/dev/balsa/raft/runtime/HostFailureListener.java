@@ -1,8 +1,8 @@
 package dev.balsa.raft.runtime;
 
-/** Told, once and on any thread, that a host can promise nothing any more; the broker's process has to end. */
+/** Notified once, on any thread, of a fatal host failure. The broker process must exit. */
 @FunctionalInterface
 public interface HostFailureListener {
-    /** @param cause what failed, for the last line of the log */
-    void hostFailed(String cause);
+    /** @param cause a description for the final log line */
+    void onHostFailed(String cause);
 }

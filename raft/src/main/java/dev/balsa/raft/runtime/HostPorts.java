@@ -6,15 +6,16 @@ import java.util.function.Function;
 import java.util.random.RandomGenerator;
 
 /**
- * Everything through which a host meets the world.
+ * The external dependencies of a host.
  *
- * @param random one source for each group, never shared between groups
- * @param coldReads runs blocking reads of segments; may refuse with {@link java.util.concurrent.RejectedExecutionException}
+ * @param random supplies a separate generator for each group
+ * @param blockingIo runs blocking segment and snapshot I/O; may throw {@link
+ *     java.util.concurrent.RejectedExecutionException}
  */
 public record HostPorts(
         LogStore store,
         PeerTransport transport,
         MonotonicClock clock,
         Function<GroupId, RandomGenerator> random,
-        Executor coldReads,
+        Executor blockingIo,
         HostFailureListener failures) {}

@@ -1,17 +1,19 @@
 package dev.balsa.raft.runtime;
 
 /**
- * @param loops single-writer loops the groups are spread over, at least 1
- * @param tickNanos one unit of the cores' time
- * @param maxCatchUpTicks ticks made up for after a stall; the others are lost, so that a process that was frozen does not run
- *     through all its timeouts before it has heard what happened
- * @param maxTurnEvents events taken from the mailbox in one turn
- * @param maxTurnNanos time after which a turn takes no more events; looked at after every few of them
- * @param mailboxBytes what offered tasks of one loop may hold in memory while they wait
- * @param maxColdReads segment reads of one loop that may be under way
- * @param deliveryBytes size of one segment read for a listener that has to catch up
- * @param cacheBytes entries that storage has released but the groups of one loop may keep all together. Each gets an equal share: with a
- *     thousand groups every entry would otherwise live for seconds, and be copied by the garbage collector several times
+ * Event loop settings of a host.
+ *
+ * @param loops number of event loops, at least 1
+ * @param tickNanos duration of one Raft tick
+ * @param maxCatchUpTicks missed ticks replayed after a stall; the rest are dropped, so that a paused process does not
+ *     fire all its timeouts before reading its messages
+ * @param maxTurnEvents mailbox events per turn
+ * @param maxTurnNanos time after which a turn takes no more events; checked periodically
+ * @param mailboxBytes memory limit for offered tasks queued on one loop
+ * @param maxBlockingTasks in-flight blocking I/O tasks per loop
+ * @param deliveryBytes size of one segment read for a listener that is catching up
+ * @param cacheBytes cache for stored entries, split equally among a loop's groups. Without a shared limit, entries of a
+ *     thousand groups would live for seconds and be copied repeatedly by the garbage collector
  */
 public record HostSettings(
         int loops,
@@ -20,20 +22,23 @@ public record HostSettings(
         int maxTurnEvents,
         long maxTurnNanos,
         long mailboxBytes,
-        int maxColdReads,
+        int maxBlockingTasks,
         int deliveryBytes,
         long cacheBytes) {
-    /** For one loop: ticks of 50 ms, at most 3 made up for, turns of 512 events or 1 ms, 32 MiB of waiting proposals, 16 MiB of cache. */
+    /**
+     * One loop, 50 ms ticks with at most 3 replayed, turns of 512 events or 1 ms, 32 MiB of queued proposals, 16 MiB of
+     * cache.
+     */
     public static final HostSettings DEFAULT =
             new HostSettings(1, 50_000_000L, 3, 512, 1_000_000L, 32L << 20, 16, 1 << 20, 16L << 20);
 
     public HostSettings {
-        if (loops < 1 || tickNanos < 1 || maxCatchUpTicks < 1 || maxTurnEvents < 1 || maxColdReads < 1) {
+        if (loops < 1 || tickNanos < 1 || maxCatchUpTicks < 1 || maxTurnEvents < 1 || maxBlockingTasks < 1) {
             throw new IllegalArgumentException("loops, ticks, events and reads must be at least 1");
         }
     }
 
-    /** Half of the cores work on groups; the rest is left to network, journal and garbage collection. */
+    /** Uses half of the CPU cores for event loops, leaving the rest for network, journal and garbage collection. */
     public static HostSettings forCores(int cores) {
         return DEFAULT.withLoops(Math.max(1, cores / 2));
     }
@@ -46,7 +51,7 @@ public record HostSettings(
                 maxTurnEvents,
                 maxTurnNanos,
                 mailboxBytes,
-                maxColdReads,
+                maxBlockingTasks,
                 deliveryBytes,
                 cacheBytes);
     }

@@ -13,9 +13,9 @@ import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.core.RejectReason;
 import dev.balsa.raft.core.Role;
-import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.DiskState;
 import dev.balsa.raft.log.Entry;
+import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
@@ -25,7 +25,10 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** One core on its loop, with what surrounds it: effects, listener, reads. Everything not marked otherwise is the loop's. */
+/**
+ * Runs one {@link RaftCore} on an event loop: executes its effects, performs its reads and calls its listener. Event
+ * loop only unless marked otherwise.
+ */
 final class HostedGroup implements RaftGroup {
     private static final Input TICK = new Input.Tick();
     private static final System.Logger LOG = System.getLogger(HostedGroup.class.getName());
@@ -37,25 +40,25 @@ final class HostedGroup implements RaftGroup {
     private final RaftCore core;
     private final GroupTicks ticks;
     private final Effects effects = new Effects();
-    private final Notices notices;
+    private final ListenerEventQueue events;
     private final PeerReads peerReads;
     private final CommitDelivery delivery;
-    private final LogRestarts restarts;
+    private final SnapshotInstaller installer;
     private final SnapshotReads snapshotReads;
-    private final RepairedTerms repairedTerms;
+    private final TermRepair termRepair;
     private final LeadershipShedding shedding;
     private final long appliedAtStart;
     private final GroupListener listener;
     private final PendingCalls calls = new PendingCalls();
     private final List<Runnable> whenStopped = new ArrayList<>();
 
-    private long committedTold;
-    private int writesUnderWay;
-    private int readsUnderWay;
-    private boolean isTouched;
-    private boolean isDead;
+    private long reportedCommitIndex;
+    private int writesInFlight;
+    private int readsInFlight;
+    private boolean isDirty;
+    private boolean isHalted;
     private @Nullable String haltReason;
-    private boolean ledBefore;
+    private boolean wasLeader;
     private boolean isStopping;
 
     HostedGroup(
@@ -64,27 +67,25 @@ final class HostedGroup implements RaftGroup {
             RaftCore core,
             RaftSettings settings,
             EntryFactory entries,
-            AppliedAt applied,
+            AppliedPosition applied,
             Function<RaftGroup, GroupListener> listener) {
         this.loop = loop;
         this.log = log;
         this.core = core;
         this.id = log.descriptor().group();
         this.self = log.descriptor().self();
-        this.ticks = new GroupTicks(this, loop.ticks(), loop.roster(), core, settings.electionTicksMin());
-        this.notices = new Notices(core, effects);
-        this.peerReads = new PeerReads(this, loop.coldReads());
-        this.delivery =
-                new CommitDelivery(this, core, loop.coldReads(), loop.settings().deliveryBytes(), entries, applied);
-        this.restarts = new LogRestarts(this, loop.coldReads(), delivery);
-        this.snapshotReads = new SnapshotReads(this, loop.coldReads());
-        this.repairedTerms = new RepairedTerms(this);
+        this.ticks = new GroupTicks(this, loop.ticks(), loop.deadlines(), core, settings.electionTicksMin());
+        this.events = new ListenerEventQueue(core, effects);
+        this.peerReads = new PeerReads(this, loop.blockingIo());
+        this.delivery = new CommitDelivery(
+                this, core, loop.blockingIo(), loop.settings().deliveryBytes(), entries, applied);
+        this.installer = new SnapshotInstaller(this, loop.blockingIo(), delivery);
+        this.snapshotReads = new SnapshotReads(this, loop.blockingIo());
+        this.termRepair = new TermRepair(this);
         this.shedding = new LeadershipShedding(this);
         this.appliedAtStart = applied.index();
         this.listener = listener.apply(this);
     }
-
-    // ---- any thread ---------------------------------------------------------------------------------------------
 
     @Override
     public GroupId id() {
@@ -116,17 +117,20 @@ final class HostedGroup implements RaftGroup {
         }
         try {
             ticks.step(new Input.Propose(token, proposals), effects);
-        } catch (StampingEntries.StampFailure refusal) {
-            // Nothing was appended. Halting for it would let one bad batch stop one leader after the other.
-            LOG.log(Level.ERROR, () -> id + " cannot make entries of a proposal; it is rejected", refusal.getCause());
+        } catch (GuardedEntryFactory.EntryCreationException failure) {
+            // Nothing was appended. Halting would let one bad batch stop each new leader in turn.
+            LOG.log(
+                    Level.ERROR,
+                    () -> id + " failed to create entries for a proposal; rejecting it",
+                    failure.getCause());
             reject(token);
             return;
         } catch (RuntimeException bug) {
             fail("the consensus core failed on a proposal", bug);
             return;
         }
-        notices.observe();
-        loop.touch(this);
+        events.observe();
+        loop.markDirty(this);
     }
 
     @Override
@@ -148,7 +152,7 @@ final class HostedGroup implements RaftGroup {
         if (isRunning()) {
             step(input);
         } else {
-            endCalls();
+            failPendingCalls();
         }
     }
 
@@ -174,7 +178,7 @@ final class HostedGroup implements RaftGroup {
         return haltReason;
     }
 
-    /** Time stands still for a replica that has ended. */
+    /** A halted or stopping replica no longer ticks. */
     private void catchUp() {
         if (isRunning()) {
             ticks.catchUp();
@@ -190,7 +194,7 @@ final class HostedGroup implements RaftGroup {
     @Override
     public OptionalLong readsUntilNanos() {
         RaftStatus status = core.status();
-        return isDead || status.role() != Role.LEADER || !status.committedInTerm()
+        return isHalted || status.role() != Role.LEADER || !status.committedInTerm()
                 ? OptionalLong.empty()
                 : ticks.leaseEndNanos(status.quorumTick());
     }
@@ -220,7 +224,7 @@ final class HostedGroup implements RaftGroup {
         return self;
     }
 
-    /** The state besides the log, null if there is none. */
+    /** Null if the group has no state beyond its log. */
     @Nullable
     GroupSnapshots snapshots() {
         return listener.snapshots();
@@ -230,59 +234,58 @@ final class HostedGroup implements RaftGroup {
         return new ReplicaInspection(id, status(), core.tail(), core.lastEntry());
     }
 
-    Anchor base() {
+    SnapshotMetadata base() {
         return core.base();
     }
 
     @Nullable
-    Anchor appliedAnchor() {
-        return delivery.appliedAnchor();
+    SnapshotMetadata appliedSnapshot() {
+        return delivery.appliedSnapshot();
     }
 
-    /** Whether an entry is no longer part of the log. */
-    boolean isGone(long index) {
+    boolean isBeforeLogStart(long index) {
         return index <= core.base().id().index();
     }
 
-    /** {@link #status} costs more. */
-    boolean leads() {
+    /** Cheaper than {@link #status}. */
+    boolean isLeader() {
         return core.role() == Role.LEADER;
     }
 
     boolean isRunning() {
-        return !isDead && !isStopping;
+        return !isHalted && !isStopping;
     }
 
-    void started() {
+    void start() {
         ticks.begin();
-        lookAtDisk();
+        pollDiskState();
         if (appliedAtStart < core.base().id().index()) {
-            restarts.resume(core.base());
+            installer.resume(core.base());
         }
-        loop.touch(this);
+        loop.markDirty(this);
     }
 
-    /** Both by the same state: the core must not hear that its disk is well before it knows what has been repaired. */
-    private void lookAtDisk() {
-        DiskState now = log.diskState();
-        repairedTerms.look(now);
-        shedding.look(now);
+    /** Uses one reading for both, so that the core gets the repaired terms before it sees a healthy disk. */
+    private void pollDiskState() {
+        DiskState disk = log.diskState();
+        termRepair.onDiskState(disk);
+        shedding.onDiskState(disk);
     }
 
     void step(Input input) {
-        if (stepped(input)) {
-            loop.touch(this);
+        if (tryStep(input)) {
+            loop.markDirty(this);
         }
     }
 
-    /** Most have nothing to do in a tick, and are not looked at again. */
+    /** Most ticks have no effects, so the group is marked dirty only if needed. */
     void tick() {
-        if (ticks.isCoreDue() && stepped(TICK) && !(effects.isEmpty() && notices.isEmpty())) {
-            loop.touch(this);
+        if (ticks.isCoreDue() && tryStep(TICK) && !(effects.isEmpty() && events.isEmpty())) {
+            loop.markDirty(this);
         }
     }
 
-    private boolean stepped(Input input) {
+    private boolean tryStep(Input input) {
         if (!isRunning()) {
             return false;
         }
@@ -292,153 +295,154 @@ final class HostedGroup implements RaftGroup {
             fail("the consensus core failed on " + input.getClass().getSimpleName(), bug);
             return false;
         }
-        notices.observe();
+        events.observe();
         return true;
     }
 
-    /** @return whether it was not marked before */
-    boolean touch() {
-        boolean wasTouched = isTouched;
-        isTouched = true;
-        return !wasTouched;
+    /** @return false if the group was already dirty */
+    boolean markDirty() {
+        boolean wasDirty = isDirty;
+        isDirty = true;
+        return !wasDirty;
     }
 
-    /** Hands over what the steps of this turn want written, sent and read. */
-    void carryOut() {
-        isTouched = false;
+    /** Submits this turn's writes, messages and reads. */
+    void executeEffects() {
+        isDirty = false;
         Persist persist = effects.persist();
         if (persist != null) {
-            Anchor restart = persist.restart();
-            if (restart != null) {
-                restarts.writing(persist.seq(), restart);
+            SnapshotMetadata snapshot = persist.snapshot();
+            if (snapshot != null) {
+                installer.onLogResetStarted(persist.seq(), snapshot);
             }
             loop.write(this, persist);
         }
         effects.sends().forEach(this::post);
         effects.reads().forEach(peerReads::submit);
         effects.snapshotReads().forEach(snapshotReads::submit);
-        effects.stagings().forEach(restarts::stage);
+        effects.snapshotWrites().forEach(installer::stage);
         effects.clear();
-        notices.effectsCleared();
+        events.onEffectsCleared();
     }
 
-    void writeStarted() {
-        writesUnderWay++;
+    void onWriteStarted() {
+        writesInFlight++;
     }
 
-    /** A write is durable: what it promises may leave. */
-    void written(long seq, List<Effects.Send> thenSend) {
-        writesUnderWay--;
+    /** Sends the messages that were waiting for this write and notifies the core. */
+    void onWriteDurable(long seq, List<Effects.Send> sendAfterPersist) {
+        writesInFlight--;
         if (isRunning()) {
-            thenSend.forEach(this::post);
+            sendAfterPersist.forEach(this::post);
             step(new Input.Persisted(seq));
-            restarts.written(seq);
+            installer.onWriteDurable(seq);
         }
-        endIfStopped();
+        maybeFinishStop();
     }
 
-    void readStarted() {
-        readsUnderWay++;
+    void onReadStarted() {
+        readsInFlight++;
         ticks.wake();
     }
 
-    void readEnded() {
-        readsUnderWay--;
+    void onReadCompleted() {
+        readsInFlight--;
         ticks.wake();
-        endIfStopped();
+        maybeFinishStop();
     }
 
-    void tickEnded(long nowNanos) {
-        if (ticks.isUpkeepDue() && isRunning()) {
+    void afterTick(long nowNanos) {
+        if (ticks.isMaintenanceDue() && isRunning()) {
             peerReads.tick();
-            lookAtDisk();
+            pollDiskState();
             if (!snapshotReads.isIdle()) {
-                snapshotReads.tick(leads());
+                snapshotReads.tick(isLeader());
             }
-            restarts.work();
+            installer.advance();
             delivery.run();
-            tell(application -> application.tick(nowNanos));
-            ticks.upkeepDone(isAtRest());
+            callListener(application -> application.onTick(nowNanos));
+            ticks.onMaintenanceDone(isIdle());
         }
     }
 
-    private boolean isAtRest() {
-        return peerReads.isIdle() && snapshotReads.isIdle() && readsUnderWay == 0 && listener.isAtRest();
+    private boolean isIdle() {
+        return peerReads.isIdle() && snapshotReads.isIdle() && readsInFlight == 0 && listener.isIdle();
     }
 
-    /** Tells the listener what has gathered; it may propose meanwhile, which touches the group anew. */
+    /** Delivers queued events. The listener may propose from a callback, which marks the group dirty again. */
     void notifyListener() {
-        for (Notice notice = notices.poll(); notice != null && !isStopping; notice = notices.poll()) {
-            switch (notice) {
-                case Notice.Answered(Effects.Answer answer) -> tellAnswer(answer);
-                case Notice.Durable(long durableIndex) -> tell(application -> application.durable(durableIndex));
-                case Notice.CommittedTo(long index) -> delivery.advanceTo(index);
-                case Notice.RoleChanged(RaftStatus status) -> tellRole(status);
-                case Notice.Halted(String reason) -> halt(reason);
+        for (ListenerEvent event = events.poll(); event != null && !isStopping; event = events.poll()) {
+            switch (event) {
+                case ListenerEvent.RequestCompleted(Effects.Result result) -> deliverResult(result);
+                case ListenerEvent.Durable(long durableIndex) ->
+                    callListener(application -> application.onDurable(durableIndex));
+                case ListenerEvent.CommittedTo(long index) -> delivery.advanceTo(index);
+                case ListenerEvent.RoleChanged(RaftStatus status) -> deliverRoleChange(status);
+                case ListenerEvent.Halted(String reason) -> halt(reason);
             }
         }
         if (calls.hasAppendedChanges()) {
-            tell(application -> calls.checkChanges(core));
+            callListener(application -> calls.checkChanges(core));
         }
         long commitIndex = core.commitIndex();
-        if (commitIndex > committedTold && isRunning()) {
-            committedTold = commitIndex;
-            log.committed(commitIndex);
+        if (commitIndex > reportedCommitIndex && isRunning()) {
+            reportedCommitIndex = commitIndex;
+            log.onCommitted(commitIndex);
         }
-        endIfStopped();
+        maybeFinishStop();
     }
 
-    /** Runs {@code task} once nothing of the group is written or read any more. */
+    /** Stops the group and runs {@code task} once no I/O is in flight. */
     void stop(Runnable task) {
         isStopping = true;
-        endCalls();
-        snapshotReads.endAll();
+        failPendingCalls();
+        snapshotReads.closeAll();
         whenStopped.add(task);
-        endIfStopped();
+        maybeFinishStop();
     }
 
-    /** Nothing more will become durable. */
-    void storeFailed(String cause) {
-        writesUnderWay = 0;
+    /** Halts the replica. In-flight writes will never complete. */
+    void onStoreFailed(String cause) {
+        writesInFlight = 0;
         step(new Input.PersistFailed(cause));
-        endIfStopped();
+        maybeFinishStop();
     }
 
-    /** Halts this replica for a reason the core cannot know. */
+    /** Halts this replica because of a failure that the core did not detect itself. */
     void fail(String reason, Throwable cause) {
-        LOG.log(Level.ERROR, () -> id + " replica " + self + " halts: " + reason, cause);
+        LOG.log(Level.ERROR, () -> id + " replica " + self + " is halting: " + reason, cause);
         if (!isRunning()) {
             return;
         }
-        // What the failed step left behind is not carried out: it may be half of something.
+        // Discard the failed step's effects, which may be incomplete.
         effects.clear();
-        notices.effectsCleared();
+        events.onEffectsCleared();
         try {
             ticks.step(new Input.PersistFailed(reason + ": " + cause), effects);
-            notices.observe();
+            events.observe();
         } catch (RuntimeException bug) {
-            LOG.log(Level.ERROR, () -> id + " could not even halt in order", bug);
+            LOG.log(Level.ERROR, () -> id + " failed to halt cleanly", bug);
         }
         effects.clear();
-        notices.effectsCleared();
-        isDead = true;
-        notices.add(new Notice.Halted(reason + ": " + cause));
-        loop.touch(this);
+        events.onEffectsCleared();
+        isHalted = true;
+        events.add(new ListenerEvent.Halted(reason + ": " + cause));
+        loop.markDirty(this);
     }
 
-    /** Calls the listener; one that throws has lost track of the log, so its replica halts. */
-    void tell(Consumer<GroupListener> call) {
+    /** Halts the replica if the listener throws, since its state may no longer match the log. */
+    void callListener(Consumer<GroupListener> call) {
         ticks.wake();
         try {
             call.accept(listener);
         } catch (RuntimeException bug) {
-            fail("the application failed", bug);
+            fail("the state machine failed", bug);
         }
     }
 
     private void reject(long token) {
-        notices.add(new Notice.Answered(new Effects.Answer.Rejected(token, RejectReason.HALTED, null)));
-        loop.touch(this);
+        events.add(new ListenerEvent.RequestCompleted(new Effects.Result.Rejected(token, RejectReason.HALTED, null)));
+        loop.markDirty(this);
     }
 
     private void post(Effects.Send send) {
@@ -446,54 +450,54 @@ final class HostedGroup implements RaftGroup {
     }
 
     private void run(Runnable task) {
-        tell(ignored -> task.run());
+        callListener(ignored -> task.run());
     }
 
     private void halt(String reason) {
-        isDead = true;
+        isHalted = true;
         if (haltReason == null) {
             haltReason = reason;
             LOG.log(Level.ERROR, () -> id + " replica " + self + " has halted: " + reason);
-            endCalls();
-            tell(application -> application.halted(reason));
+            failPendingCalls();
+            callListener(application -> application.onHalted(reason));
         }
     }
 
-    private void endCalls() {
-        tell(application -> calls.endAll());
+    private void failPendingCalls() {
+        callListener(application -> calls.failAll());
     }
 
-    private void tellAnswer(Effects.Answer answer) {
-        switch (answer) {
-            case Effects.Answer.Proposed(long token, long firstIndex, int term) ->
-                tell(application -> application.proposed(token, firstIndex, term));
-            case Effects.Answer.Rejected(long token, RejectReason reason, @Nullable ReplicaId leader) ->
-                tell(application -> application.rejected(token, reason));
-            case Effects.Answer.ReadReady _,
-                    Effects.Answer.ReadFailed _,
-                    Effects.Answer.Transferred _,
-                    Effects.Answer.TransferFailed _,
-                    Effects.Answer.ChangeAppended _,
-                    Effects.Answer.ChangeRefused _ -> tell(application -> calls.answered(answer));
+    private void deliverResult(Effects.Result result) {
+        switch (result) {
+            case Effects.Result.Proposed(long token, long firstIndex, int term) ->
+                callListener(application -> application.onProposed(token, firstIndex, term));
+            case Effects.Result.Rejected(long token, RejectReason reason, @Nullable ReplicaId leader) ->
+                callListener(application -> application.onRejected(token, reason));
+            case Effects.Result.ReadReady _,
+                    Effects.Result.ReadFailed _,
+                    Effects.Result.Transferred _,
+                    Effects.Result.TransferFailed _,
+                    Effects.Result.ChangeAppended _,
+                    Effects.Result.ChangeRejected _ -> callListener(application -> calls.onResult(result));
         }
     }
 
-    /** At start, a thousand replicas that begin to follow are no news, and would take a good part of the time to say. */
-    private void tellRole(RaftStatus status) {
-        boolean leads = status.role() == Role.LEADER;
-        boolean isNews = leads || ledBefore || id.equals(GroupId.METADATA);
-        ledBefore = leads;
+    /** Logs follower transitions at DEBUG: a thousand of them at INFO would slow startup noticeably. */
+    private void deliverRoleChange(RaftStatus status) {
+        boolean isLeader = status.role() == Role.LEADER;
+        boolean isNotable = isLeader || wasLeader || id.equals(GroupId.METADATA);
+        wasLeader = isLeader;
         LOG.log(
-                isNews ? Level.INFO : Level.DEBUG,
+                isNotable ? Level.INFO : Level.DEBUG,
                 () -> id + " replica " + self + " is " + status.role() + " in term " + status.term() + ", leader "
                         + status.leader() + ", last index " + status.lastIndex() + ", commit index "
                         + status.commitIndex());
-        tell(application -> application.roleChanged(status));
+        callListener(application -> application.onRoleChanged(status));
     }
 
-    private void endIfStopped() {
-        // What this turn has decided already is still to be written.
-        if (isStopping && !isTouched && writesUnderWay == 0 && readsUnderWay == 0) {
+    private void maybeFinishStop() {
+        // A dirty group still has to write this turn's effects.
+        if (isStopping && !isDirty && writesInFlight == 0 && readsInFlight == 0) {
             loop.remove(this);
             ticks.end();
             List<Runnable> tasks = List.copyOf(whenStopped);

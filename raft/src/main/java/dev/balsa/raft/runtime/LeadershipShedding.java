@@ -5,55 +5,55 @@ import dev.balsa.raft.core.TransferFailure;
 import dev.balsa.raft.log.DiskState;
 
 /**
- * Tells the core what its disk can take, and hands leadership over while it is too little to lead. If nobody else can lead, this replica
- * goes on: it serves reads, and everything that needs no room. Loop only.
+ * Reports disk state changes to the core and transfers leadership away from an unhealthy disk. If no other voter is
+ * eligible, this replica remains leader and serves reads and control entries. Event loop only.
  */
 final class LeadershipShedding {
-    private static final int LISTEN_TICKS = 6;
-    private static final int LOOK_AGAIN_TICKS = 20;
-    /** After a voter that did not take over: proposals wait while one is tried. */
-    private static final int TRY_AGAIN_TICKS = 200;
+    private static final int INITIAL_DELAY_TICKS = 6;
+    private static final int RETRY_TICKS = 20;
+    /** Longer backoff after a timed-out transfer, since each attempt blocks proposals. */
+    private static final int TIMEOUT_BACKOFF_TICKS = 200;
 
     private final HostedGroup group;
     private DiskState disk = DiskState.HEALTHY;
-    private boolean isUnderWay;
+    private boolean isInProgress;
     private long nextTick;
 
     LeadershipShedding(HostedGroup group) {
         this.group = group;
     }
 
-    void look(DiskState now) {
-        if (!now.equals(disk)) {
-            if (now.shouldNotLead() && !disk.shouldNotLead()) {
-                // What has happened to this disk may have happened to others; their next answers tell.
-                nextTick = Math.max(nextTick, group.status().tick() + LISTEN_TICKS);
+    void onDiskState(DiskState current) {
+        if (!current.equals(disk)) {
+            if (current.shouldNotLead() && !disk.shouldNotLead()) {
+                // Peers may have the same disk problem. Wait for their next heartbeat responses.
+                nextTick = Math.max(nextTick, group.status().tick() + INITIAL_DELAY_TICKS);
             }
-            disk = now;
-            group.step(new Input.DiskChanged(now));
+            disk = current;
+            group.step(new Input.DiskChanged(current));
         }
         if (disk.shouldNotLead()
-                && !isUnderWay
-                && group.leads()
+                && !isInProgress
+                && group.isLeader()
                 && group.status().tick() >= nextTick) {
-            isUnderWay = true;
-            group.transfer(null, new Outcome());
+            isInProgress = true;
+            group.transfer(null, new RetryScheduler());
         }
     }
 
-    private final class Outcome implements TransferCallback {
+    private final class RetryScheduler implements TransferCallback {
         @Override
-        public void handedOver(int term) {
-            ended(LOOK_AGAIN_TICKS);
+        public void onTransferred(int term) {
+            scheduleRetry(RETRY_TICKS);
         }
 
         @Override
-        public void failed(TransferFailure reason) {
-            ended(reason == TransferFailure.TIMED_OUT ? TRY_AGAIN_TICKS : LOOK_AGAIN_TICKS);
+        public void onFailed(TransferFailure reason) {
+            scheduleRetry(reason == TransferFailure.TIMED_OUT ? TIMEOUT_BACKOFF_TICKS : RETRY_TICKS);
         }
 
-        private void ended(int pauseTicks) {
-            isUnderWay = false;
+        private void scheduleRetry(int pauseTicks) {
+            isInProgress = false;
             nextTick = group.status().tick() + pauseTicks;
         }
     }

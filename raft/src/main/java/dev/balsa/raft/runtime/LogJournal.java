@@ -1,7 +1,7 @@
 package dev.balsa.raft.runtime;
 
-/** Where writes of many groups become durable together, by one sync. */
+/** A write-ahead journal in which one fsync makes the writes of many groups durable. */
 public interface LogJournal {
-    /** Opens the way for one loop's writes. */
+    /** Opens a writer for one event loop. */
     LogWriter openWriter(WriterListener listener);
 }

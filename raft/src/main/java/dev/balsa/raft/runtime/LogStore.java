@@ -6,22 +6,27 @@ import java.util.List;
 
 /** The logs of all groups of a broker, and the journals through which they are written: one for each data directory. */
 public interface LogStore extends AutoCloseable {
-    /** Groups found at start, metadata group first. */
+    /** Groups recovered at startup, metadata group first. */
     List<GroupLog> groups();
 
-    /** Creates replicas durably. Blocks; not for loops. Creating a group that exists with the same descriptor returns it. */
+    /**
+     * Creates replicas durably, returning any that already exist with the same descriptor. Blocking; do not call on an
+     * event loop.
+     */
     List<GroupLog> create(List<GroupDescriptor> descriptors) throws IOException;
 
-    /** Forgets a group durably and removes its files. Blocks; not for loops. The group must not be written any more. */
+    /**
+     * Durably deletes a group and its files. Writes to it must have stopped. Blocking; do not call on an event loop.
+     */
     void drop(GroupId group) throws IOException;
 
-    /** At least one; always the same. */
+    /** A fixed, non-empty list. */
     List<LogJournal> journals();
 
-    /** The journal that a log of this store is written through; always the same. Any thread; asked with every write. */
+    /** The log's journal, which never changes. Thread-safe; called for every write. */
     LogJournal journalOf(GroupLog log);
 
-    /** Waits for what was handed in, syncs and stops the threads. */
+    /** Waits for submitted writes, syncs them and stops the threads. */
     @Override
     void close() throws IOException;
 }

@@ -2,7 +2,7 @@ package dev.balsa.raft.runtime;
 
 import dev.balsa.raft.core.Persist;
 
-/** One loop's way into a journal; used by that loop only. */
+/** Submits writes to a journal. Confined to one event loop. */
 public interface LogWriter {
     /**
      * Queues a write. Never blocks. The writes of one loop become durable in the order of their tickets.

@@ -1,6 +1,6 @@
 package dev.balsa.raft.runtime;
 
-/** Time that never goes back and has no relation to the wall clock. */
+/** A monotonic time source, unrelated to wall-clock time. */
 @FunctionalInterface
 public interface MonotonicClock {
     long nanos();

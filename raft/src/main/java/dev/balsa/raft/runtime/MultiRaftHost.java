@@ -19,7 +19,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Spreads the groups of one broker over a few loops; a group stays on its loop for life. */
+/** Distributes a broker's Raft groups over a few event loops. A group never changes its loop. */
 public final class MultiRaftHost implements RaftHost {
     private final HostPorts ports;
     private final List<GroupLoop> loops = new ArrayList<>();
@@ -30,30 +30,30 @@ public final class MultiRaftHost implements RaftHost {
         this.ports = ports;
     }
 
-    /** A host whose loops have threads of their own; they are running when this returns. */
+    /** Creates and starts a host with a dedicated thread per event loop. */
     public static MultiRaftHost threaded(HostSettings settings, HostPorts ports) {
         MultiRaftHost host = new MultiRaftHost(reportingOnce(ports));
         for (int i = 0; i < settings.loops(); i++) {
-            host.addLoop(settings, new LoopThread("balsa-loop-" + i, ports.clock(), host.ports.failures()));
+            host.addLoop(settings, new ThreadLoopDriver("balsa-loop-" + i, ports.clock(), host.ports.failures()));
         }
         return host;
     }
 
     /**
-     * A host whose loops take their turns on somebody else's thread. If that is the network's, no thread has to be woken between a
-     * message and its answer; whatever blocks there holds up both.
+     * Creates a host that runs on the caller's executor. Sharing the network thread avoids a thread wake-up between
+     * request and response, but any blocking call stalls both.
      *
-     * @param thread has exactly one thread, and takes tasks until {@link #close} has returned; the host does not shut it down
+     * @param thread single-threaded; must accept tasks until {@link #close} returns. The host does not shut it down
      */
     public static MultiRaftHost sharing(ScheduledExecutorService thread, HostSettings settings, HostPorts ports) {
         MultiRaftHost host = new MultiRaftHost(reportingOnce(ports));
         for (int i = 0; i < settings.loops(); i++) {
-            host.addLoop(settings, new LoopTasks(thread, ports.clock(), host.ports.failures()));
+            host.addLoop(settings, new ExecutorLoopDriver(thread, ports.clock(), host.ports.failures()));
         }
         return host;
     }
 
-    /** A host without threads: nothing happens but in {@link #turn}, which lets a whole cluster run in one thread on virtual time. */
+    /** Creates a host driven only by {@link #turn}, so that a whole cluster can run on one thread in virtual time. */
     public static MultiRaftHost stepped(HostSettings settings, HostPorts ports) {
         MultiRaftHost host = new MultiRaftHost(reportingOnce(ports));
         for (int i = 0; i < settings.loops(); i++) {
@@ -63,19 +63,19 @@ public final class MultiRaftHost implements RaftHost {
     }
 
     /**
-     * One turn of every loop; for a stepped host only.
+     * Runs one turn of every loop of a {@link #stepped} host.
      *
-     * @return whether there is more to do at the same time
+     * @return whether more work is ready
      */
     public boolean turn(long nowNanos) {
         if (!drivers.isEmpty()) {
-            throw new IllegalStateException("the loops of this host take their turns by themselves");
+            throw new IllegalStateException("turn() requires a stepped host");
         }
-        boolean isMore = false;
+        boolean hasMoreWork = false;
         for (GroupLoop loop : loops) {
-            isMore |= loop.turn(nowNanos);
+            hasMoreWork |= loop.turn(nowNanos);
         }
-        return isMore;
+        return hasMoreWork;
     }
 
     @Override
@@ -91,11 +91,11 @@ public final class MultiRaftHost implements RaftHost {
                 settings,
                 log.descriptor().self(),
                 recovered,
-                new StampingEntries(entries),
+                new GuardedEntryFactory(entries),
                 ports.random().apply(id));
         GroupLoop loop = loopOf(id);
         HostedGroup group =
-                new HostedGroup(loop, log, core, settings, entries, appliedAt(recovered, appliedIndex), listener);
+                new HostedGroup(loop, log, core, settings, entries, appliedPosition(recovered, appliedIndex), listener);
         if (groups.putIfAbsent(id, group) != null) {
             throw new IllegalStateException(id + " is already running on this host");
         }
@@ -103,8 +103,8 @@ public final class MultiRaftHost implements RaftHost {
         return group;
     }
 
-    /** The index the application has applied, and the configuration in force there. */
-    private static AppliedAt appliedAt(RecoveredLog recovered, long appliedIndex) {
+    /** Finds the configuration in effect at the applied index. */
+    private static AppliedPosition appliedPosition(RecoveredLog recovered, long appliedIndex) {
         Configuration configuration = recovered.baseConfiguration();
         long configurationIndex = recovered.base().configurationIndex();
         for (RecoveredLog.ConfigurationAt at : recovered.configurations()) {
@@ -113,7 +113,7 @@ public final class MultiRaftHost implements RaftHost {
                 configurationIndex = at.index();
             }
         }
-        return new AppliedAt(appliedIndex, configurationIndex, configuration);
+        return new AppliedPosition(appliedIndex, configurationIndex, configuration);
     }
 
     @Override
@@ -159,20 +159,20 @@ public final class MultiRaftHost implements RaftHost {
         }
     }
 
-    /** Messages that were for no replica here, since the start. */
+    /** The number of messages dropped since startup because their recipient is not hosted here. */
     public long droppedMessages() {
         return loops.stream().mapToLong(GroupLoop::droppedMessages).sum();
     }
 
     @Override
-    public void received(List<GroupMessage> messages) {
-        received(messages, () -> {});
+    public void onMessages(List<GroupMessage> messages) {
+        onMessages(messages, () -> {});
     }
 
     @Override
-    public void received(List<GroupMessage> messages, Runnable taken) {
+    public void onMessages(List<GroupMessage> messages, Runnable onProcessed) {
         if (loops.size() == 1) {
-            loops.getFirst().received(messages, taken);
+            loops.getFirst().onMessages(messages, onProcessed);
             return;
         }
         List<List<GroupMessage>> byLoop = new ArrayList<>();
@@ -180,22 +180,22 @@ public final class MultiRaftHost implements RaftHost {
         messages.forEach(message -> byLoop.get(loopNumber(message.group())).add(message));
         AtomicInteger waiting = new AtomicInteger(loops.size());
         for (int i = 0; i < loops.size(); i++) {
-            loops.get(i).received(byLoop.get(i), () -> {
+            loops.get(i).onMessages(byLoop.get(i), () -> {
                 if (waiting.decrementAndGet() == 0) {
-                    taken.run();
+                    onProcessed.run();
                 }
             });
         }
     }
 
     @Override
-    public void unreachable(int brokerId) {
-        loops.forEach(loop -> loop.peerUnreachable(brokerId));
+    public void onUnreachable(int brokerId) {
+        loops.forEach(loop -> loop.onPeerUnreachable(brokerId));
     }
 
     @Override
-    public void refused(int brokerId) {
-        loops.forEach(loop -> loop.peerRefused(brokerId));
+    public void onConnectionRefused(int brokerId) {
+        loops.forEach(loop -> loop.onConnectionRefused(brokerId));
     }
 
     @Override
@@ -219,14 +219,14 @@ public final class MultiRaftHost implements RaftHost {
         return Math.floorMod(Long.hashCode(id.value()), loops.size());
     }
 
-    /** Several loops may see one failure of the store; the broker should end once. */
+    /** Reports only the first failure, since several loops may observe the same one. */
     private static HostPorts reportingOnce(HostPorts ports) {
         AtomicBoolean isReported = new AtomicBoolean();
         HostFailureListener once = cause -> {
             if (isReported.compareAndSet(false, true)) {
-                ports.failures().hostFailed(cause);
+                ports.failures().onHostFailed(cause);
             }
         };
-        return new HostPorts(ports.store(), ports.transport(), ports.clock(), ports.random(), ports.coldReads(), once);
+        return new HostPorts(ports.store(), ports.transport(), ports.clock(), ports.random(), ports.blockingIo(), once);
     }
 }

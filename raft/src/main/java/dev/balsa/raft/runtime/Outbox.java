@@ -5,7 +5,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Gathers what all groups of one turn have for each broker, so that it leaves in one frame. */
+/** Batches one turn's messages by destination broker, so that they share a frame. */
 final class Outbox {
     private final Map<Integer, List<GroupMessage>> byBroker = new HashMap<>();
 
@@ -14,7 +14,7 @@ final class Outbox {
                 .add(message);
     }
 
-    /** Hands every broker's list over; the lists then belong to the transport. */
+    /** Sends the batches. The transport takes ownership of the lists. */
     void flush(PeerTransport transport) {
         if (byBroker.isEmpty()) {
             return;

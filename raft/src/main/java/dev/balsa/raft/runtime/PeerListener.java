@@ -2,22 +2,22 @@ package dev.balsa.raft.runtime;
 
 import java.util.List;
 
-/** What the transport reports to the host. Any thread. */
+/** Receives transport events, on any thread. */
 public interface PeerListener {
-    void received(List<GroupMessage> messages);
+    void onMessages(List<GroupMessage> messages);
 
     /**
-     * Like {@link #received(List)}, and runs {@code taken} once, on any thread, when the messages no longer wait in a queue. A
-     * transport asks the network for more only then, which bounds what a fast peer can pile up here.
+     * Like {@link #onMessages(List)}, and runs {@code onProcessed} once, on any thread, when the messages have left the
+     * queue. The transport reads more only then, which applies backpressure to a fast peer.
      */
-    default void received(List<GroupMessage> messages, Runnable taken) {
-        received(messages);
-        taken.run();
+    default void onMessages(List<GroupMessage> messages, Runnable onProcessed) {
+        onMessages(messages);
+        onProcessed.run();
     }
 
     /** Messages to this broker were dropped or may be lost; windows must be released. */
-    void unreachable(int brokerId);
+    void onUnreachable(int brokerId);
 
-    /** The broker's process refused or reset the connection: it is probably dead. */
-    void refused(int brokerId);
+    /** The connection was refused or reset, so the broker is probably down. */
+    void onConnectionRefused(int brokerId);
 }

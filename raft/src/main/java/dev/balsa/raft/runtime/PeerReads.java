@@ -14,76 +14,78 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Segment reads of one group for peers that lag behind memory: one at a time for each peer. A read that could not be started
- * or failed for the first times is answered empty at the next tick, never at once, so that a core that asks again cannot spin.
+ * Reads segments for a group's lagging peers, one read at a time per peer. A rejected or failed read completes empty on
+ * the next tick rather than immediately, so that the core's retries cannot spin.
  */
 final class PeerReads {
-    /** A lasting fault shows itself again; a passing one, such as a lack of file handles, has gone by then. */
+    /** Enough attempts to outlast a transient fault, such as running out of file descriptors. */
     private static final int FAILURES_TO_HALT = 3;
 
     private final HostedGroup group;
-    private final ColdReads reads;
+    private final BlockingIo reads;
     private final Set<ReplicaId> busy = new HashSet<>();
     private final Map<ReplicaId, Effects.Read> next = new HashMap<>();
-    private final List<Effects.Read> unanswered = new ArrayList<>();
-    private int failuresInRow;
+    private final List<Effects.Read> deferred = new ArrayList<>();
+    private int consecutiveFailures;
 
-    PeerReads(HostedGroup group, ColdReads reads) {
+    PeerReads(HostedGroup group, BlockingIo reads) {
         this.group = group;
         this.reads = reads;
     }
 
     void submit(Effects.Read read) {
         if (busy.contains(read.forPeer())) {
-            // Only the newest request of a peer matters: its session voids the ones before.
+            // A peer's latest request supersedes its earlier ones.
             next.put(read.forPeer(), read);
         } else {
             start(read);
         }
     }
 
-    /** Whether a tick would find nothing to do. */
     boolean isIdle() {
-        return unanswered.isEmpty();
+        return deferred.isEmpty();
     }
 
     void tick() {
-        if (unanswered.isEmpty()) {
+        if (deferred.isEmpty()) {
             return;
         }
-        List<Effects.Read> toAnswer = List.copyOf(unanswered);
-        unanswered.clear();
-        toAnswer.forEach(read -> answer(read, List.of()));
+        List<Effects.Read> due = List.copyOf(deferred);
+        deferred.clear();
+        due.forEach(read -> complete(read, List.of()));
     }
 
     private void start(Effects.Read read) {
-        boolean started = reads.start(
-                group.log(), read.fromIndex(), read.maxBytes(), (entries, failure) -> done(read, entries, failure));
+        boolean started = reads.submitRead(
+                group.log(),
+                read.fromIndex(),
+                read.maxBytes(),
+                (entries, failure) -> onReadCompleted(read, entries, failure));
         if (started) {
             busy.add(read.forPeer());
-            group.readStarted();
+            group.onReadStarted();
         } else {
-            unanswered.add(read);
+            deferred.add(read);
         }
     }
 
-    private void done(Effects.Read read, List<Entry> entries, @Nullable IOException failure) {
+    private void onReadCompleted(Effects.Read read, List<Entry> entries, @Nullable IOException failure) {
         busy.remove(read.forPeer());
-        group.readEnded();
+        group.onReadCompleted();
         if (failure == null) {
-            failuresInRow = 0;
-            answer(read, entries);
-        } else if (group.isGone(read.fromIndex())) {
-            // Removed while it was being read. The core will bring the peer to where the log begins.
-            unanswered.add(read);
-        } else if (group.log().diskState().isDamaged()) {
+            consecutiveFailures = 0;
+            complete(read, entries);
+        } else if (group.isBeforeLogStart(read.fromIndex())) {
+            // The entries were deleted during the read. The core will send a snapshot instead.
+            deferred.add(read);
+        } else if (group.log().diskState().isCorrupt()) {
             // Halting would outlast the repair of the corrupt range.
-            failuresInRow = 0;
-            unanswered.add(read);
-        } else if (++failuresInRow >= FAILURES_TO_HALT) {
+            consecutiveFailures = 0;
+            deferred.add(read);
+        } else if (++consecutiveFailures >= FAILURES_TO_HALT) {
             group.fail("entries from " + read.fromIndex() + " on cannot be read for a peer", failure);
         } else {
-            unanswered.add(read);
+            deferred.add(read);
         }
         Effects.Read waiting = next.remove(read.forPeer());
         if (waiting != null) {
@@ -91,7 +93,7 @@ final class PeerReads {
         }
     }
 
-    private void answer(Effects.Read read, List<Entry> entries) {
+    private void complete(Effects.Read read, List<Entry> entries) {
         group.step(new Input.EntriesRead(read.forPeer(), read.session(), read.fromIndex(), entries));
     }
 }

@@ -2,9 +2,12 @@ package dev.balsa.raft.runtime;
 
 import java.util.List;
 
-/** The way to other brokers. Never blocks; what cannot be sent is dropped and reported through {@link PeerListener}. */
+/**
+ * Sends messages to other brokers without blocking. Undeliverable messages are dropped and reported to the {@link
+ * PeerListener}.
+ */
 public interface PeerTransport extends AutoCloseable {
-    /** Sends what one loop turn has for one broker. Order is kept within a lane. */
+    /** Sends one turn's messages to a broker. Order is preserved per connection. */
     void send(int brokerId, List<GroupMessage> messages);
 
     @Override

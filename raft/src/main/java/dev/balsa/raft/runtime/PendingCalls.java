@@ -1,6 +1,6 @@
 package dev.balsa.raft.runtime;
 
-import dev.balsa.raft.core.ChangeRefusal;
+import dev.balsa.raft.core.ChangeRejectReason;
 import dev.balsa.raft.core.Effects;
 import dev.balsa.raft.core.RaftCore;
 import dev.balsa.raft.core.RaftStatus;
@@ -13,15 +13,15 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Who waits for what in one group: reads, transfers and changes of membership. The core bounds how many of them can wait. Every
- * call ends exactly once, also when the replica halts or is stopped.
+ * The callbacks of a group's pending reads, leadership transfers and membership changes. The core bounds their number.
+ * Each completes exactly once, even if the replica halts or stops.
  */
 final class PendingCalls {
     private record Change(ChangeCallback callback, long index, int term) {}
 
     private final Map<Long, ReadCallback> reads = new LinkedHashMap<>();
     private final Map<Long, TransferCallback> transfers = new LinkedHashMap<>();
-    private final Map<Long, ChangeCallback> asked = new LinkedHashMap<>();
+    private final Map<Long, ChangeCallback> requested = new LinkedHashMap<>();
     private final List<Change> appended = new ArrayList<>();
     private long lastToken;
 
@@ -36,48 +36,48 @@ final class PendingCalls {
     }
 
     long add(ChangeCallback callback) {
-        asked.put(++lastToken, callback);
+        requested.put(++lastToken, callback);
         return lastToken;
     }
 
-    /** Takes an answer of the core; what it ends, it ends at once. */
-    void answered(Effects.Answer answer) {
-        switch (answer) {
-            case Effects.Answer.Proposed _, Effects.Answer.Rejected _ -> {}
-            case Effects.Answer.ReadReady(long token, long index) -> {
+    /** Completes the matching callback, except that an appended change waits for its commit. */
+    void onResult(Effects.Result result) {
+        switch (result) {
+            case Effects.Result.Proposed _, Effects.Result.Rejected _ -> {}
+            case Effects.Result.ReadReady(long token, long index) -> {
                 ReadCallback read = reads.remove(token);
                 if (read != null) {
-                    read.ready(index);
+                    read.onReady(index);
                 }
             }
-            case Effects.Answer.ReadFailed failed -> {
+            case Effects.Result.ReadFailed failed -> {
                 ReadCallback read = reads.remove(failed.token());
                 if (read != null) {
-                    read.failed(failed.reason());
+                    read.onFailed(failed.reason());
                 }
             }
-            case Effects.Answer.Transferred(long token, int term) -> {
+            case Effects.Result.Transferred(long token, int term) -> {
                 TransferCallback transfer = transfers.remove(token);
                 if (transfer != null) {
-                    transfer.handedOver(term);
+                    transfer.onTransferred(term);
                 }
             }
-            case Effects.Answer.TransferFailed(long token, TransferFailure reason) -> {
+            case Effects.Result.TransferFailed(long token, TransferFailure reason) -> {
                 TransferCallback transfer = transfers.remove(token);
                 if (transfer != null) {
-                    transfer.failed(reason);
+                    transfer.onFailed(reason);
                 }
             }
-            case Effects.Answer.ChangeAppended(long token, long index, int term) -> {
-                ChangeCallback change = asked.remove(token);
+            case Effects.Result.ChangeAppended(long token, long index, int term) -> {
+                ChangeCallback change = requested.remove(token);
                 if (change != null) {
                     appended.add(new Change(change, index, term));
                 }
             }
-            case Effects.Answer.ChangeRefused(long token, ChangeRefusal reason) -> {
-                ChangeCallback change = asked.remove(token);
+            case Effects.Result.ChangeRejected(long token, ChangeRejectReason reason) -> {
+                ChangeCallback change = requested.remove(token);
                 if (change != null) {
-                    change.refused(reason);
+                    change.onRejected(reason);
                 }
             }
         }
@@ -87,34 +87,34 @@ final class PendingCalls {
         return !appended.isEmpty();
     }
 
-    /** Ends the changes whose fate is known: committed, or no longer this leader's to commit. */
+    /** Completes the changes that have committed or whose leader has stepped down. */
     void checkChanges(RaftCore core) {
         RaftStatus status = core.status();
         for (Change change : List.copyOf(appended)) {
             if (core.isCommitted(change.index, change.term)) {
                 appended.remove(change);
-                change.callback.committed(change.index);
+                change.callback.onCommitted(change.index);
             } else if (status.role() != Role.LEADER || status.term() != change.term) {
                 appended.remove(change);
-                change.callback.unknown();
+                change.callback.onUnknownOutcome();
             }
         }
     }
 
-    /** The replica has halted or is being stopped: nobody else will answer. */
-    void endAll() {
+    /** Fails all calls because the replica has halted or is stopping. */
+    void failAll() {
         List<ReadCallback> allReads = List.copyOf(reads.values());
         List<TransferCallback> allTransfers = List.copyOf(transfers.values());
-        List<ChangeCallback> allAsked = List.copyOf(asked.values());
+        List<ChangeCallback> allRequested = List.copyOf(requested.values());
         List<Change> allAppended = List.copyOf(appended);
         reads.clear();
         transfers.clear();
-        asked.clear();
+        requested.clear();
         appended.clear();
-        allReads.forEach(read -> read.failed(RejectReason.HALTED));
-        allTransfers.forEach(transfer -> transfer.failed(TransferFailure.HALTED));
+        allReads.forEach(read -> read.onFailed(RejectReason.HALTED));
+        allTransfers.forEach(transfer -> transfer.onFailed(TransferFailure.HALTED));
         // Whether the core appended before it halted is not known here.
-        allAsked.forEach(ChangeCallback::unknown);
-        allAppended.forEach(change -> change.callback.unknown());
+        allRequested.forEach(ChangeCallback::onUnknownOutcome);
+        allAppended.forEach(change -> change.callback.onUnknownOutcome());
     }
 }

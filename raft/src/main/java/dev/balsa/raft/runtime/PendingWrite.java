@@ -3,5 +3,5 @@ package dev.balsa.raft.runtime;
 import dev.balsa.raft.core.Effects;
 import java.util.List;
 
-/** A write that storage has not yet reported durable, and what may be said once it is. */
-record PendingWrite(long ticket, HostedGroup group, long seq, List<Effects.Send> thenSend) {}
+/** An in-flight write and the messages to send once it is durable. */
+record PendingWrite(long ticket, HostedGroup group, long seq, List<Effects.Send> sendAfterPersist) {}

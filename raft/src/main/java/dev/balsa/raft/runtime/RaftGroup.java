@@ -12,8 +12,8 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A group hosted here, as seen by its listener. Except for {@link #execute}, {@link #offer}, {@link #id} and
- * {@link #log} only to be used on its loop.
+ * The listener's handle to a hosted group. Event loop only, except for {@link #execute}, {@link #offer}, {@link #id}
+ * and {@link #log}.
  */
 public interface RaftGroup {
     GroupId id();
@@ -21,52 +21,51 @@ public interface RaftGroup {
     GroupLog log();
 
     /**
-     * Runs on the group's loop, in order of submission. Any thread. Never refused, so it is for what is bounded by
-     * something else; work that clients bring goes through {@link #offer}.
+     * Runs a task on the group's event loop, in submission order. Thread-safe. The queue is unbounded, so use {@link
+     * #offer} for client requests.
      */
     void execute(Runnable task);
 
     /**
-     * Like {@link #execute}, but refused when the tasks that wait for this loop hold too many bytes. Any thread.
+     * Like {@link #execute}, but rejects the task if the loop's queued tasks exceed their memory limit. Thread-safe.
      *
-     * @param sizeBytes what the task keeps in memory until it has run
-     * @return false if it was refused: nothing happened, and the caller should answer that the broker is overloaded
+     * @param sizeBytes memory retained by the task until it runs
+     * @return false if rejected; the caller should report that the broker is overloaded
      */
     boolean offer(int sizeBytes, Runnable task);
 
     /**
-     * Asks the core to append all of them or none; the answer comes within this turn of the loop, after this call. What the
-     * entry factory refuses by throwing is rejected.
+     * Appends all of the proposals or none. The listener gets the result later in the same turn. They are rejected if
+     * the entry factory throws.
      */
     void propose(long token, List<? extends Proposal> proposals);
 
     /**
-     * A linearizable read: the callback comes once a majority has confirmed that this replica was still the leader after this
-     * call. Every call gets its callback, within an election timeout.
+     * Starts a linearizable read, which succeeds once a majority confirms that this replica was still leader after this
+     * call. The callback always completes within an election timeout.
      */
     void readIndex(ReadCallback done);
 
     /**
-     * Hands leadership to another voter. Proposals are rejected with {@link dev.balsa.raft.core.RejectReason#TRANSFERRING} until it
-     * has taken over or an election timeout has passed.
+     * Transfers leadership. Proposals are rejected with {@link dev.balsa.raft.core.RejectReason#TRANSFERRING} until the
+     * target takes over or an election timeout passes.
      *
-     * @param target null: the voter that is furthest
+     * @param target a voter, or null for the most up-to-date one
      */
     void transfer(@Nullable ReplicaId target, TransferCallback done);
 
     /**
-     * Puts another configuration in force, in which exactly one replica stands otherwise than now: a learner is added or removed, a
-     * learner that has caught up becomes a voter, a voter becomes a learner or leaves. In force once appended.
+     * Proposes a single-server change: adding or removing a learner, promoting a caught-up learner, or demoting or
+     * removing a voter. It takes effect when appended.
      */
     void changeMembership(Configuration configuration, ChangeCallback done);
 
-    /** What this replica knows of the others' logs; empty unless it leads. */
+    /** The replication status of each peer. Empty unless this replica is the leader. */
     List<PeerStatus> peers();
 
     /**
-     * Where removing entries must stop for a while: a member that has to begin anew needs everything after this index until it
-     * keeps up. {@link Long#MAX_VALUE} if there is none. The caller bounds how much it keeps for that; a member that is
-     * overtaken begins anew once more.
+     * The index after which retention should keep entries for members catching up from a snapshot, or {@link
+     * Long#MAX_VALUE}. The caller may limit how much it keeps, at the cost of another snapshot transfer.
      */
     long pinnedIndex();
 
@@ -78,15 +77,15 @@ public interface RaftGroup {
     }
 
     /**
-     * Whether this replica may serve reads as leader at this moment: it leads, has committed in its term, and a majority
-     * answered a heartbeat sent less than an election timeout before {@code nowNanos}. Checked against the clock, not
-     * against ticks, so that a process that was frozen serves nothing stale when it wakes.
+     * Whether this replica holds the read lease: it is leader, has committed in its term, and a majority acknowledged a
+     * heartbeat sent less than an election timeout ago. Uses the clock rather than ticks, so that a paused process
+     * serves no stale reads on resuming.
      */
     boolean mayServeReads(long nowNanos);
 
     /**
-     * Until when {@link #mayServeReads} holds if nothing more is heard, on the host's clock; empty if it does not hold at
-     * all. For a published view that other threads check: compare with {@code nowNanos - until < 0}.
+     * The expiry of the read lease on the host's clock, or empty without a lease. May be published to other threads,
+     * which should test {@code nowNanos - until < 0}.
      */
     OptionalLong readsUntilNanos();
 

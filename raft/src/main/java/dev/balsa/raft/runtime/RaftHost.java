@@ -6,13 +6,13 @@ import dev.balsa.raft.core.RaftSettings;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Hosts the groups of one broker on its loops. Any thread. */
+/** Runs a broker's Raft groups on event loops. Thread-safe. */
 public interface RaftHost extends PeerListener, AutoCloseable {
     /**
      * Starts a group.
      *
-     * @param listener is given the group's handle and returns the application above it, before the first step
-     * @param appliedIndex committed entries are delivered from the index after this one on
+     * @param listener creates the state machine from the group's handle, before the first step
+     * @param appliedIndex delivery of committed entries starts after this index
      */
     RaftGroup start(
             GroupLog log,
@@ -22,15 +22,15 @@ public interface RaftHost extends PeerListener, AutoCloseable {
             Function<RaftGroup, GroupListener> listener);
 
     /**
-     * Stops a group. Once {@code whenStopped} runs, nothing of it is called, written or read any more, and all its earlier writes
-     * are durable or the store has failed. It runs on the group's loop, or at once if there is no such group.
+     * Stops a group. When {@code whenStopped} runs, its callbacks and I/O have ended, and its writes are durable unless
+     * the store failed. It runs on the event loop, or immediately if the group is unknown.
      */
     void stop(GroupId group, Runnable whenStopped);
 
     @Nullable
     RaftGroup group(GroupId group);
 
-    /** Gives up all leaderships, stops the loops. Does not close the store. */
+    /** Resigns leadership of all groups and stops the event loops. Does not close the store. */
     @Override
     void close();
 }

@@ -2,11 +2,11 @@ package dev.balsa.raft.runtime;
 
 import dev.balsa.raft.core.RejectReason;
 
-/** Outcome of {@link RaftGroup#readIndex}; one of the two is called once, on the group's loop. */
+/** Receives the result of {@link RaftGroup#readIndex}. Exactly one method is called, on the group's event loop. */
 public interface ReadCallback {
-    /** A state in which everything up to {@code index} is applied holds whatever was committed anywhere before the call. */
-    void ready(long index);
+    /** Once {@code index} is applied, the state includes every write committed before the request. */
+    void onReady(long index);
 
-    /** Nothing can be said; ask whoever leads now, or again if this replica still does. */
-    void failed(RejectReason reason);
+    /** The read could not be confirmed. Retry on the current leader. */
+    void onFailed(RejectReason reason);
 }

@@ -2,19 +2,18 @@ package dev.balsa.raft.runtime;
 
 import java.io.IOException;
 
-/** One state on its way to a peer, read from its beginning to its end. */
+/** Reads a snapshot sequentially for transfer to a peer. */
 public interface SnapshotReader extends AutoCloseable {
     /**
-     * The next bytes. Blocks; not on the loop.
+     * Reads the next bytes. Blocking; not called on the event loop.
      *
-     * @return at most {@code maxBytes}; none only at the end
+     * @return at most {@code maxBytes} bytes; empty only at the end
      */
     byte[] read(int maxBytes) throws IOException;
 
-    /** Whether nothing follows what has been read. */
     boolean isAtEnd();
 
-    /** Must not block. Never while a read is under way. */
+    /** Must not block. Never called during a read. */
     @Override
     void close();
 }

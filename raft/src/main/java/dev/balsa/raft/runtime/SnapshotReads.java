@@ -3,8 +3,8 @@ package dev.balsa.raft.runtime;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.Effects;
 import dev.balsa.raft.core.Input;
-import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.SnapshotChunk;
+import dev.balsa.raft.log.SnapshotMetadata;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
@@ -15,39 +15,39 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * States that one group's leader reads for peers that have to begin anew: at most one a peer, and few at a time, since an open one
- * keeps storage from forgetting what has changed since. What cannot be given now is answered so, and asked for again later.
+ * Reads snapshots for a leader's peers: one per peer and few in total, since an open snapshot keeps storage from
+ * reclaiming old versions. A request that cannot be served completes with null and the core retries it.
  */
 final class SnapshotReads {
     private static final System.Logger LOG = System.getLogger(SnapshotReads.class.getName());
 
-    /** Peers served at a time. */
+    /** Limit on concurrent transfers. */
     static final int MAX_OPEN = 4;
 
-    /** A peer that has not asked for so long is given up; the core would begin anew with it. */
+    /** A snapshot not read for this long is closed. The core then restarts the transfer. */
     static final int MAX_IDLE_TICKS = 1_200;
 
-    private static final class Open {
+    private static final class OpenSnapshot {
         final long session;
-        final Anchor anchor;
+        final SnapshotMetadata snapshot;
         final SnapshotReader reader;
         boolean isReading;
-        boolean isOver;
+        boolean isCancelled;
         int idleTicks;
 
-        Open(long session, Anchor anchor, SnapshotReader reader) {
+        OpenSnapshot(long session, SnapshotMetadata snapshot, SnapshotReader reader) {
             this.session = session;
-            this.anchor = anchor;
+            this.snapshot = snapshot;
             this.reader = reader;
         }
     }
 
     private final HostedGroup group;
-    private final ColdReads executor;
-    private final Map<ReplicaId, Open> opens = new LinkedHashMap<>();
-    private final List<Effects.ReadSnapshot> unstarted = new ArrayList<>();
+    private final BlockingIo executor;
+    private final Map<ReplicaId, OpenSnapshot> openSnapshots = new LinkedHashMap<>();
+    private final List<Effects.ReadSnapshot> deferred = new ArrayList<>();
 
-    SnapshotReads(HostedGroup group, ColdReads executor) {
+    SnapshotReads(HostedGroup group, BlockingIo executor) {
         this.group = group;
         this.executor = executor;
     }
@@ -55,95 +55,95 @@ final class SnapshotReads {
     void submit(Effects.ReadSnapshot read) {
         GroupSnapshots snapshots = group.snapshots();
         if (snapshots == null) {
-            // The log is all there is. Not at once: the core is in the middle of handing over.
-            group.execute(() -> answer(read, SnapshotChunk.nothingBut(group.base())));
+            // The snapshot has only metadata. Complete it asynchronously, because the core's effects are being
+            // iterated.
+            group.execute(() -> complete(read, SnapshotChunk.metadataOnly(group.base())));
             return;
         }
-        Open open = opens.get(read.forPeer());
+        OpenSnapshot open = openSnapshots.get(read.forPeer());
         if (open == null || open.session != read.session()) {
             open = read.position() == 0 ? open(snapshots, read) : null;
         }
         if (open == null) {
-            group.execute(() -> answer(read, null));
+            group.execute(() -> complete(read, null));
         } else {
             start(open, read);
         }
     }
 
-    private @Nullable Open open(GroupSnapshots snapshots, Effects.ReadSnapshot read) {
-        end(read.forPeer());
-        Anchor anchor = snapshots.beginsWithLog() ? group.base() : group.appliedAnchor();
-        if (anchor == null || opens.size() >= MAX_OPEN) {
+    private @Nullable OpenSnapshot open(GroupSnapshots snapshots, Effects.ReadSnapshot read) {
+        close(read.forPeer());
+        SnapshotMetadata snapshot = snapshots.isAtLogStart() ? group.base() : group.appliedSnapshot();
+        if (snapshot == null || openSnapshots.size() >= MAX_OPEN) {
             return null;
         }
         try {
-            Open open = new Open(read.session(), anchor, snapshots.open(anchor));
-            opens.put(read.forPeer(), open);
+            OpenSnapshot open = new OpenSnapshot(read.session(), snapshot, snapshots.open(snapshot));
+            openSnapshots.put(read.forPeer(), open);
             return open;
         } catch (IOException e) {
-            LOG.log(Level.WARNING, () -> group.id() + " has no state to send at the moment: " + e);
+            LOG.log(Level.WARNING, () -> group.id() + " failed to open a snapshot; will retry: " + e);
             return null;
         }
     }
 
-    private void start(Open open, Effects.ReadSnapshot read) {
+    private void start(OpenSnapshot open, Effects.ReadSnapshot read) {
         open.idleTicks = 0;
         AtomicReference<byte[]> bytes = new AtomicReference<>(new byte[0]);
-        boolean isStarted = executor.run(() -> bytes.set(open.reader.read(read.maxBytes())), failure -> {
+        boolean isStarted = executor.submit(() -> bytes.set(open.reader.read(read.maxBytes())), failure -> {
             open.isReading = false;
-            group.readEnded();
-            boolean isLast = failure != null || open.isOver || open.reader.isAtEnd();
-            SnapshotChunk chunk = failure != null || open.isOver
+            group.onReadCompleted();
+            boolean isLast = failure != null || open.isCancelled || open.reader.isAtEnd();
+            SnapshotChunk chunk = failure != null || open.isCancelled
                     ? null
-                    : new SnapshotChunk(open.anchor, read.position(), bytes.get(), isLast);
+                    : new SnapshotChunk(open.snapshot, read.position(), bytes.get(), isLast);
             if (failure != null) {
-                LOG.log(Level.WARNING, () -> group.id() + " cannot read its state for " + read.forPeer(), failure);
+                LOG.log(Level.WARNING, () -> group.id() + " failed to read a snapshot for " + read.forPeer(), failure);
             }
             if (isLast) {
-                opens.remove(read.forPeer(), open);
+                openSnapshots.remove(read.forPeer(), open);
                 open.reader.close();
             }
-            answer(read, chunk);
+            complete(read, chunk);
         });
         if (isStarted) {
             open.isReading = true;
-            group.readStarted();
+            group.onReadStarted();
         } else {
-            unstarted.add(read);
+            deferred.add(read);
         }
     }
 
-    private void answer(Effects.ReadSnapshot read, @Nullable SnapshotChunk chunk) {
+    private void complete(Effects.ReadSnapshot read, @Nullable SnapshotChunk chunk) {
         group.step(new Input.SnapshotRead(read.forPeer(), read.session(), chunk));
     }
 
-    /** Whether a tick would find nothing to do. */
     boolean isIdle() {
-        return unstarted.isEmpty() && opens.isEmpty();
+        return deferred.isEmpty() && openSnapshots.isEmpty();
     }
 
     void tick(boolean isLeader) {
-        List<Effects.ReadSnapshot> again = List.copyOf(unstarted);
-        unstarted.clear();
-        again.forEach(this::submit);
-        for (Map.Entry<ReplicaId, Open> entry : List.copyOf(opens.entrySet())) {
+        List<Effects.ReadSnapshot> retries = List.copyOf(deferred);
+        deferred.clear();
+        retries.forEach(this::submit);
+        for (Map.Entry<ReplicaId, OpenSnapshot> entry : List.copyOf(openSnapshots.entrySet())) {
             if (!isLeader || ++entry.getValue().idleTicks > MAX_IDLE_TICKS) {
-                end(entry.getKey());
+                close(entry.getKey());
             }
         }
     }
 
-    void endAll() {
-        unstarted.clear();
-        List.copyOf(opens.keySet()).forEach(this::end);
+    void closeAll() {
+        deferred.clear();
+        List.copyOf(openSnapshots.keySet()).forEach(this::close);
     }
 
-    private void end(ReplicaId peer) {
-        Open open = opens.remove(peer);
+    private void close(ReplicaId peer) {
+        OpenSnapshot open = openSnapshots.remove(peer);
         if (open == null) {
             return;
         }
-        open.isOver = true;
+        open.isCancelled = true;
         if (!open.isReading) {
             open.reader.close();
         }

@@ -1,13 +1,13 @@
 package dev.balsa.raft.runtime;
 
-/** Turns a monotonic clock into ticks of one loop and remembers when each of the last ones happened. */
+/** Converts a monotonic clock into event loop ticks and records the times of recent ones. */
 final class TickSchedule {
-    /** More than any election timeout in ticks; what is older than that is of no use to anybody. */
-    private static final int REMEMBERED = 1024;
+    /** Exceeds any election timeout, so older ticks are never needed. */
+    private static final int HISTORY_TICKS = 1024;
 
     private final long tickNanos;
     private final int maxCatchUp;
-    private final long[] nanosOfTick = new long[REMEMBERED];
+    private final long[] nanosOfTick = new long[HISTORY_TICKS];
     private long tick;
     private long nextNanos;
 
@@ -18,7 +18,7 @@ final class TickSchedule {
         nanosOfTick[0] = nowNanos;
     }
 
-    /** How many ticks have to be run now; the ones beyond the limit of catching up are lost for good. */
+    /** The number of ticks to run now. Those beyond the catch-up limit are dropped. */
     int due(long nowNanos) {
         long lateNanos = nowNanos - nextNanos;
         if (lateNanos < 0) {
@@ -29,10 +29,10 @@ final class TickSchedule {
         return (int) Math.min(missed, maxCatchUp);
     }
 
-    /** Counts one tick as happening at {@code nowNanos}, which must have been read before anything this tick causes. */
+    /** Records a tick at {@code nowNanos}, which must be read before any of the tick's effects. */
     void advance(long nowNanos) {
         tick++;
-        nanosOfTick[(int) (tick % REMEMBERED)] = nowNanos;
+        nanosOfTick[(int) (tick % HISTORY_TICKS)] = nowNanos;
     }
 
     long tick() {
@@ -47,12 +47,12 @@ final class TickSchedule {
         return nextNanos;
     }
 
-    boolean remembers(long wantedTick) {
-        return wantedTick >= 0 && wantedTick <= tick && tick - wantedTick < REMEMBERED;
+    boolean isInHistory(long pastTick) {
+        return pastTick >= 0 && pastTick <= tick && tick - pastTick < HISTORY_TICKS;
     }
 
-    /** @param wantedTick one that is remembered */
-    long nanosOf(long wantedTick) {
-        return nanosOfTick[(int) (wantedTick % REMEMBERED)];
+    /** @param pastTick must satisfy {@link #isInHistory} */
+    long nanosOf(long pastTick) {
+        return nanosOfTick[(int) (pastTick % HISTORY_TICKS)];
     }
 }

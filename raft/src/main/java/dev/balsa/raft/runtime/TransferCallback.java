@@ -2,10 +2,10 @@ package dev.balsa.raft.runtime;
 
 import dev.balsa.raft.core.TransferFailure;
 
-/** Outcome of {@link RaftGroup#transfer}; one of the two is called once, on the group's loop. */
+/** Receives the result of {@link RaftGroup#transfer}. Exactly one method is called, on the group's event loop. */
 public interface TransferCallback {
-    /** The target was told to take over and a later term has begun; who leads it is heard by {@link GroupListener#roleChanged}. */
-    void handedOver(int term);
+    /** TimeoutNow was sent and a higher term has begun. {@link GroupListener#onRoleChanged} reports its leader. */
+    void onTransferred(int term);
 
-    void failed(TransferFailure reason);
+    void onFailed(TransferFailure reason);
 }

@@ -1,21 +1,20 @@
 package dev.balsa.raft.runtime;
 
-import dev.balsa.raft.log.Anchor;
+import dev.balsa.raft.log.SnapshotMetadata;
 
-/** How storage talks back to a loop about what went through one writer. Called on storage threads: implementations only enqueue. */
+/**
+ * Receives storage events for one {@link LogWriter}. Called on storage threads, so implementations should only enqueue.
+ */
 public interface WriterListener {
     /** Everything up to this ticket is durable. */
-    void durable(long ticket);
+    void onDurable(long ticket);
 
-    /** Entries of this group up to the index stand in segments. */
-    void stored(GroupLog log, long index);
+    /** The group's entries up to the index are stored in segments. */
+    void onStored(GroupLog log, long index);
 
-    /**
-     * Entries up to the anchor's have been removed; they were stored, and this has been made durable. A store that removes
-     * nothing never calls it.
-     */
-    default void logStarts(GroupLog log, Anchor anchor) {}
+    /** Stored entries up to the snapshot index have been durably deleted. */
+    default void onLogStartAdvanced(GroupLog log, SnapshotMetadata snapshot) {}
 
-    /** The data directory failed for good: nothing more will become durable. */
-    void failed(String cause);
+    /** The data directory has failed permanently. No further write will become durable. */
+    void onFailed(String cause);
 }

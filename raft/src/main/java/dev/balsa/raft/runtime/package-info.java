@@ -1,6 +1,6 @@
 /**
- * Hosts many cores on few loops and defines the ports through which time, disk and network reach them. It must not
- * contain protocol rules, and nothing in the other packages may depend on it.
+ * Runs many Raft cores on a few event loops and defines their clock, storage and transport interfaces. Contains no
+ * protocol rules. The other Raft packages must not depend on it.
  */
 @NullMarked
 package dev.balsa.raft.runtime;

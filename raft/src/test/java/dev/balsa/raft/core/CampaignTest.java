@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class CampaignTest {
     @Test
     void corruptReplicaCampaignsOnlyAsTheSoleVoter() {
-        DiskState corrupt = new DiskState(DiskState.Room.OPEN, true, false);
+        DiskState corrupt = new DiskState(DiskState.Capacity.AVAILABLE, true, false);
         assertTrue(campaigns(1, corrupt, 1));
         assertFalse(campaigns(1, corrupt, 1, 2));
     }
@@ -23,7 +23,7 @@ class CampaignTest {
 
     private static boolean campaigns(int term, DiskState disk, int... voters) {
         GroupState state = Replicas.state(1, Replicas.log(new HardState(term, null), Replicas.voters(voters)));
-        state.diskChanged(disk);
+        state.setDisk(disk);
         return Campaign.mayLead(state, new Effects());
     }
 }

@@ -11,15 +11,15 @@ import org.junit.jupiter.params.provider.CsvSource;
 class CommitTrackerTest {
     private static final HardState VOTED = new HardState(1, null);
 
-    /** Own durable index is 10 in every row; matches of the peers follow. */
+    /** Creates a tracker with a local durable index of 10 and these peer match indexes. */
     private static CommitTracker tracker(int self, Configuration configuration, long... matches) {
         GroupState state = Replicas.state(self, Replicas.log(VOTED, configuration, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1));
         PeerSet peers = new PeerSet();
-        peers.follow(state, 0);
+        peers.syncWithConfiguration(state, 0);
         peers.observers().add(new PeerProgress(Replicas.replica(99), 1, 0, 0, 0));
-        peers.observers().getFirst().accepted(10);
+        peers.observers().getFirst().advanceMatch(10);
         for (int i = 0; i < matches.length; i++) {
-            peers.members().get(i).accepted(matches[i]);
+            peers.members().get(i).advanceMatch(matches[i]);
         }
         return new CommitTracker(state, peers);
     }
@@ -47,7 +47,7 @@ class CommitTrackerTest {
     }
 
     @Test
-    void learnersAndObserversCountForNothing() {
+    void ignoresLearnersAndObservers() {
         Configuration configuration = new Configuration(Replicas.replicas(1, 2, 3), Replicas.replicas(4, 5));
         assertEquals(0, tracker(1, configuration, 0, 0, 10, 10).durableIndex());
         assertEquals(5, tracker(1, configuration, 5, 0, 10, 10).durableIndex());
@@ -60,28 +60,28 @@ class CommitTrackerTest {
         assertEquals(0, three.durableIndex());
         assertEquals(4, tracker(9, Replicas.voters(1, 2, 3), 4, 6, 0).durableIndex());
         assertEquals(4, tracker(9, Replicas.voters(1), 4).durableIndex());
-        assertEquals(0, tracker(9, Replicas.voters(1), 4).answeredRound(77));
+        assertEquals(0, tracker(9, Replicas.voters(1), 4).ackedRound(77));
     }
 
     @Test
-    void contactIsThatOfAMajority() {
+    void contactTickRequiresMajority() {
         GroupState state = Replicas.state(1, Replicas.log(VOTED, Replicas.voters(1, 2, 3, 4, 5), 1));
         PeerSet peers = new PeerSet();
-        peers.follow(state, 0);
+        peers.syncWithConfiguration(state, 0);
         CommitTracker tracker = new CommitTracker(state, peers);
         Effects out = new Effects();
         for (int i = 0; i < 50; i++) {
             state.advance(1);
         }
-        peers.members().get(0).contacted(40);
+        peers.members().get(0).recordContact(40);
         assertEquals(0, tracker.contactTick());
-        peers.members().get(3).contacted(30);
+        peers.members().get(3).recordContact(30);
         assertEquals(30, tracker.contactTick());
         assertEquals(0, out.sends().size());
     }
 
     @Test
-    void withoutVotersNothingIsReached() {
+    void durableIndexIsZeroWithoutVoters() {
         assertEquals(0, tracker(1, Configuration.EMPTY).durableIndex());
     }
 }

@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.HardState;
+import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.message.RaftMessage;
 import java.util.List;
 import java.util.Objects;
@@ -39,7 +39,7 @@ class EffectsTest {
     }
 
     @Test
-    void aCutInsideTheTurnDoesNotReachStorage() {
+    void truncationWithinTurnDoesNotReachStorage() {
         out.openPersist(() -> 1);
         for (long index = 5; index <= 8; index++) {
             out.persistEntry(Replicas.entry(index, 1));
@@ -52,22 +52,22 @@ class EffectsTest {
         assertEquals(0, persist().truncateFrom());
     }
 
-    /** What a restart throws away must not reach storage after it, and what comes after it must. */
+    /** Only entries appended after the snapshot may reach storage. */
     @Test
-    void aRestartVoidsWhatTheTurnHadForTheLog() {
-        Anchor anchor = new Anchor(new EntryId(40, 2), 0, Replicas.voters(1), new byte[0]);
+    void snapshotDiscardsEarlierLogChangesOfTurn() {
+        SnapshotMetadata snapshot = new SnapshotMetadata(new EntryId(40, 2), 0, Replicas.voters(1), new byte[0]);
         out.openPersist(() -> 1);
         out.persistHardState(new HardState(3, null));
         out.persistTruncation(6);
         out.persistEntry(Replicas.entry(6, 2));
-        out.persistRestart(anchor);
-        assertEquals(anchor, persist().restart());
+        out.persistSnapshot(snapshot);
+        assertEquals(snapshot, persist().snapshot());
         assertEquals(0, persist().truncateFrom());
         assertEquals(List.of(), indexes());
         assertEquals(new HardState(3, null), persist().hardState());
         out.persistEntry(Replicas.entry(41, 3));
         out.persistTruncation(41);
-        assertEquals(0, persist().truncateFrom(), "storage has nothing but the anchor then");
+        assertEquals(0, persist().truncateFrom(), "storage has only the snapshot");
         out.persistEntry(Replicas.entry(41, 3));
         assertEquals(List.of(41L), indexes());
         out.clear();
@@ -75,7 +75,7 @@ class EffectsTest {
     }
 
     @Test
-    void aCutBeforeTheTurnDoes() {
+    void truncationOfEarlierEntriesReachesStorage() {
         out.openPersist(() -> 1);
         out.persistTruncation(6);
         out.persistEntry(Replicas.entry(6, 2));
@@ -89,7 +89,7 @@ class EffectsTest {
     }
 
     @Test
-    void nothingIsWrittenUnopened() {
+    void persistRequiresOpenWrite() {
         assertThrows(IllegalStateException.class, () -> out.persistEntry(Replicas.entry(1, 1)));
         assertThrows(IllegalStateException.class, () -> out.persistTruncation(1));
         assertThrows(IllegalStateException.class, () -> out.persistHardState(HardState.INITIAL));
@@ -104,7 +104,7 @@ class EffectsTest {
         out.sendOncePersisted(Replicas.replica(1), new RaftMessage.VoteResponse(1, true));
         out.send(Replicas.replica(1), new RaftMessage.VoteResponse(1, true));
         out.read(new Effects.Read(Replicas.replica(1), 1, 1, 1));
-        out.answer(new Effects.Answer.Proposed(1, 1, 1));
+        out.addResult(new Effects.Result.Proposed(1, 1, 1));
         out.mark("mark");
         out.roleChanged();
         out.commitAdvanced();
@@ -112,11 +112,11 @@ class EffectsTest {
         Persist kept = persist();
         out.clear();
         assertNull(out.persist());
-        assertEquals(1, kept.entries().size(), "what was handed out stays");
-        assertEquals(1, kept.thenSend().size());
+        assertEquals(1, kept.entries().size(), "a returned write is unaffected");
+        assertEquals(1, kept.sendAfterPersist().size());
         assertEquals(List.of(), out.sends());
         assertEquals(List.of(), out.reads());
-        assertEquals(List.of(), out.answers());
+        assertEquals(List.of(), out.results());
         assertEquals(List.of(), out.marks());
         assertFalse(out.isRoleChanged());
         assertFalse(out.isCommitAdvanced());

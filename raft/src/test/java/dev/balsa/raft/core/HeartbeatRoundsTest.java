@@ -10,7 +10,7 @@ class HeartbeatRoundsTest {
     private final HeartbeatRounds rounds = new HeartbeatRounds(Replicas.SETTINGS);
 
     @Test
-    void remembersWhenARoundWasSent() {
+    void recordsSendTick() {
         assertEquals(0, rounds.latest());
         assertFalse(rounds.isKnown(0));
         for (int i = 1; i <= 100; i++) {
@@ -19,30 +19,30 @@ class HeartbeatRoundsTest {
         }
         assertEquals(198, rounds.sentTick(99));
         assertFalse(rounds.isKnown(101), "not sent yet");
-        assertFalse(rounds.isKnown(1), "too old to be told apart");
+        assertFalse(rounds.isKnown(1), "evicted");
         assertFalse(rounds.isKnown(-1));
     }
 
     @Test
-    void timedRoundsAreToldApart() {
-        assertEquals(0, rounds.latestTimed());
-        assertEquals(1, rounds.beginTimed(0));
+    void tracksPeriodicRoundsSeparately() {
+        assertEquals(0, rounds.latestPeriodic());
+        assertEquals(1, rounds.beginPeriodic(0));
         rounds.begin(1);
         rounds.begin(1);
-        assertEquals(1, rounds.latestTimed());
-        assertEquals(4, rounds.beginTimed(2));
-        assertEquals(4, rounds.latestTimed());
+        assertEquals(1, rounds.latestPeriodic());
+        assertEquals(4, rounds.beginPeriodic(2));
+        assertEquals(4, rounds.latestPeriodic());
         assertEquals(4, rounds.latest());
     }
 
-    /** Otherwise answers that prove a majority within the longest timeout would be thrown away. */
+    /** Otherwise responses that confirm a quorum within the timeout would be discarded. */
     @Test
-    void remembersForTheLongestElectionTimeout() {
-        int wanted = Replicas.SETTINGS.electionTicksMax() / Replicas.SETTINGS.heartbeatTicks();
+    void retainsRoundsForMaxElectionTimeout() {
+        int retained = Replicas.SETTINGS.electionTicksMax() / Replicas.SETTINGS.heartbeatTicks();
         for (int i = 1; i <= 1_000; i++) {
             rounds.begin(i);
         }
-        assertTrue(rounds.isKnown(1_000 - wanted));
-        assertEquals(1_000 - wanted, rounds.sentTick(1_000 - wanted));
+        assertTrue(rounds.isKnown(1_000 - retained));
+        assertEquals(1_000 - retained, rounds.sentTick(1_000 - retained));
     }
 }

@@ -12,7 +12,10 @@ import java.util.Random;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** A broker that lost its disk comes back as another replica (etcd-io/etcd#13509): nothing it says may count as its old self's. */
+/**
+ * A broker that lost its disk returns as a new replica, whose messages must not count for the old one
+ * (etcd-io/etcd#13509).
+ */
 class IdentityTest {
     private static final Configuration VOTERS = Replicas.voters(1, 2, 3);
     private static final ReplicaId WIPED = new ReplicaId(2, new UUID(77, 77));
@@ -42,7 +45,7 @@ class IdentityTest {
     }
 
     @Test
-    void itsVotesDoNotElect() {
+    void wipedReplicaVotesAreIgnored() {
         campaign();
         receive(WIPED, new RaftMessage.PreVoteResponse(0, 1, true));
         assertEquals(Role.PRE_CANDIDATE, core.status().role());
@@ -55,8 +58,8 @@ class IdentityTest {
     }
 
     @Test
-    void itsAcknowledgementsDoNotCommit() {
-        lead();
+    void wipedReplicaAcksDoNotCommit() {
+        becomeLeader();
         receive(WIPED, new RaftMessage.AppendAccepted(1, 1, 1));
         receive(WIPED, new RaftMessage.HeartbeatResponse(1, 1, 1));
         assertEquals(0, core.commitIndex());
@@ -64,17 +67,17 @@ class IdentityTest {
         assertEquals(1, core.commitIndex());
     }
 
-    private void lead() {
+    private void becomeLeader() {
         campaign();
         receive(Replicas.replica(3), new RaftMessage.PreVoteResponse(0, 1, true));
         receive(Replicas.replica(3), new RaftMessage.VoteResponse(1, true));
         assertEquals(Role.LEADER, core.status().role());
     }
 
-    /** Also not as a learner next to its old self, which stays a voter until it is removed. */
+    /** The old incarnation remains a voter until it is removed. */
     @Test
-    void asALearnerItsWordIsItsOwn() {
-        lead();
+    void wipedLearnerDoesNotCountAsOldVoter() {
+        becomeLeader();
         receive(Replicas.replica(3), new RaftMessage.AppendAccepted(1, 2, 1));
         assertEquals(1, core.commitIndex());
         step(new Input.ChangeMembership(1, new Configuration(VOTERS.voters(), List.of(WIPED))));
@@ -86,7 +89,7 @@ class IdentityTest {
     }
 
     @Test
-    void itNeverCampaigns() {
+    void wipedReplicaNeverCampaigns() {
         RaftCore wiped = new RaftCore(
                 Replicas.SETTINGS, WIPED, RecoveredLog.empty(VOTERS), new Replicas.TestFactory(), new Random(1));
         for (int i = 0; i < 200; i++) {

@@ -13,32 +13,32 @@ class InFlightWindowTest {
     private final InFlightWindow window = new InFlightWindow();
 
     @Test
-    void isLimitedByBytesButNeverShutWhenEmpty() {
-        assertTrue(window.hasRoom(1));
+    void limitsBytesUnlessEmpty() {
+        assertTrue(window.hasCapacity(1));
         window.add(1, 100);
-        assertFalse(window.hasRoom(1));
-        assertFalse(window.hasRoom(100));
-        assertTrue(window.hasRoom(101));
+        assertFalse(window.hasCapacity(1));
+        assertFalse(window.hasCapacity(100));
+        assertTrue(window.hasCapacity(101));
         window.releaseUpTo(0);
-        assertFalse(window.hasRoom(100));
+        assertFalse(window.hasCapacity(100));
         window.releaseUpTo(1);
         assertTrue(window.isEmpty());
-        assertTrue(window.hasRoom(1));
+        assertTrue(window.hasCapacity(1));
     }
 
     @Test
     void isLimitedByAppends() {
         for (int i = 1; i <= InFlightWindow.MAX_APPENDS; i++) {
-            assertTrue(window.hasRoom(Integer.MAX_VALUE));
+            assertTrue(window.hasCapacity(Integer.MAX_VALUE));
             window.add(i, 1);
         }
-        assertFalse(window.hasRoom(Integer.MAX_VALUE));
+        assertFalse(window.hasCapacity(Integer.MAX_VALUE));
         window.releaseAll();
         assertTrue(window.isEmpty());
     }
 
     @Test
-    void releasesExactlyWhatWasAnswered() {
+    void releasesOnlyAcknowledgedRequests() {
         for (long seed = 0; seed < 20; seed++) {
             InFlightWindow tested = new InFlightWindow();
             Random random = new Random(seed);
@@ -57,8 +57,8 @@ class InFlightWindowTest {
                 }
                 long bytes = model.stream().mapToLong(append -> append[1]).sum();
                 assertEquals(model.isEmpty(), tested.isEmpty(), "seed " + seed);
-                assertTrue(tested.hasRoom((int) bytes + 1), "seed " + seed);
-                assertEquals(model.isEmpty(), tested.hasRoom((int) bytes), "seed " + seed);
+                assertTrue(tested.hasCapacity((int) bytes + 1), "seed " + seed);
+                assertEquals(model.isEmpty(), tested.hasCapacity((int) bytes), "seed " + seed);
             }
         }
     }

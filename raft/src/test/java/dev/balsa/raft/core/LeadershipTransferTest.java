@@ -22,97 +22,97 @@ class LeadershipTransferTest {
     private final Effects out = new Effects();
 
     LeadershipTransferTest() {
-        peers.follow(state, 0);
+        peers.syncWithConfiguration(state, 0);
     }
 
     private PeerProgress peer(int broker) {
         return Objects.requireNonNull(peers.find(Replicas.replica(broker)));
     }
 
-    private List<ReplicaId> told() {
-        List<ReplicaId> told = out.sends().stream()
+    private List<ReplicaId> timeoutNowRecipients() {
+        List<ReplicaId> timeoutNowRecipients = out.sends().stream()
                 .filter(send -> send.message() instanceof RaftMessage.TimeoutNow)
                 .map(Effects.Send::to)
                 .toList();
         out.clear();
-        return told;
+        return timeoutNowRecipients;
     }
 
     @Test
-    void theTargetIsToldOnceItHasTheWholeLog() {
-        peer(2).accepted(2);
+    void sendsTimeoutNowOnceTargetIsCaughtUp() {
+        peer(2).advanceMatch(2);
         transfer.begin(new Input.Transfer(9, Replicas.replica(2)), out);
-        assertTrue(transfer.isUnderWay());
-        assertEquals(List.of(), told());
-        peer(3).accepted(3);
-        transfer.tellIfCaughtUp(out);
-        assertEquals(List.of(), told(), "another voter is not the target");
-        peer(2).accepted(3);
-        transfer.tellIfCaughtUp(out);
-        assertEquals(List.of(Replicas.replica(2)), told());
+        assertTrue(transfer.isInProgress());
+        assertEquals(List.of(), timeoutNowRecipients());
+        peer(3).advanceMatch(3);
+        transfer.maybeSendTimeoutNow(out);
+        assertEquals(List.of(), timeoutNowRecipients(), "another voter is not the target");
+        peer(2).advanceMatch(3);
+        transfer.maybeSendTimeoutNow(out);
+        assertEquals(List.of(Replicas.replica(2)), timeoutNowRecipients());
     }
 
     @Test
-    void withoutATargetTheFurthestLivingVoterIsTaken() {
-        peer(2).accepted(2);
-        peer(3).accepted(3);
-        peer(4).accepted(3);
-        peer(5).accepted(3);
+    void defaultsToMostUpToDateLiveVoter() {
+        peer(2).advanceMatch(2);
+        peer(3).advanceMatch(3);
+        peer(4).advanceMatch(3);
+        peer(5).advanceMatch(3);
         for (int i = 0; i < Replicas.SETTINGS.electionTicksMin(); i++) {
             state.advance(1);
         }
-        peer(2).contacted(state.tick());
-        peer(4).contacted(state.tick());
-        peer(5).contacted(state.tick());
+        peer(2).recordContact(state.tick());
+        peer(4).recordContact(state.tick());
+        peer(5).recordContact(state.tick());
         transfer.begin(new Input.Transfer(9, null), out);
-        assertEquals(List.of(Replicas.replica(4)), told(), "3 is silent, 5 is no voter");
+        assertEquals(List.of(Replicas.replica(4)), timeoutNowRecipients(), "3 is unresponsive, 5 is a learner");
     }
 
     @Test
-    void itEndsAfterAnElectionTimeout() {
+    void abortsAfterElectionTimeout() {
         transfer.begin(new Input.Transfer(9, Replicas.replica(2)), out);
         for (int i = 1; i < Replicas.SETTINGS.electionTicksMin(); i++) {
             state.advance(1);
             transfer.tick(out);
         }
-        assertTrue(transfer.isUnderWay());
+        assertTrue(transfer.isInProgress());
         state.advance(1);
         transfer.tick(out);
-        assertFalse(transfer.isUnderWay());
-        assertEquals(List.of(new Effects.Answer.TransferFailed(9, TransferFailure.TIMED_OUT)), out.answers());
-        transfer.leadershipEnded(false, 1, out);
-        assertEquals(1, out.answers().size(), "answered once");
+        assertFalse(transfer.isInProgress());
+        assertEquals(List.of(new Effects.Result.TransferFailed(9, TransferFailure.TIMED_OUT)), out.results());
+        transfer.onLeadershipEnded(false, 1, out);
+        assertEquals(1, out.results().size(), "exactly one result");
     }
 
     @Test
-    void aLaterTermMeansSuccessOnlyIfTheTargetWasTold() {
+    void higherTermSucceedsOnlyAfterTimeoutNow() {
         transfer.begin(new Input.Transfer(9, Replicas.replica(2)), out);
         state.adoptTerm(2, out);
-        transfer.leadershipEnded(false, 1, out);
-        assertEquals(List.of(new Effects.Answer.TransferFailed(9, TransferFailure.LEADERSHIP_LOST)), out.answers());
+        transfer.onLeadershipEnded(false, 1, out);
+        assertEquals(List.of(new Effects.Result.TransferFailed(9, TransferFailure.LEADERSHIP_LOST)), out.results());
         out.clear();
-        peer(2).accepted(3);
+        peer(2).advanceMatch(3);
         transfer.begin(new Input.Transfer(10, Replicas.replica(2)), out);
-        transfer.leadershipEnded(false, 1, out);
-        assertEquals(List.of(new Effects.Answer.Transferred(10, 2)), out.answers());
+        transfer.onLeadershipEnded(false, 1, out);
+        assertEquals(List.of(new Effects.Result.Transferred(10, 2)), out.results());
     }
 
     @Test
-    void aHaltFailsIt() {
+    void failsOnHalt() {
         transfer.begin(new Input.Transfer(9, Replicas.replica(2)), out);
-        transfer.leadershipEnded(true, 1, out);
-        assertEquals(List.of(new Effects.Answer.TransferFailed(9, TransferFailure.HALTED)), out.answers());
+        transfer.onLeadershipEnded(true, 1, out);
+        assertEquals(List.of(new Effects.Result.TransferFailed(9, TransferFailure.HALTED)), out.results());
     }
 
     @Test
-    void anHeirMustHaveWhatIsCommitted() {
+    void successorMustHaveCommittedEntries() {
         state.advanceCommit(2, out);
         out.clear();
-        peer(2).accepted(1);
+        peer(2).advanceMatch(1);
         transfer.nominate(out);
-        assertEquals(List.of(), told());
-        peer(3).accepted(2);
+        assertEquals(List.of(), timeoutNowRecipients());
+        peer(3).advanceMatch(2);
         transfer.nominate(out);
-        assertEquals(List.of(Replicas.replica(3)), told());
+        assertEquals(List.of(Replicas.replica(3)), timeoutNowRecipients());
     }
 }

@@ -23,7 +23,7 @@ class MembershipRulesTest {
     private final Effects out = new Effects();
 
     MembershipRulesTest() {
-        peers.follow(state, 0);
+        peers.syncWithConfiguration(state, 0);
     }
 
     private PeerProgress learner() {
@@ -31,56 +31,58 @@ class MembershipRulesTest {
     }
 
     @Test
-    void theOwnTermMustHaveCommitted() {
+    void requiresCommitInCurrentTerm() {
         state.advanceCommit(2, out);
-        assertEquals(ChangeRefusal.NOT_YET_COMMITTED_IN_TERM, rules.refusal(Replicas.voters(1, 2, 3)));
+        assertEquals(ChangeRejectReason.NOT_YET_COMMITTED_IN_TERM, rules.validate(Replicas.voters(1, 2, 3)));
         state.advanceCommit(3, out);
-        assertNull(rules.refusal(Replicas.voters(1, 2, 3)), "the learner leaves");
+        assertNull(rules.validate(Replicas.voters(1, 2, 3)), "the learner leaves");
     }
 
     @Test
-    void theChangeBeforeMustHaveCommitted() {
+    void requiresPreviousChangeCommitted() {
         state.advanceCommit(4, out);
         Configuration without = Replicas.voters(1, 2, 3);
         state.append(new Entry(5, 2, EntryKind.CONFIGURATION, without.encode(), without), out);
-        assertEquals(ChangeRefusal.CHANGE_UNDER_WAY, rules.refusal(Replicas.voters(1, 2)));
+        assertEquals(ChangeRejectReason.CHANGE_IN_PROGRESS, rules.validate(Replicas.voters(1, 2)));
         state.advanceCommit(5, out);
-        assertNull(rules.refusal(Replicas.voters(1, 2)));
+        assertNull(rules.validate(Replicas.voters(1, 2)));
     }
 
     @Test
-    void aLearnerIsPromotedOnlyWhenItKeepsUp() {
+    void promotesOnlyCaughtUpLearner() {
         state.advanceCommit(3, out);
-        assertEquals(ChangeRefusal.NOT_CAUGHT_UP, rules.refusal(PROMOTED), "nothing is known of it");
-        learner().accepted(2);
-        learner().stream();
-        rules.roundBegins();
-        assertEquals(ChangeRefusal.NOT_CAUGHT_UP, rules.refusal(PROMOTED), "it lags behind the commit");
-        learner().accepted(3);
+        assertEquals(ChangeRejectReason.NOT_CAUGHT_UP, rules.validate(PROMOTED), "match index is unknown");
+        learner().advanceMatch(2);
+        learner().becomeReplicate();
+        rules.onRoundStart();
+        assertEquals(ChangeRejectReason.NOT_CAUGHT_UP, rules.validate(PROMOTED), "it lags behind the commit");
+        learner().advanceMatch(3);
         state.advanceCommit(4, out);
-        assertTrue(rules.isCaughtUp(learner()), "what committed since the last round is on its way");
-        assertNull(rules.refusal(PROMOTED));
-        rules.roundBegins();
+        assertTrue(rules.isCaughtUp(learner()), "entries committed since the last round may be in flight");
+        assertNull(rules.validate(PROMOTED));
+        rules.onRoundStart();
         assertFalse(rules.isCaughtUp(learner()));
-        learner().accepted(4);
+        learner().advanceMatch(4);
         for (int i = 0; i < Replicas.SETTINGS.electionTicksMin(); i++) {
             state.advance(1);
         }
-        assertEquals(ChangeRefusal.NOT_CAUGHT_UP, rules.refusal(PROMOTED), "it is silent");
-        learner().contacted(state.tick());
-        assertNull(rules.refusal(PROMOTED));
-        learner().probeFrom(5, 99);
-        assertEquals(ChangeRefusal.NOT_CAUGHT_UP, rules.refusal(PROMOTED), "its log is being looked for");
+        assertEquals(ChangeRejectReason.NOT_CAUGHT_UP, rules.validate(PROMOTED), "learner is unresponsive");
+        learner().recordContact(state.tick());
+        assertNull(rules.validate(PROMOTED));
+        learner().becomeProbe(5, 99);
+        assertEquals(ChangeRejectReason.NOT_CAUGHT_UP, rules.validate(PROMOTED), "learner is being probed");
     }
 
     @Test
-    void whatCannotBeChangedAtOnceIsRefused() {
+    void rejectsInvalidChanges() {
         state.advanceCommit(4, out);
-        assertEquals(ChangeRefusal.NOT_ONE_REPLICA, rules.refusal(MEMBERS));
-        assertEquals(ChangeRefusal.NOT_ONE_REPLICA, rules.refusal(Replicas.voters(1, 2)));
+        assertEquals(ChangeRejectReason.NOT_ONE_REPLICA, rules.validate(MEMBERS));
+        assertEquals(ChangeRejectReason.NOT_ONE_REPLICA, rules.validate(Replicas.voters(1, 2)));
         assertEquals(
-                ChangeRefusal.NOT_A_LEARNER,
-                rules.refusal(new Configuration(Replicas.replicas(1, 2, 3, 5), Replicas.replicas(4))));
-        assertEquals(ChangeRefusal.NO_VOTER_LEFT, rules.refusal(new Configuration(List.of(), Replicas.replicas(1, 2))));
+                ChangeRejectReason.NOT_A_LEARNER,
+                rules.validate(new Configuration(Replicas.replicas(1, 2, 3, 5), Replicas.replicas(4))));
+        assertEquals(
+                ChangeRejectReason.NO_VOTER_LEFT,
+                rules.validate(new Configuration(List.of(), Replicas.replicas(1, 2))));
     }
 }

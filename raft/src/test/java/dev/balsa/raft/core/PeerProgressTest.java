@@ -15,11 +15,11 @@ class PeerProgressTest {
     void startsWithNothingMatched() {
         assertEquals(0, peer.matchIndex());
         assertEquals(11, peer.nextIndex());
-        assertEquals(PeerProgress.Mode.PROBE, peer.mode());
+        assertEquals(PeerProgress.State.PROBE, peer.state());
     }
 
     @Test
-    void answersToWhatWasSentBeforeItBeganAreNotItsOwn() {
+    void ignoresSessionsAndRoundsBeforeCreation() {
         PeerProgress late = new PeerProgress(Replicas.replica(2), 11, 5, 9, 0);
         assertFalse(late.isOwnSession(4));
         assertTrue(late.isOwnSession(5));
@@ -28,76 +28,76 @@ class PeerProgressTest {
     }
 
     @Test
-    void theMatchNeverGoesBack() {
-        assertTrue(peer.accepted(8));
-        assertFalse(peer.accepted(8));
-        assertFalse(peer.accepted(3));
+    void matchIndexNeverDecreases() {
+        assertTrue(peer.advanceMatch(8));
+        assertFalse(peer.advanceMatch(8));
+        assertFalse(peer.advanceMatch(3));
         assertEquals(8, peer.matchIndex());
         assertEquals(11, peer.nextIndex());
-        assertTrue(peer.accepted(15));
+        assertTrue(peer.advanceMatch(15));
         assertEquals(16, peer.nextIndex());
     }
 
     @Test
-    void probingGivesTheWindowBackAndStaysBehindTheMatch() {
-        peer.stream();
-        peer.sent(12, 500);
-        peer.accepted(11);
+    void probeClearsWindowAndStartsAfterMatchIndex() {
+        peer.becomeReplicate();
+        peer.onEntriesSent(12, 500);
+        peer.advanceMatch(11);
         assertFalse(peer.window.isEmpty());
-        peer.probeFrom(3, 7);
+        peer.becomeProbe(3, 7);
         assertTrue(peer.window.isEmpty());
         assertEquals(12, peer.nextIndex());
         assertEquals(7, peer.session());
-        assertEquals(PeerProgress.Mode.PROBE, peer.mode());
+        assertEquals(PeerProgress.State.PROBE, peer.state());
     }
 
     @Test
-    void aProbeIsLostWhenALaterRoundIsAnswered() {
+    void probeIsLostOnceLaterRoundIsAcked() {
         assertFalse(peer.isProbeLost(9), "none was sent");
-        peer.waitForProbe(4);
+        peer.pauseProbing(4);
         assertFalse(peer.isProbeLost(4));
         assertTrue(peer.isProbeLost(5));
-        peer.stream();
+        peer.becomeReplicate();
         assertFalse(peer.isProbeLost(6));
     }
 
     @Test
-    void isAskedEverMoreRarelyWhileRoundsPassWithoutProgress() {
-        peer.stream();
-        assertFalse(peer.roundBegins(), "nothing under way");
-        peer.sent(12, 10);
-        assertEquals(List.of(1, 4, 8, 16, 24), roundsInWhichItIsAsked(30));
-        peer.accepted(11);
-        assertFalse(peer.roundBegins());
-        assertEquals(List.of(1, 4, 8), roundsInWhichItIsAsked(10));
+    void gapChecksBackOffWithoutProgress() {
+        peer.becomeReplicate();
+        assertFalse(peer.onRoundStart(), "nothing in flight");
+        peer.onEntriesSent(12, 10);
+        assertEquals(List.of(1, 4, 8, 16, 24), roundsWithGapCheck(30));
+        peer.advanceMatch(11);
+        assertFalse(peer.onRoundStart());
+        assertEquals(List.of(1, 4, 8), roundsWithGapCheck(10));
     }
 
-    private List<Integer> roundsInWhichItIsAsked(int rounds) {
+    private List<Integer> roundsWithGapCheck(int rounds) {
         return IntStream.rangeClosed(1, rounds)
-                .filter(round -> peer.roundBegins())
+                .filter(round -> peer.onRoundStart())
                 .boxed()
                 .toList();
     }
 
     @Test
-    void forgettingIsJudgedByWhatWasKnownWhenTheRoundWasSent() {
-        peer.accepted(10);
-        peer.roundBegins();
-        peer.accepted(20);
-        assertFalse(peer.hasForgotten(10), "only slow");
-        assertTrue(peer.hasForgotten(9));
+    void detectsLostMatchRelativeToRoundStart() {
+        peer.advanceMatch(10);
+        peer.onRoundStart();
+        peer.advanceMatch(20);
+        assertFalse(peer.hasLostMatch(10), "only slow");
+        assertTrue(peer.hasLostMatch(9));
     }
 
     @Test
     void oneReadAtATimeAndNoneUntilTheNextRoundIfDeferred() {
         assertTrue(peer.mayRead());
-        peer.readBegins();
+        peer.onReadStarted();
         assertFalse(peer.mayRead());
-        peer.readEnds();
+        peer.onReadCompleted();
         assertTrue(peer.mayRead());
         peer.deferRead();
         assertFalse(peer.mayRead());
-        peer.roundBegins();
+        peer.onRoundStart();
         assertTrue(peer.mayRead());
     }
 }

@@ -56,13 +56,13 @@ class RaftCoreTest {
     }
 
     @Test
-    void aLogWithoutTermAndVoteIsRefused() {
+    void rejectsLogWithoutHardState() {
         RecoveredLog lost = Replicas.log(HardState.INITIAL, Replicas.voters(1, 2, 3), 1);
         assertThrows(InvariantViolation.class, () -> Replicas.core(1, lost));
     }
 
     @Test
-    void commitStartsAtWhatIsStoredOrHinted() {
+    void recoversCommitIndexFromSegmentsOrHint() {
         assertEquals(2, recovered(2, 0).commitIndex());
         assertEquals(2, recovered(2, 1).commitIndex());
         assertEquals(3, recovered(2, 3).commitIndex());
@@ -77,7 +77,7 @@ class RaftCoreTest {
     }
 
     @Test
-    void theNewestRecoveredConfigurationIsInForce() {
+    void usesLatestRecoveredConfiguration() {
         RecoveredLog log = Replicas.log(VOTED, Replicas.voters(1, 2, 3), 1, 1, 1);
         Configuration newest = Replicas.voters(1, 2, 3, 4);
         RecoveredLog with = new RecoveredLog(
@@ -100,7 +100,7 @@ class RaftCoreTest {
     void severalProposalsAreAppendedInOrder() {
         RaftCore core = singleLeader();
         core.step(new Input.Propose(7, List.of(new Replicas.Bytes(5), new Replicas.Bytes(6))), out);
-        assertEquals(List.of(new Effects.Answer.Proposed(7, 2, 1)), out.answers());
+        assertEquals(List.of(new Effects.Result.Proposed(7, 2, 1)), out.results());
         assertEquals(2, Objects.requireNonNull(out.persist()).entries().size());
         assertEquals(3, core.status().lastIndex());
         assertEquals(1, core.commitIndex());
@@ -111,13 +111,13 @@ class RaftCoreTest {
     }
 
     @Test
-    void aFactoryThatFailsLeavesNothingBehind() {
+    void factoryFailureAppendsNothing() {
         RaftCore core = singleLeader();
         Input bad = new Input.Propose(7, List.of(new Replicas.Bytes(5), new Replicas.Bytes(0)));
         assertThrows(IllegalArgumentException.class, () -> core.step(bad, out));
         assertEquals(1, core.status().lastIndex());
         assertNull(out.persist());
-        assertEquals(List.of(), out.answers());
+        assertEquals(List.of(), out.results());
         assertThrows(
                 IllegalArgumentException.class,
                 () -> core.step(new Input.Propose(8, List.of()), out),
@@ -125,7 +125,7 @@ class RaftCoreTest {
     }
 
     @Test
-    void uncommittedBytesAreGivenBackByCommit() {
+    void commitReleasesUncommittedBytes() {
         RaftCore core = singleLeader();
         int limit = Replicas.SETTINGS.maxUncommittedBytes();
         for (int round = 0; round < 5; round++) {
@@ -134,26 +134,26 @@ class RaftCoreTest {
             core.step(new Input.Propose(3, List.of(new Replicas.Bytes(10))), out);
             assertEquals(
                     List.of(true, false, true),
-                    out.answers().stream()
-                            .map(answer -> answer instanceof Effects.Answer.Proposed)
+                    out.results().stream()
+                            .map(result -> result instanceof Effects.Result.Proposed)
                             .toList());
             persistAll(core);
         }
     }
 
     @Test
-    void onlyALeaderTakesProposals() {
+    void followerRejectsProposals() {
         RaftCore core = Replicas.core(1, RecoveredLog.empty(Replicas.voters(1, 2, 3)));
         core.step(new Input.Received(Replicas.replica(2), new RaftMessage.Heartbeat(1, 1, 0)), out);
         core.step(new Input.Propose(7, List.of(new Replicas.Bytes(5))), out);
         assertEquals(
-                List.of(new Effects.Answer.Rejected(7, RejectReason.NOT_LEADER, Replicas.replica(2))), out.answers());
+                List.of(new Effects.Result.Rejected(7, RejectReason.NOT_LEADER, Replicas.replica(2))), out.results());
     }
 
     // ---- halting ------------------------------------------------------------------------------------------------
 
     @Test
-    void aBrokenInvariantHaltsAndTakesTheTurnBack() {
+    void invariantViolationHaltsAndDiscardsEffects() {
         RaftCore core = singleLeader();
         core.step(new Input.Propose(7, List.of(new Replicas.Bytes(5))), out);
         core.step(new Input.Persisted(1_000), out);
@@ -161,14 +161,14 @@ class RaftCoreTest {
         assertNotNull(out.haltReason());
         assertTrue(out.isRoleChanged());
         assertNull(out.persist());
-        assertEquals(List.of(), out.answers());
+        assertEquals(List.of(), out.results());
         out.clear();
         for (Input input : List.of(
                 new Input.Tick(),
                 new Input.Persisted(1),
                 new Input.Stored(1, Long.MAX_VALUE),
                 new Input.Resign(),
-                new Input.PeerRefused(Replicas.replica(2)),
+                new Input.ConnectionRefused(Replicas.replica(2)),
                 new Input.PeerUnreachable(Replicas.replica(2)),
                 new Input.EntriesRead(Replicas.replica(2), 1, 1, List.of()),
                 new Input.PersistFailed("again"),
@@ -180,9 +180,9 @@ class RaftCoreTest {
         assertNull(out.persist());
     }
 
-    /** Storage that gives other entries than the leader's to a lagging peer: better no leader than a false log. */
+    /** If storage returns the wrong entries, the leader halts rather than replicate them. */
     @Test
-    void leaderReadOfAnotherLogHalts() {
+    void leaderHaltsOnInconsistentRead() {
         RaftCore core =
                 Replicas.core(1, RecoveredLog.empty(new Configuration(Replicas.replicas(1), Replicas.replicas(2))));
         for (int i = 0; i < 20; i++) {
@@ -206,8 +206,8 @@ class RaftCoreTest {
                 .round();
         out.clear();
         core.step(new Input.Received(Replicas.replica(2), new RaftMessage.HeartbeatResponse(1, round, 0)), out);
-        RaftMessage.AppendRequest probe =
-                (RaftMessage.AppendRequest) out.sends().getLast().message();
+        RaftMessage.AppendEntries probe =
+                (RaftMessage.AppendEntries) out.sends().getLast().message();
         out.clear();
         core.step(new Input.Received(Replicas.replica(2), new RaftMessage.AppendAccepted(1, probe.session(), 0)), out);
         Effects.Read read = out.reads().getFirst();

@@ -6,24 +6,24 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import org.junit.jupiter.api.Test;
 
 class RaftSettingsTest {
-    private static void refused(int heartbeat, int min, int max, int reconnectMin, int reconnectMax, int first) {
+    private static void assertRejected(int heartbeat, int min, int max, int reconnectMin, int reconnectMax, int first) {
         assertThrows(
                 IllegalArgumentException.class,
                 () -> new RaftSettings(heartbeat, min, max, reconnectMin, reconnectMax, first, 1, 1, 1, 0));
     }
 
     @Test
-    void refusesTimesThatCannotWork() {
-        refused(0, 10, 20, 2, 6, 0);
-        refused(10, 10, 20, 2, 6, 0);
-        refused(2, 10, 9, 2, 6, 0);
-        refused(2, 10, 20, -1, 6, 0);
-        refused(2, 10, 20, 7, 6, 0);
-        refused(2, 10, 20, 2, 6, -1);
+    void rejectsInvalidTimeouts() {
+        assertRejected(0, 10, 20, 2, 6, 0);
+        assertRejected(10, 10, 20, 2, 6, 0);
+        assertRejected(2, 10, 9, 2, 6, 0);
+        assertRejected(2, 10, 20, -1, 6, 0);
+        assertRejected(2, 10, 20, 7, 6, 0);
+        assertRejected(2, 10, 20, 2, 6, -1);
     }
 
     @Test
-    void refusesLimitsThatCannotWork() {
+    void rejectsInvalidLimits() {
         for (int zero = 0; zero < 3; zero++) {
             int append = zero == 0 ? 0 : 1;
             int inFlight = zero == 1 ? 0 : 1;

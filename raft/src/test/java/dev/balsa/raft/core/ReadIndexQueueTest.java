@@ -12,44 +12,44 @@ class ReadIndexQueueTest {
     private final Effects out = new Effects();
 
     private List<Long> ready() {
-        List<Long> tokens = out.answers().stream()
-                .filter(Effects.Answer.ReadReady.class::isInstance)
-                .map(Effects.Answer::token)
+        List<Long> tokens = out.results().stream()
+                .filter(Effects.Result.ReadReady.class::isInstance)
+                .map(Effects.Result::token)
                 .toList();
         out.clear();
         return tokens;
     }
 
     @Test
-    void aReadPassesWithTheRoundThatBeganAfterIt() {
+    void readCompletesWithRoundStartedAfterIt() {
         queue.add(1);
-        assertTrue(queue.wantsRound());
-        queue.roundBegins(5, 10);
-        queue.answered(4, out);
+        assertTrue(queue.needsRound());
+        queue.onRoundStart(5, 10);
+        queue.onQuorumAck(4, out);
         assertEquals(List.of(), ready());
-        queue.answered(5, out);
-        assertEquals(List.of(new Effects.Answer.ReadReady(1, 10)), out.answers());
+        queue.onQuorumAck(5, out);
+        assertEquals(List.of(new Effects.Result.ReadReady(1, 10)), out.results());
         out.clear();
-        queue.answered(6, out);
+        queue.onQuorumAck(6, out);
         assertEquals(List.of(), ready(), "once");
     }
 
     @Test
-    void laterReadsDoNotJoinARoundUnderWay() {
+    void laterReadsDoNotJoinInFlightRound() {
         queue.add(1);
-        queue.roundBegins(5, 10);
+        queue.onRoundStart(5, 10);
         queue.add(2);
         queue.add(3);
-        assertFalse(queue.wantsRound(), "one round at a time");
-        queue.roundBegins(6, 11);
-        queue.answered(5, out);
+        assertFalse(queue.needsRound(), "one round at a time");
+        queue.onRoundStart(6, 11);
+        queue.onQuorumAck(5, out);
         assertEquals(List.of(1L), ready());
-        assertTrue(queue.wantsRound());
-        queue.roundBegins(7, 12);
-        queue.answered(6, out);
-        assertEquals(List.of(), ready(), "round 6 was sent for others");
-        queue.answered(9, out);
-        assertEquals(List.of(new Effects.Answer.ReadReady(2, 12), new Effects.Answer.ReadReady(3, 12)), out.answers());
+        assertTrue(queue.needsRound());
+        queue.onRoundStart(7, 12);
+        queue.onQuorumAck(6, out);
+        assertEquals(List.of(), ready(), "these reads wait for round 7");
+        queue.onQuorumAck(9, out);
+        assertEquals(List.of(new Effects.Result.ReadReady(2, 12), new Effects.Result.ReadReady(3, 12)), out.results());
     }
 
     @Test
@@ -57,11 +57,11 @@ class ReadIndexQueueTest {
         for (int i = 0; i < ReadIndexQueue.MAX_WAITING; i++) {
             assertTrue(queue.add(i));
             if (i == 7) {
-                queue.roundBegins(1, 1);
+                queue.onRoundStart(1, 1);
             }
         }
         assertFalse(queue.add(-1));
-        queue.answered(1, out);
+        queue.onQuorumAck(1, out);
         assertEquals(8, ready().size());
         assertTrue(queue.add(-1));
     }
@@ -69,14 +69,14 @@ class ReadIndexQueueTest {
     @Test
     void allAreFailedInOrder() {
         queue.add(1);
-        queue.roundBegins(5, 10);
+        queue.onRoundStart(5, 10);
         queue.add(2);
         queue.failAll(RejectReason.NOT_LEADER, Replicas.replica(3), out);
         assertEquals(
                 List.of(
-                        new Effects.Answer.ReadFailed(1, RejectReason.NOT_LEADER, Replicas.replica(3)),
-                        new Effects.Answer.ReadFailed(2, RejectReason.NOT_LEADER, Replicas.replica(3))),
-                out.answers());
-        assertFalse(queue.wantsRound());
+                        new Effects.Result.ReadFailed(1, RejectReason.NOT_LEADER, Replicas.replica(3)),
+                        new Effects.Result.ReadFailed(2, RejectReason.NOT_LEADER, Replicas.replica(3))),
+                out.results());
+        assertFalse(queue.needsRound());
     }
 }

@@ -1,13 +1,13 @@
 package dev.balsa.raft.core;
 
 import dev.balsa.raft.ReplicaId;
-import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.EntryKind;
 import dev.balsa.raft.log.HardState;
 import dev.balsa.raft.log.Predecessor;
 import dev.balsa.raft.log.RecoveredLog;
+import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -37,7 +37,7 @@ final class Replicas {
         return new Entry(index, term, EntryKind.DATA, new byte[10], null);
     }
 
-    /** A log without anything in segments whose entries have these terms. */
+    /** A log with entries of these terms and no segments. */
     static RecoveredLog log(HardState hardState, Configuration configuration, int... terms) {
         List<Entry> entries = new ArrayList<>();
         List<EntryId> boundaries = new ArrayList<>();
@@ -48,7 +48,7 @@ final class Replicas {
             }
         }
         return new RecoveredLog(
-                hardState, Anchor.beginning(configuration), boundaries, List.of(), entries, terms.length, 0, 0);
+                hardState, SnapshotMetadata.initial(configuration), boundaries, List.of(), entries, terms.length, 0, 0);
     }
 
     static GroupState state(int self, RecoveredLog log) {
@@ -61,12 +61,12 @@ final class Replicas {
 
     record Bytes(int sizeBytes) implements Proposal {}
 
-    /** Makes empty entries; refuses a proposal of no bytes, as a factory with a bug would. */
+    /** Creates zero-filled entries. Throws for an empty proposal to simulate a factory bug. */
     static final class TestFactory implements EntryFactory {
         @Override
-        public Entry stamp(Predecessor previous, long index, int term, Proposal proposal) {
+        public Entry create(Predecessor previous, long index, int term, Proposal proposal) {
             if (proposal.sizeBytes() == 0) {
-                throw new IllegalArgumentException("refused by the factory");
+                throw new IllegalArgumentException("rejected by the factory");
             }
             return new Entry(index, term, EntryKind.DATA, new byte[proposal.sizeBytes()], null);
         }
@@ -77,7 +77,7 @@ final class Replicas {
         }
 
         @Override
-        public byte[] detailAfter(Entry entry) {
+        public byte[] snapshotContext(Entry entry) {
             return new byte[0];
         }
 

@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.raft.InvariantViolation;
-import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.HardState;
 import dev.balsa.raft.log.SnapshotChunk;
+import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.message.RaftMessage;
 import java.util.List;
 import java.util.Objects;
@@ -24,73 +24,73 @@ class SnapshotSenderTest {
 
     SnapshotSenderTest() {
         state.advanceCommit(5, out);
-        state.log.stored(5, Long.MAX_VALUE);
-        state.logStarts(anchor(2, 1), out);
-        rounds.beginTimed(0);
+        state.log.onStored(5, Long.MAX_VALUE);
+        state.advanceLogStart(snapshot(2, 1), out);
+        rounds.beginPeriodic(0);
         sender.begin(peer, out);
     }
 
-    private static Anchor anchor(long index, int term) {
-        return new Anchor(new EntryId(index, term), 0, Replicas.voters(1, 2), new byte[0]);
+    private static SnapshotMetadata snapshot(long index, int term) {
+        return new SnapshotMetadata(new EntryId(index, term), 0, Replicas.voters(1, 2), new byte[0]);
     }
 
-    private static SnapshotChunk chunk(long anchorIndex, int term, long position, int bytes, boolean isLast) {
-        return new SnapshotChunk(anchor(anchorIndex, term), position, new byte[bytes], isLast);
+    private static SnapshotChunk chunk(long snapshotIndex, int term, long position, int bytes, boolean isLast) {
+        return new SnapshotChunk(snapshot(snapshotIndex, term), position, new byte[bytes], isLast);
     }
 
     private void read(SnapshotChunk chunk) {
         out.clear();
-        sender.snapshotRead(peer, new Input.SnapshotRead(peer.id, peer.session(), chunk), out);
+        sender.onSnapshotRead(peer, new Input.SnapshotRead(peer.id, peer.session(), chunk), out);
     }
 
     private void progress(long position) {
         out.clear();
-        sender.progressed(peer, new RaftMessage.RestartProgress(2, peer.session(), position), out);
+        sender.onProgress(peer, new RaftMessage.SnapshotProgress(2, peer.session(), position), out);
     }
 
-    /** A timed round begins after the peer has answered the one before. */
+    /** Acknowledges the latest heartbeat round and starts the next. */
     private void round() {
-        peer.answered(rounds.latest());
-        rounds.beginTimed(0);
+        peer.onHeartbeatAck(rounds.latest());
+        rounds.beginPeriodic(0);
         out.clear();
-        sender.roundBegins(peer, Objects.requireNonNull(peer.transfer()), out);
+        sender.onRoundStart(peer, Objects.requireNonNull(peer.transfer()), out);
     }
 
     @Test
-    void oneChunkIsUnderWayAtATime() {
+    void sendsOneChunkAtATime() {
         assertEquals(0, out.snapshotReads().getFirst().position());
         read(chunk(3, 1, 0, 10, false));
         assertEquals(1, out.sends().size());
         assertEquals(List.of(), out.snapshotReads());
         progress(0);
-        assertEquals(List.of(), out.snapshotReads(), "an earlier answer");
+        assertEquals(List.of(), out.snapshotReads(), "stale response");
         progress(10);
         assertEquals(10, out.snapshotReads().getFirst().position());
         progress(10);
-        assertEquals(List.of(), out.snapshotReads(), "a repeated answer");
+        assertEquals(List.of(), out.snapshotReads(), "duplicate response");
         read(chunk(3, 1, 10, 1, true));
         progress(11);
-        assertEquals(List.of(), out.snapshotReads(), "all is there");
-        peer.stream();
+        assertEquals(List.of(), out.snapshotReads(), "transfer is complete");
+        peer.becomeReplicate();
         assertEquals(4, peer.nextIndex());
     }
 
     @Test
-    void aLostChunkIsSentAgainToAPeerThatAnswers() {
+    void resendsLostChunkToResponsivePeer() {
         read(chunk(3, 1, 0, 10, false));
-        for (int i = 0; i < 3 * SnapshotSender.PATIENCE_ROUNDS; i++) {
-            rounds.beginTimed(0);
-            sender.roundBegins(peer, Objects.requireNonNull(peer.transfer()), out);
+        for (int i = 0; i < 3 * SnapshotSender.CHUNK_TIMEOUT_ROUNDS; i++) {
+            rounds.beginPeriodic(0);
+            sender.onRoundStart(peer, Objects.requireNonNull(peer.transfer()), out);
         }
-        assertEquals(1, out.sends().size(), "nothing is sent into the dark");
+        assertEquals(1, out.sends().size(), "no resend to an unresponsive peer");
         round();
         assertEquals(1, out.sends().size());
         round();
-        assertEquals(0, out.sends().size(), "with patience");
+        assertEquals(0, out.sends().size(), "no resend before the timeout");
     }
 
     @Test
-    void aPeerThatLostItsProgressBeginsAnew() {
+    void restartsWhenPeerLosesProgress() {
         long session = peer.session();
         read(chunk(3, 1, 0, 10, false));
         progress(10);
@@ -101,65 +101,65 @@ class SnapshotSenderTest {
     }
 
     @Test
-    void aSnapshotBeforeTheLogsStartIsNotSent() {
-        state.logStarts(anchor(4, 2), out);
+    void skipsSnapshotOlderThanLogStart() {
+        state.advanceLogStart(snapshot(4, 2), out);
         read(chunk(3, 1, 0, 10, false));
         assertEquals(List.of(), out.sends());
         round();
-        assertEquals(0, out.snapshotReads().size(), "the peer has not been heard from since");
+        assertEquals(0, out.snapshotReads().size(), "the peer has not responded since");
         round();
         assertEquals(1, out.snapshotReads().size());
     }
 
     @Test
-    void aTransferThatTheLogStartOvertakesBeginsAnew() {
+    void restartsWhenLogStartPassesSnapshot() {
         read(chunk(3, 1, 0, 10, false));
-        state.logStarts(anchor(4, 2), out);
+        state.advanceLogStart(snapshot(4, 2), out);
         round();
         round();
         assertEquals(0, out.snapshotReads().getFirst().position());
     }
 
     @Test
-    void aPeerThatHasWhatItSeemedToLackIsProbed() {
+    void probesPeerThatNeedsNoSnapshot() {
         read(chunk(3, 1, 0, 10, false));
-        peer.accepted(2);
+        peer.advanceMatch(2);
         round();
-        assertEquals(PeerProgress.Mode.PROBE, peer.mode());
+        assertEquals(PeerProgress.State.PROBE, peer.state());
     }
 
     @Test
-    void answersOfEarlierSessionsAreIgnored() {
+    void ignoresStaleSessions() {
         long earlier = peer.session();
         sender.begin(peer, out);
         out.clear();
-        sender.snapshotRead(peer, new Input.SnapshotRead(peer.id, earlier, chunk(3, 1, 0, 1, true)), out);
-        sender.progressed(peer, new RaftMessage.RestartProgress(2, earlier, 1), out);
+        sender.onSnapshotRead(peer, new Input.SnapshotRead(peer.id, earlier, chunk(3, 1, 0, 1, true)), out);
+        sender.onProgress(peer, new RaftMessage.SnapshotProgress(2, earlier, 1), out);
         assertEquals(List.of(), out.sends());
         assertEquals(List.of(), out.snapshotReads());
         read(chunk(3, 1, 0, 10, false));
         out.clear();
-        sender.progressed(peer, new RaftMessage.RestartProgress(2, earlier, 10), out);
-        assertEquals(List.of(), out.snapshotReads(), "that was another state");
+        sender.onProgress(peer, new RaftMessage.SnapshotProgress(2, earlier, 10), out);
+        assertEquals(List.of(), out.snapshotReads(), "stale session");
     }
 
     @Test
-    void whatIsNoStateOfThisLogHalts() {
-        assertThrows(InvariantViolation.class, () -> read(chunk(3, 2, 0, 1, true)), "another term");
+    void haltsOnInconsistentChunk() {
+        assertThrows(InvariantViolation.class, () -> read(chunk(3, 2, 0, 1, true)), "wrong term");
         assertThrows(InvariantViolation.class, () -> read(chunk(6, 2, 0, 1, true)), "not committed");
-        assertThrows(InvariantViolation.class, () -> read(chunk(3, 1, 5, 1, true)), "another place");
-        assertThrows(InvariantViolation.class, () -> read(chunk(3, 1, 0, 0, false)), "an endless one");
+        assertThrows(InvariantViolation.class, () -> read(chunk(3, 1, 5, 1, true)), "wrong position");
+        assertThrows(InvariantViolation.class, () -> read(chunk(3, 1, 0, 0, false)), "empty non-final chunk");
     }
 
     @Test
-    void whatARestartingPeerNeedsIsPinned() {
+    void pinsEntriesForRecoveringPeer() {
         read(chunk(3, 1, 0, 10, true));
         assertEquals(3, peer.pinnedIndex());
-        peer.stream();
+        peer.becomeReplicate();
         assertEquals(3, peer.pinnedIndex());
-        peer.accepted(5);
+        peer.advanceMatch(5);
         assertEquals(5, peer.pinnedIndex());
-        peer.recovered();
+        peer.onCaughtUp();
         assertEquals(Long.MAX_VALUE, peer.pinnedIndex());
     }
 }

@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
 /**
- * Runs every scenario and compares what happens with what is written in it. {@code -Dtraces.rewrite=true} writes down what
- * happens instead; read the difference before you commit it.
+ * Runs every scenario and compares its output with the golden file. {@code -Dtraces.rewrite=true} updates the files;
+ * review the diff before committing.
  */
 class GoldenTraceTest {
     private static final Path TRACES = Path.of("src/test/resources/traces");

@@ -27,9 +27,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * A quick look for holes in the core alone: steps in random order, messages lost, doubled and overtaken, crashes that lose
- * what was not persisted; changes of membership, transfers, reads and logs that lose their front. What is committed must
- * stay, reads must see it, and once the faults end the group must work.
+ * A fast randomized test of the core: message loss, duplication and reordering, crashes, membership changes, transfers,
+ * reads and retention. Committed entries must survive, reads must see them, and the group must recover once faults
+ * stop.
  */
 class RandomScheduleTest {
     private static final RaftSettings SETTINGS = new RaftSettings(2, 10, 20, 2, 6, 0, 40, 120, 400, 30);
@@ -41,17 +41,17 @@ class RandomScheduleTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
-    void committedEntriesStayAndTheGroupRecovers(long seed) {
-        World world = new World(seed);
+    void committedEntriesSurviveAndGroupRecovers(long seed) {
+        Cluster cluster = new Cluster(seed);
         try {
-            world.disturb();
-            world.recover();
+            cluster.runWithFaults();
+            cluster.recover();
         } catch (AssertionError | RuntimeException e) {
-            fail("seed " + seed + ", last steps:\n" + world.history(), e);
+            fail("seed " + seed + ", last steps:\n" + cluster.history(), e);
         }
     }
 
-    private static final class World {
+    private static final class Cluster {
         private final Random random;
         private final TraceNetwork network = new TraceNetwork();
         private final List<TraceNode> nodes = new ArrayList<>();
@@ -62,7 +62,7 @@ class RandomScheduleTest {
         private final Map<Long, Integer> committedAtRead = new HashMap<>();
         private long token;
 
-        World(long seed) {
+        Cluster(long seed) {
             this.random = new Random(seed);
             int voters = 1 + random.nextInt(5);
             List<ReplicaId> members = new ArrayList<>();
@@ -75,17 +75,22 @@ class RandomScheduleTest {
             members.add(learner);
             members.add(observer);
             members.forEach(member -> nodes.add(new TraceNode(
-                    member, configuration, SETTINGS, network, new Random(seed * 31 + member.brokerId()), this::note)));
+                    member,
+                    configuration,
+                    SETTINGS,
+                    network,
+                    new Random(seed * 31 + member.brokerId()),
+                    this::record)));
         }
 
-        private void note(String what) {
-            String[] words = what.split(" ", -1);
-            if (what.contains(": reads up to ")) {
+        private void record(String event) {
+            String[] words = event.split(" ", -1);
+            if (event.contains(": reads up to ")) {
                 long read = Long.parseLong(words[2].replace(":", ""));
                 long index = Long.parseLong(words[words.length - 1]);
-                assertTrue(index >= committedAtRead.getOrDefault(read, 0), () -> what + " misses what was committed");
+                assertTrue(index >= committedAtRead.getOrDefault(read, 0), () -> event + " misses committed entries");
             }
-            recent.add(what);
+            recent.add(event);
             if (recent.size() > 120) {
                 recent.remove();
             }
@@ -95,60 +100,60 @@ class RandomScheduleTest {
             return String.join("\n", recent);
         }
 
-        void disturb() {
+        void runWithFaults() {
             for (int i = 0; i < STEPS; i++) {
-                disturbOnce(nodes.get(random.nextInt(nodes.size())));
+                randomStep(nodes.get(random.nextInt(nodes.size())));
                 nodes.forEach(this::check);
             }
         }
 
-        private void disturbOnce(TraceNode node) {
-            int dice = random.nextInt(1000);
-            if (dice < 250) {
+        private void randomStep(TraceNode node) {
+            int roll = random.nextInt(1000);
+            if (roll < 250) {
                 node.step(new Input.Tick());
-            } else if (dice < 650) {
+            } else if (roll < 650) {
                 deliverSome();
-            } else if (dice < 800) {
+            } else if (roll < 800) {
                 persistSome(node);
-            } else if (dice < 880) {
+            } else if (roll < 880) {
                 propose(leaderOr(node));
-            } else if (dice < 890) {
-                note(node.self.brokerId() + " CRASH");
+            } else if (roll < 890) {
+                record(node.self.brokerId() + " CRASH");
                 node.crash();
                 commits.remove(node.self);
-            } else if (dice < 930) {
+            } else if (roll < 930) {
                 restart(node);
-            } else if (dice < 940) {
+            } else if (roll < 940) {
                 node.step(new Input.PeerUnreachable(other()));
-            } else if (dice < 950) {
-                node.step(new Input.PeerRefused(other()));
-            } else if (dice < 952) {
+            } else if (roll < 950) {
+                node.step(new Input.ConnectionRefused(other()));
+            } else if (roll < 952) {
                 node.step(new Input.Resign());
-            } else if (dice < 955) {
+            } else if (roll < 955) {
                 leaderOr(node).step(new Input.Transfer(token++, random.nextBoolean() ? null : other()));
-            } else if (dice < 959) {
+            } else if (roll < 959) {
                 changeMembership(leaderOr(node));
-            } else if (dice < 962) {
+            } else if (roll < 962) {
                 committedAtRead.put(token, committed.size());
                 leaderOr(node).step(new Input.ReadIndex(token++));
-            } else if (dice < 969) {
+            } else if (roll < 969) {
                 store(node);
-            } else if (dice < 971) {
-                removeFront(node);
-            } else if (dice < 978) {
-                moveSnapshots(node);
-            } else if (dice < 983) {
+            } else if (roll < 971) {
+                advanceLogStart(node);
+            } else if (roll < 978) {
+                stepSnapshotIo(node);
+            } else if (roll < 983) {
                 read(node);
-            } else if (dice < 985) {
+            } else if (roll < 985) {
                 node.step(new Input.DiskChanged(DiskState.ofCode(random.nextInt(16))));
-            } else if (dice < 993) {
+            } else if (roll < 993) {
                 node.openTurn();
             } else {
                 node.closeTurn();
             }
         }
 
-        /** Only a leader has much to do with most inputs. */
+        /** Prefers the leader, since other replicas reject most requests. */
         private TraceNode leaderOr(TraceNode otherwise) {
             return nodes.stream()
                     .filter(node -> !node.isDown() && node.status().role() == Role.LEADER)
@@ -200,12 +205,12 @@ class RandomScheduleTest {
 
         private void restart(TraceNode node) {
             if (node.isDown()) {
-                note(node.self.brokerId() + " RESTART");
+                record(node.self.brokerId() + " RESTART");
                 node.restart(SETTINGS);
             }
         }
 
-        /** Any replica may become a voter, a learner or nothing; most wishes are refused. */
+        /** Makes a random replica a voter, learner or non-member. Most such changes are rejected. */
         private void changeMembership(TraceNode node) {
             Configuration now = node.status().configuration();
             ReplicaId replica = other();
@@ -221,27 +226,27 @@ class RandomScheduleTest {
             node.step(new Input.ChangeMembership(token++, new Configuration(voters, learners)));
         }
 
-        private void removeFront(TraceNode node) {
+        private void advanceLogStart(TraceNode node) {
             long first = node.disk.base().id().index();
             long stored = node.disk.storedIndex();
             if (!node.isDown() && !node.disk.isBusy() && stored > first) {
                 long index = first + 1 + random.nextInt((int) (stored - first));
                 node.snapshots.replace(index, stateAt(index));
-                node.step(new Input.LogStarts(node.disk.startAfter(index)));
+                node.step(new Input.LogStartAdvanced(node.disk.startAfter(index)));
             }
         }
 
-        /** Of some length, and another one at each index. */
+        /** A state whose content and length depend on the index. */
         private static String stateAt(long index) {
             return ("state at " + index + ";").repeat((int) (index * 7 % 11));
         }
 
-        private void moveSnapshots(TraceNode node) {
+        private void stepSnapshotIo(TraceNode node) {
             if (node.isDown()) {
                 return;
             }
             if (!node.snapshots.reads.isEmpty()) {
-                node.step(node.snapshots.give(random.nextInt(4) == 0));
+                node.step(node.snapshots.completeRead(random.nextInt(4) == 0));
             } else if (!node.snapshots.stagings.isEmpty()) {
                 node.step(node.snapshots.stage());
             }
@@ -265,7 +270,7 @@ class RandomScheduleTest {
             }
         }
 
-        // ---- what must hold -------------------------------------------------------------------------------------
+        // ---- invariants -----------------------------------------------------------------------------------------
 
         private void check(TraceNode node) {
             if (node.isDown()) {
@@ -279,15 +284,15 @@ class RandomScheduleTest {
             }
             long base = node.disk.base().id().index();
             if (base > 0) {
-                assertEquals(stateAt(base), node.snapshots.state(), "the state of another place");
+                assertEquals(stateAt(base), node.snapshots.state(), "snapshot state does not match its index");
             }
             long before = commits.getOrDefault(node.self, 0L);
-            assertTrue(status.commitIndex() >= before, "commit went back");
+            assertTrue(status.commitIndex() >= before, "commit index decreased");
             commits.put(node.self, status.commitIndex());
             for (long index = Math.max(before + 1, node.firstIndexInMemory()); index <= status.commitIndex(); index++) {
                 Entry entry = node.core().entries(index, index).getFirst();
                 if (index <= committed.size()) {
-                    assertEquals(text(committed.get((int) index - 1)), text(entry), "another entry is committed");
+                    assertEquals(text(committed.get((int) index - 1)), text(entry), "committed entries differ");
                 } else {
                     assertEquals(committed.size() + 1, index, "commits are seen in order");
                     committed.add(entry);
@@ -307,7 +312,7 @@ class RandomScheduleTest {
             return TraceText.entry(entry);
         }
 
-        // ---- afterwards -----------------------------------------------------------------------------------------
+        // ---- recovery -------------------------------------------------------------------------------------------
 
         void recover() {
             nodes.forEach(TraceNode::closeTurn);
@@ -339,8 +344,7 @@ class RandomScheduleTest {
                     .orElseThrow()
                     .configuration();
             for (RaftStatus status : statuses) {
-                // A replica that was removed while it was cut off may never hear of it, and then waits to be taken
-                // away.
+                // A replica removed while partitioned may never learn of its removal.
                 if (!members.isMember(status.self()) && status.configuration().isMember(status.self())) {
                     continue;
                 }
@@ -369,7 +373,7 @@ class RandomScheduleTest {
                     read(busy);
                 }
             }
-            fail("the group does not come to rest");
+            fail("the group does not become idle");
         }
     }
 }

@@ -20,34 +20,34 @@ import java.util.Objects;
 import java.util.TreeMap;
 
 /**
- * The language of the traces.
+ * Interprets the commands of a trace file.
  *
  * <pre>
- * nodes 3 learners 4 observers 5 [set NAME=N ...]  creates the group; blank nodes know no configuration
+ * nodes 3 learners 4 observers 5 [set NAME=N ...]  creates the group; blank nodes have no configuration
  * disk N term=T vote=V commit=C [1@1 a, 2@2 b]  replaces a node's disk and restarts it
  * tick N|* [TIMES]               time passes on one node or all
  * run N|* TIMES                  ticks and stabilizes after each
- * campaign N                     ticks a node until it is no follower any more
- * elect N                        quiet: campaign and stabilize; says who leads
+ * campaign N                     ticks a node until it is no longer a follower
+ * elect N                        campaigns and stabilizes, printing only the result
  * propose N a b*100              proposes entries, {@code *} gives the size; tokens count from 1
- * transfer N [PEER]              hands leadership over; change N CONFIGURATION proposes a membership,
+ * transfer N [PEER]              transfers leadership; change N CONFIGURATION proposes a membership,
  *                                written as in the output; read-index N asks for a linearizable read
- * peers N                        what a leader knows of the others
- * persist N|* [TIMES]            the oldest write under way (all of them) finishes
+ * peers N                        prints the leader's peer progress
+ * persist N|* [TIMES]            completes the oldest in-flight writes (default: all)
  * fail-persist N                 the disk fails
- * deliver A->B|* [TIMES]         delivers the oldest messages (all of them)
- * drop A->B|* [TIMES]            loses them
- * keep A->B NAME, replay A->B NAME   puts the oldest message aside (copied), delivers it (again)
- * send A->B MESSAGE              delivers a message nobody sent, written as in the output
+ * deliver A->B|* [TIMES]         delivers the oldest messages (default: all)
+ * drop A->B|* [TIMES]            drops them
+ * keep A->B NAME, replay A->B NAME   saves a copy of the oldest message; delivers the copy
+ * send A->B MESSAGE              delivers a hand-written message in the output format
  * cut A->B ..., isolate N, heal  from here on messages on these links are lost
  * unreachable N PEER, refused N PEER, resign N
  * stored N INDEX                 entries up to there are in segments
- * read N [empty]                 storage answers the oldest read
+ * read N [empty]                 completes the oldest segment read
  * log-start N INDEX              storage removes entries up to there
- * snapshot N INDEX TEXT          the state above the log at that entry
- * give N [none]                  the oldest read of a snapshot is answered
- * stage N                        the oldest piece of a snapshot is set aside
- * crash N, restart N             loses what was not persisted
+ * snapshot N INDEX TEXT          sets the application state as of that index
+ * read-snapshot N [none]         completes the oldest snapshot read
+ * stage N                        stages the oldest snapshot chunk
+ * crash N, restart N             a crash loses in-flight writes
  * begin N, end N                 the steps between are one turn
  * stabilize                      delivers and persists until nothing is left to do
  * status [N], log N
@@ -59,18 +59,18 @@ final class TraceCommands {
 
     private final Map<Integer, TraceNode> nodes = new TreeMap<>();
     private final TraceNetwork network = new TraceNetwork();
-    private List<String> happened = new ArrayList<>();
+    private List<String> output = new ArrayList<>();
     private RaftSettings settings = new RaftSettings(2, 10, 20, 2, 6, 0, 1000, 4000, 8000, 0);
     private long lastToken;
 
     List<String> run(String line) {
-        happened = new ArrayList<>();
+        output = new ArrayList<>();
         if (line.startsWith("quietly ")) {
             command(line.substring("quietly ".length()).strip());
             return List.of();
         }
         command(line);
-        return happened;
+        return output;
     }
 
     private void command(String line) {
@@ -90,7 +90,7 @@ final class TraceCommands {
                         .step(new Input.ChangeMembership(
                                 ++lastToken, TraceText.parseConfiguration(line.split("\\s+", 3)[2])));
             case "read-index" -> node(words[1]).step(new Input.ReadIndex(++lastToken));
-            case "peers" -> sayPeers(node(words[1]));
+            case "peers" -> printPeers(node(words[1]));
             case "persist" -> persist(words);
             case "fail-persist" -> node(words[1]).step(new Input.PersistFailed("disk error"));
             case "deliver", "drop" -> transport(words);
@@ -103,27 +103,28 @@ final class TraceCommands {
             case "isolate" -> isolate(node(words[1]));
             case "heal" -> network.heal();
             case "unreachable" -> node(words[1]).step(new Input.PeerUnreachable(node(words[2]).self));
-            case "refused" -> node(words[1]).step(new Input.PeerRefused(node(words[2]).self));
+            case "refused" -> node(words[1]).step(new Input.ConnectionRefused(node(words[2]).self));
             case "resign" -> node(words[1]).step(new Input.Resign());
             case "stored" -> stored(node(words[1]), Long.parseLong(words[2]));
             case "read" -> read(node(words[1]), words.length > 2);
             case "log-start" ->
-                node(words[1]).step(new Input.LogStarts(node(words[1]).disk.startAfter(Long.parseLong(words[2]))));
+                node(words[1])
+                        .step(new Input.LogStartAdvanced(node(words[1]).disk.startAfter(Long.parseLong(words[2]))));
             case "snapshot" -> node(words[1]).snapshots.replace(Long.parseLong(words[2]), words[3]);
-            case "give" -> node(words[1]).step(node(words[1]).snapshots.give(words.length > 2));
+            case "read-snapshot" -> node(words[1]).step(node(words[1]).snapshots.completeRead(words.length > 2));
             case "stage" -> node(words[1]).step(node(words[1]).snapshots.stage());
             case "crash" -> node(words[1]).crash();
             case "restart" -> restart(node(words[1]));
             case "begin" -> node(words[1]).openTurn();
             case "end" -> node(words[1]).closeTurn();
             case "stabilize" -> stabilize();
-            case "status" -> selected(words.length > 1 ? words[1] : "*").forEach(this::sayStatus);
-            case "log" -> sayLog(node(words[1]));
+            case "status" -> selected(words.length > 1 ? words[1] : "*").forEach(this::printStatus);
+            case "log" -> printLog(node(words[1]));
             default -> throw new IllegalArgumentException("no such command: " + words[0]);
         }
     }
 
-    // ---- making nodes -------------------------------------------------------------------------------------------
+    // ---- node setup ---------------------------------------------------------------------------------------------
 
     private void createNodes(String text) {
         String[] parts = text.split("\\s+set\\s+", -1);
@@ -173,8 +174,8 @@ final class TraceCommands {
                         configuration,
                         settings,
                         network,
-                        new TraceNode.Steady(replica.brokerId() - 1),
-                        what -> happened.add(what)));
+                        new TraceNode.FixedTimeouts(replica.brokerId() - 1),
+                        what -> output.add(what)));
     }
 
     private void replaceDisk(String[] words, String line) {
@@ -195,12 +196,12 @@ final class TraceCommands {
         node.crash();
         node.disk.replace(new HardState(term, vote), entries, commit);
         node.restart(settings);
-        sayStatus(node);
+        printStatus(node);
     }
 
     private void restart(TraceNode node) {
         node.restart(settings);
-        sayStatus(node);
+        printStatus(node);
     }
 
     // ---- steps --------------------------------------------------------------------------------------------------
@@ -212,19 +213,19 @@ final class TraceCommands {
         }
     }
 
-    private void runOnce(String which) {
-        stepAll(which, new Input.Tick());
+    private void runOnce(String selector) {
+        stepAll(selector, new Input.Tick());
         stabilize();
     }
 
     private void elect(TraceNode node) {
-        List<String> before = happened;
-        happened = new ArrayList<>();
+        List<String> before = output;
+        output = new ArrayList<>();
         campaign(node);
         stabilize();
-        happened = before;
+        output = before;
         RaftStatus status = node.status();
-        happened.add(node.self.brokerId() + " is " + status.role() + " term=" + status.term() + " last="
+        output.add(node.self.brokerId() + " is " + status.role() + " term=" + status.term() + " last="
                 + status.lastIndex() + "@" + status.lastTerm() + " commit=" + status.commitIndex());
     }
 
@@ -254,8 +255,8 @@ final class TraceCommands {
         node.step(new Input.EntriesRead(read.forPeer(), read.session(), read.fromIndex(), entries));
     }
 
-    private void stepAll(String which, Input input) {
-        selected(which).forEach(node -> node.step(input));
+    private void stepAll(String selector, Input input) {
+        selected(selector).forEach(node -> node.step(input));
     }
 
     // ---- network ------------------------------------------------------------------------------------------------
@@ -307,14 +308,14 @@ final class TraceCommands {
             }
             busy.workOne();
         }
-        throw new IllegalStateException("the group does not come to rest");
+        throw new IllegalStateException("the group does not become idle");
     }
 
     // ---- output -------------------------------------------------------------------------------------------------
 
-    private void sayStatus(TraceNode node) {
+    private void printStatus(TraceNode node) {
         if (node.isDown()) {
-            happened.add(node.self.brokerId() + " is down");
+            output.add(node.self.brokerId() + " is down");
             return;
         }
         RaftStatus status = node.status();
@@ -322,47 +323,48 @@ final class TraceCommands {
                 ? " quorum-tick=" + status.quorumTick() + "/" + status.tick() + " committed-in-term="
                         + status.committedInTerm()
                 : "";
-        happened.add(node.self.brokerId() + " " + status.role() + " term=" + status.term() + " vote="
+        output.add(node.self.brokerId() + " " + status.role() + " term=" + status.term() + " vote="
                 + TraceText.node(status.votedFor()) + " leader=" + TraceText.node(status.leader()) + " last="
                 + status.lastIndex() + "@" + status.lastTerm() + " durable=" + status.durableIndex() + " commit="
                 + status.commitIndex() + leading);
     }
 
-    private void sayPeers(TraceNode node) {
+    private void printPeers(TraceNode node) {
         for (PeerStatus peer : node.core().peers()) {
-            happened.add(node.self.brokerId() + " knows " + TraceText.node(peer.replica()) + " " + peer.standing()
+            output.add(node.self.brokerId() + " knows " + TraceText.node(peer.replica()) + " " + peer.memberType()
                     + " match=" + peer.matchIndex() + " silent=" + peer.ticksSinceContact()
-                    + (peer.isCaughtUp() ? " caught-up" : "") + (peer.isRestarting() ? " restarting" : ""));
+                    + (peer.isCaughtUp() ? " caught-up" : "")
+                    + (peer.isInstallingSnapshot() ? " installing-snapshot" : ""));
         }
     }
 
-    private void sayLog(TraceNode node) {
+    private void printLog(TraceNode node) {
         RaftStatus status = node.status();
         long first = node.firstIndexInMemory();
-        happened.add(node.self.brokerId() + " memory "
+        output.add(node.self.brokerId() + " memory "
                 + TraceText.entries(node.core().entries(first, status.lastIndex())));
         HardState state = node.disk.hardState();
-        happened.add(node.self.brokerId() + " disk term=" + state.term() + " vote=" + TraceText.node(state.votedFor())
+        output.add(node.self.brokerId() + " disk term=" + state.term() + " vote=" + TraceText.node(state.votedFor())
                 + " " + TraceText.entries(node.disk.log()));
-        happened.add(node.self.brokerId() + " " + TraceText.configuration(status.configuration()));
+        output.add(node.self.brokerId() + " " + TraceText.configuration(status.configuration()));
         if (status.baseIndex() > 0) {
-            happened.add(node.self.brokerId() + " begins after "
-                    + TraceText.anchor(node.core().base()) + ", state \"" + node.snapshots.state() + "\"");
+            output.add(node.self.brokerId() + " begins after "
+                    + TraceText.snapshot(node.core().base()) + ", state \"" + node.snapshots.state() + "\"");
         }
     }
 
-    // ---- words --------------------------------------------------------------------------------------------------
+    // ---- argument parsing ---------------------------------------------------------------------------------------
 
-    private List<TraceNode> selected(String which) {
-        return which.equals("*") ? List.copyOf(nodes.values()) : List.of(node(which));
+    private List<TraceNode> selected(String selector) {
+        return selector.equals("*") ? List.copyOf(nodes.values()) : List.of(node(selector));
     }
 
-    private static ReplicaId replica(String which) {
-        return TraceText.replica(Integer.parseInt(which));
+    private static ReplicaId replica(String selector) {
+        return TraceText.replica(Integer.parseInt(selector));
     }
 
-    private TraceNode node(String which) {
-        return Objects.requireNonNull(nodes.get(Integer.parseInt(which)), () -> "no node " + which);
+    private TraceNode node(String selector) {
+        return Objects.requireNonNull(nodes.get(Integer.parseInt(selector)), () -> "no node " + selector);
     }
 
     private static void repeat(String[] words, int at, int otherwise, Runnable action) {

@@ -1,12 +1,12 @@
 package dev.balsa.raft.golden;
 
 import dev.balsa.raft.core.Persist;
-import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.EntryKind;
 import dev.balsa.raft.log.HardState;
 import dev.balsa.raft.log.RecoveredLog;
+import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -14,43 +14,43 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
 
-/** What one node has on disk, and the writes that are on their way to it. Checks the order storage relies on. */
+/** One node's durable state and in-flight writes. Checks the write order that storage relies on. */
 final class TraceDisk {
-    private final Deque<Persist> underWay = new ArrayDeque<>();
+    private final Deque<Persist> inFlight = new ArrayDeque<>();
     private final List<Entry> log = new ArrayList<>();
-    private Anchor base;
+    private SnapshotMetadata base;
     private HardState hardState = HardState.INITIAL;
     private long storedIndex;
     private long commitHint;
 
     TraceDisk(Configuration initial) {
-        this.base = Anchor.beginning(initial);
+        this.base = SnapshotMetadata.initial(initial);
     }
 
     void write(Persist persist) {
-        if (!underWay.isEmpty() && underWay.getLast().seq() >= persist.seq()) {
+        if (!inFlight.isEmpty() && inFlight.getLast().seq() >= persist.seq()) {
             throw new IllegalStateException(
-                    "write " + persist.seq() + " after " + underWay.getLast().seq());
+                    "write " + persist.seq() + " after " + inFlight.getLast().seq());
         }
-        underWay.add(persist);
+        inFlight.add(persist);
     }
 
     boolean isBusy() {
-        return !underWay.isEmpty();
+        return !inFlight.isEmpty();
     }
 
     /** Finishes the oldest write. */
     Persist finishOne() {
-        Persist persist = Objects.requireNonNull(underWay.poll(), "nothing is being written");
+        Persist persist = Objects.requireNonNull(inFlight.poll(), "nothing is being written");
         HardState written = persist.hardState();
         if (written != null) {
             hardState = written;
         }
-        Anchor restart = persist.restart();
-        if (restart != null) {
+        SnapshotMetadata snapshot = persist.snapshot();
+        if (snapshot != null) {
             log.clear();
-            base = restart;
-            storedIndex = restart.id().index();
+            base = snapshot;
+            storedIndex = snapshot.id().index();
         }
         if (persist.truncateFrom() > 0) {
             log.removeIf(entry -> entry.index() >= persist.truncateFrom());
@@ -65,12 +65,12 @@ final class TraceDisk {
     }
 
     void loseUnfinished() {
-        underWay.clear();
+        inFlight.clear();
     }
 
     /** Replaces everything, for scenarios that begin in the middle. */
     void replace(HardState state, List<Entry> entries, long commit) {
-        underWay.clear();
+        inFlight.clear();
         hardState = state;
         log.clear();
         log.addAll(entries);
@@ -82,18 +82,18 @@ final class TraceDisk {
     }
 
     /** Removes entries from the front. */
-    Anchor startAfter(long index) {
-        base = anchorAt(index);
+    SnapshotMetadata startAfter(long index) {
+        base = snapshotAt(index);
         log.removeIf(entry -> entry.index() <= index);
         return base;
     }
 
-    Anchor base() {
+    SnapshotMetadata base() {
         return base;
     }
 
-    /** What a log that begins after this entry has to know. */
-    Anchor anchorAt(long index) {
+    /** The metadata of a snapshot that ends at this index. */
+    SnapshotMetadata snapshotAt(long index) {
         if (index == base.id().index()) {
             return base;
         }
@@ -106,14 +106,14 @@ final class TraceDisk {
                 configurationIndex = at.index();
             }
         }
-        return new Anchor(get(index).id(), configurationIndex, configuration, new byte[0]);
+        return new SnapshotMetadata(get(index).id(), configurationIndex, configuration, new byte[0]);
     }
 
     long storedIndex() {
         return storedIndex;
     }
 
-    /** Whether it has the entry, or has had it. */
+    /** Whether the entry is in the log or its snapshot. */
     boolean holds(Entry entry) {
         return entry.index() <= base.id().index()
                 || (entry.index() <= lastIndex() && get(entry.index()).term() == entry.term());

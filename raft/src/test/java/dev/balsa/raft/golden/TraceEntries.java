@@ -9,9 +9,9 @@ import dev.balsa.raft.membership.Configuration;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/** Entries whose frame is readable text. Refuses to stamp without the entry before, as the real factory must. */
+/** Creates entries with readable frames. Requires the correct previous entry, like the production factory. */
 final class TraceEntries implements EntryFactory {
-    /** What a client proposes: {@code a}, or {@code a*1000} for an entry of that many bytes. */
+    /** A proposal: {@code a}, or {@code a*1000} for an entry of that many bytes. */
     record Text(String text) implements Proposal {
         @Override
         public int sizeBytes() {
@@ -21,7 +21,7 @@ final class TraceEntries implements EntryFactory {
     }
 
     @Override
-    public Entry stamp(Predecessor previous, long index, int term, Proposal proposal) {
+    public Entry create(Predecessor previous, long index, int term, Proposal proposal) {
         requirePrevious(previous, index);
         return data(index, term, ((Text) proposal).text());
     }
@@ -33,7 +33,7 @@ final class TraceEntries implements EntryFactory {
     }
 
     @Override
-    public byte[] detailAfter(Entry entry) {
+    public byte[] snapshotContext(Entry entry) {
         return new byte[0];
     }
 
@@ -55,7 +55,7 @@ final class TraceEntries implements EntryFactory {
 
     private static void requirePrevious(Predecessor previous, long index) {
         if (previous.id().index() != index - 1) {
-            throw new IllegalStateException("entry " + index + " is stamped after " + previous);
+            throw new IllegalStateException("entry " + index + " is created after " + previous);
         }
     }
 

@@ -3,14 +3,17 @@ package dev.balsa.raft.golden;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A scenario: lines that begin with {@code >} are commands, indented lines below them what happened, all others are prose. */
+/**
+ * A scenario file. Lines starting with {@code >} are commands, indented lines are their output, and the rest are
+ * comments.
+ */
 final class TraceFile {
     private static final String COMMAND = "> ";
     private static final String OUTPUT = "    ";
 
     private TraceFile() {}
 
-    /** Runs the commands and returns the file as it should be. */
+    /** Runs the commands and returns the file with their actual output. */
     static List<String> run(List<String> lines) {
         TraceCommands commands = new TraceCommands();
         List<String> result = new ArrayList<>();
@@ -21,8 +24,8 @@ final class TraceFile {
             }
             result.add(line);
             if (line.startsWith(COMMAND)) {
-                for (String happened : runOne(commands, line, i + 1)) {
-                    result.add(OUTPUT + happened);
+                for (String output : runOne(commands, line, i + 1)) {
+                    result.add(OUTPUT + output);
                 }
             }
         }
@@ -37,7 +40,7 @@ final class TraceFile {
         }
     }
 
-    /** The first lines that differ, with what stands around them. */
+    /** The differing lines, with context. */
     static String diff(List<String> expected, List<String> actual) {
         int from = 0;
         while (from < Math.min(expected.size(), actual.size())

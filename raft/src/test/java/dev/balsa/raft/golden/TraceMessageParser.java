@@ -1,8 +1,8 @@
 package dev.balsa.raft.golden;
 
-import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.SnapshotChunk;
+import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.message.RaftMessage;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
@@ -10,9 +10,9 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Reads a message written as {@link TraceText#message} writes it, for scenarios that need one nobody sends by itself. */
+/** Parses the format of {@link TraceText#message}, for scenarios that inject hand-written messages. */
 final class TraceMessageParser {
-    private static final Pattern CHUNK = Pattern.compile("anchor=(\\d+)@(\\d+) \\((.*)\\) at (\\d+) \"(.*)\"( end)?");
+    private static final Pattern CHUNK = Pattern.compile("snapshot=(\\d+)@(\\d+) \\((.*)\\) at (\\d+) \"(.*)\"( end)?");
 
     private final Map<String, String> fields = new HashMap<>();
     private final String kind;
@@ -46,14 +46,14 @@ final class TraceMessageParser {
                 yield new RaftMessage.PreVoteRequest(term, (int) number("proposed"), last.index(), last.term());
             }
             case "PreVoteResponse" -> new RaftMessage.PreVoteResponse(term, (int) number("proposed"), flag("granted"));
-            case "VoteRequest" -> {
+            case "RequestVote" -> {
                 EntryId last = position("last");
-                yield new RaftMessage.VoteRequest(term, last.index(), last.term(), flag("transfer"));
+                yield new RaftMessage.RequestVote(term, last.index(), last.term(), flag("transfer"));
             }
             case "VoteResponse" -> new RaftMessage.VoteResponse(term, flag("granted"));
-            case "AppendRequest" -> {
+            case "AppendEntries" -> {
                 EntryId prev = position("prev");
-                yield new RaftMessage.AppendRequest(
+                yield new RaftMessage.AppendEntries(
                         term,
                         number("session"),
                         prev.index(),
@@ -69,8 +69,8 @@ final class TraceMessageParser {
             }
             case "Heartbeat" -> new RaftMessage.Heartbeat(term, number("round"), number("commit"));
             case "HeartbeatResponse" -> new RaftMessage.HeartbeatResponse(term, number("round"), number("durable"));
-            case "Restart" -> new RaftMessage.Restart(term, number("session"), chunk());
-            case "RestartProgress" -> new RaftMessage.RestartProgress(term, number("session"), number("position"));
+            case "InstallSnapshot" -> new RaftMessage.InstallSnapshot(term, number("session"), chunk());
+            case "SnapshotProgress" -> new RaftMessage.SnapshotProgress(term, number("session"), number("position"));
             case "LeaderHint" -> new RaftMessage.LeaderHint(term, TraceText.replica((int) number("leader")));
             case "TimeoutNow" -> new RaftMessage.TimeoutNow(term);
             case "ObserverHello" -> {
@@ -87,9 +87,10 @@ final class TraceMessageParser {
             throw new IllegalArgumentException("no chunk in " + text);
         }
         EntryId id = new EntryId(Long.parseLong(matcher.group(1)), Integer.parseInt(matcher.group(2)));
-        Anchor anchor = new Anchor(id, 0, TraceText.parseConfiguration(matcher.group(3)), new byte[0]);
+        SnapshotMetadata snapshot =
+                new SnapshotMetadata(id, 0, TraceText.parseConfiguration(matcher.group(3)), new byte[0]);
         return new SnapshotChunk(
-                anchor,
+                snapshot,
                 Long.parseLong(matcher.group(4)),
                 matcher.group(5).getBytes(StandardCharsets.UTF_8),
                 matcher.group(6) != null);

@@ -46,7 +46,7 @@ final class TraceNetwork {
         return links.computeIfAbsent(link, _ -> new ArrayDeque<>());
     }
 
-    /** A link on which something waits, null if there is none. */
+    /** A link with queued messages, or null. */
     @Nullable
     Link busy() {
         for (Map.Entry<Link, Deque<RaftMessage>> link : links.entrySet()) {
@@ -57,7 +57,7 @@ final class TraceNetwork {
         return null;
     }
 
-    /** Cuts a link; what is on it is lost. */
+    /** Blocks a link and drops its queued messages. */
     void cut(Link link) {
         cut.add(link);
         queue(link).clear();

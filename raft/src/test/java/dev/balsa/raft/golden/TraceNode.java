@@ -13,13 +13,13 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
-/** One core with its disk, as a host would run it: effects are carried out after every step, or after several. */
+/** Hosts one core and its disk. Executes effects after each step, or after each explicit turn. */
 final class TraceNode {
     final ReplicaId self;
     final TraceDisk disk;
     final List<Effects.Read> reads = new ArrayList<>();
 
-    private final Consumer<String> happened;
+    private final Consumer<String> output;
     private final TraceNetwork network;
     private final RandomGenerator random;
     private final Effects effects = new Effects();
@@ -35,14 +35,14 @@ final class TraceNode {
             RaftSettings settings,
             TraceNetwork network,
             RandomGenerator random,
-            Consumer<String> happened) {
+            Consumer<String> output) {
         this.self = self;
         this.disk = new TraceDisk(initial);
         this.snapshots = new TraceSnapshots(disk);
         this.settings = settings;
         this.network = network;
         this.random = random;
-        this.happened = happened;
+        this.output = output;
         this.core = newCore();
     }
 
@@ -50,8 +50,10 @@ final class TraceNode {
         return new RaftCore(settings, self, disk.recovered(), new TraceEntries(), random);
     }
 
-    /** Timeouts are the shortest plus one tick for each node before this one, so that scenarios can name the first. */
-    record Steady(int extra) implements RandomGenerator {
+    /**
+     * Gives each node the minimum timeout plus one tick per preceding node, so that the campaign order is predictable.
+     */
+    record FixedTimeouts(int extra) implements RandomGenerator {
         @Override
         public int nextInt(int origin, int bound) {
             return Math.min(origin + extra, bound - 1);
@@ -94,14 +96,14 @@ final class TraceNode {
         return core;
     }
 
-    /** From here on several steps are one turn. */
+    /** Batches the following steps into one turn. */
     void openTurn() {
         isTurnOpen = true;
     }
 
     void closeTurn() {
         isTurnOpen = false;
-        carryOut();
+        executeEffects();
     }
 
     void step(Input input) {
@@ -110,21 +112,21 @@ final class TraceNode {
         }
         core.step(input, effects);
         if (!isTurnOpen) {
-            carryOut();
+            executeEffects();
         }
     }
 
-    /** Finishes the oldest write, releases what waits for it and tells the core. */
+    /** Completes the oldest write, sends its messages and notifies the core. */
     void persistOne() {
         Persist persist = disk.finishOne();
-        if (persist.restart() != null) {
+        if (persist.snapshot() != null) {
             snapshots.install();
         }
-        persist.thenSend().forEach(this::send);
+        persist.sendAfterPersist().forEach(this::send);
         step(new Input.Persisted(persist.seq()));
     }
 
-    /** Whether disk or snapshots have something to do. */
+    /** Whether any write or snapshot I/O is pending. */
     boolean isBusy() {
         return disk.isBusy() || !snapshots.reads.isEmpty() || !snapshots.stagings.isEmpty();
     }
@@ -133,54 +135,54 @@ final class TraceNode {
         if (disk.isBusy()) {
             persistOne();
         } else if (!snapshots.reads.isEmpty()) {
-            step(snapshots.give(false));
+            step(snapshots.completeRead(false));
         } else {
             step(snapshots.stage());
         }
     }
 
-    private void carryOut() {
+    private void executeEffects() {
         for (String mark : effects.marks()) {
-            say("mark " + mark);
+            print("mark " + mark);
         }
         if (effects.isRoleChanged()) {
             RaftStatus status = core.status();
-            say("is " + status.role() + " term=" + status.term() + " leader=" + TraceText.node(status.leader()));
+            print("is " + status.role() + " term=" + status.term() + " leader=" + TraceText.node(status.leader()));
         }
         Persist persist = effects.persist();
         if (persist != null) {
-            say(describe(persist));
+            print(describe(persist));
             disk.write(persist);
         }
         effects.sends().forEach(this::send);
         for (Effects.Read read : effects.reads()) {
-            say("reads for " + TraceText.node(read.forPeer()) + " from " + read.fromIndex());
+            print("reads for " + TraceText.node(read.forPeer()) + " from " + read.fromIndex());
             reads.add(read);
         }
         for (Effects.ReadSnapshot read : effects.snapshotReads()) {
-            say("reads snapshot for " + TraceText.node(read.forPeer()) + " from " + read.position());
+            print("reads snapshot for " + TraceText.node(read.forPeer()) + " from " + read.position());
             snapshots.reads.add(read);
         }
-        for (Effects.StageSnapshot staging : effects.stagings()) {
-            say("stages #" + staging.stagingId() + " " + TraceText.chunk(staging.chunk()));
+        for (Effects.StageSnapshot staging : effects.snapshotWrites()) {
+            print("stages #" + staging.stagingId() + " " + TraceText.chunk(staging.chunk()));
             snapshots.stagings.add(staging);
         }
-        for (Effects.Answer answer : effects.answers()) {
-            say(describe(answer));
+        for (Effects.Result result : effects.results()) {
+            print(describe(result));
         }
         if (effects.isCommitAdvanced()) {
-            say("commits " + core.commitIndex());
+            print("commits " + core.commitIndex());
         }
         String halt = effects.haltReason();
         if (halt != null) {
-            say("HALTS: " + halt);
+            print("HALTS: " + halt);
         }
         effects.clear();
     }
 
     private void send(Effects.Send send) {
         boolean isSent = network.send(self, send.to(), send.message());
-        say("-> " + TraceText.node(send.to()) + " " + TraceText.message(send.message()) + (isSent ? "" : " (cut)"));
+        print("-> " + TraceText.node(send.to()) + " " + TraceText.message(send.message()) + (isSent ? "" : " (cut)"));
     }
 
     private static String describe(Persist persist) {
@@ -189,39 +191,39 @@ final class TraceNode {
             text.append(" term=").append(persist.hardState().term());
             text.append(" vote=").append(TraceText.node(persist.hardState().votedFor()));
         }
-        if (persist.restart() != null) {
-            text.append(" RESTART after ").append(TraceText.anchor(persist.restart()));
+        if (persist.snapshot() != null) {
+            text.append(" SNAPSHOT at ").append(TraceText.snapshot(persist.snapshot()));
         }
         if (persist.truncateFrom() > 0) {
-            text.append(" cut from ").append(persist.truncateFrom());
+            text.append(" truncate from ").append(persist.truncateFrom());
         }
         if (!persist.entries().isEmpty()) {
             text.append(' ').append(TraceText.entries(persist.entries()));
         }
-        if (!persist.thenSend().isEmpty()) {
-            text.append(" then ").append(persist.thenSend().size()).append(" messages");
+        if (!persist.sendAfterPersist().isEmpty()) {
+            text.append(" then ").append(persist.sendAfterPersist().size()).append(" messages");
         }
         return text.toString();
     }
 
-    private static String describe(Effects.Answer answer) {
-        return switch (answer) {
-            case Effects.Answer.Proposed p ->
-                "answers " + p.token() + ": proposed at " + p.firstIndex() + "@" + p.term();
-            case Effects.Answer.Rejected r ->
-                "answers " + r.token() + ": rejected " + r.reason() + ", leader " + TraceText.node(r.leader());
-            case Effects.Answer.ReadReady r -> "answers " + r.token() + ": reads up to " + r.index();
-            case Effects.Answer.ReadFailed r ->
-                "answers " + r.token() + ": read failed " + r.reason() + ", leader " + TraceText.node(r.leader());
-            case Effects.Answer.Transferred t -> "answers " + t.token() + ": transferred to term " + t.term();
-            case Effects.Answer.TransferFailed t -> "answers " + t.token() + ": transfer failed " + t.reason();
-            case Effects.Answer.ChangeAppended c ->
-                "answers " + c.token() + ": change appended at " + c.index() + "@" + c.term();
-            case Effects.Answer.ChangeRefused c -> "answers " + c.token() + ": change refused " + c.reason();
+    private static String describe(Effects.Result result) {
+        return switch (result) {
+            case Effects.Result.Proposed p ->
+                "result " + p.token() + ": proposed at " + p.firstIndex() + "@" + p.term();
+            case Effects.Result.Rejected r ->
+                "result " + r.token() + ": rejected " + r.reason() + ", leader " + TraceText.node(r.leader());
+            case Effects.Result.ReadReady r -> "result " + r.token() + ": reads up to " + r.index();
+            case Effects.Result.ReadFailed r ->
+                "result " + r.token() + ": read failed " + r.reason() + ", leader " + TraceText.node(r.leader());
+            case Effects.Result.Transferred t -> "result " + t.token() + ": transferred to term " + t.term();
+            case Effects.Result.TransferFailed t -> "result " + t.token() + ": transfer failed " + t.reason();
+            case Effects.Result.ChangeAppended c ->
+                "result " + c.token() + ": change appended at " + c.index() + "@" + c.term();
+            case Effects.Result.ChangeRejected c -> "result " + c.token() + ": change rejected " + c.reason();
         };
     }
 
-    private void say(String what) {
-        happened.accept(self.brokerId() + " " + what);
+    private void print(String line) {
+        output.accept(self.brokerId() + " " + line);
     }
 }

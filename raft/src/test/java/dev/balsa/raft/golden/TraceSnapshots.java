@@ -2,14 +2,14 @@ package dev.balsa.raft.golden;
 
 import dev.balsa.raft.core.Effects;
 import dev.balsa.raft.core.Input;
-import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.SnapshotChunk;
+import dev.balsa.raft.log.SnapshotMetadata;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
-/** The state above one node's log, as text: pieces of it are read for peers, and set aside for a restart. */
+/** Reads and stages snapshots of one node's state, which is a string. */
 final class TraceSnapshots {
     final Deque<Effects.ReadSnapshot> reads = new ArrayDeque<>();
     final Deque<Effects.StageSnapshot> stagings = new ArrayDeque<>();
@@ -22,7 +22,7 @@ final class TraceSnapshots {
         this.disk = disk;
     }
 
-    /** From here on this is the state at that entry. */
+    /** Sets the state as of this index. */
     void replace(long index, String text) {
         stateIndex = index;
         state = text;
@@ -32,23 +32,23 @@ final class TraceSnapshots {
         return state;
     }
 
-    /** A log that was restarted takes the state that was set aside. */
+    /** Replaces the state with the staged snapshot. */
     void install() {
         state = staged.toString();
         stateIndex = -1;
     }
 
-    Input give(boolean isNothing) {
+    Input completeRead(boolean isUnavailable) {
         Effects.ReadSnapshot read = reads.remove();
-        return new Input.SnapshotRead(read.forPeer(), read.session(), isNothing ? null : chunk(read));
+        return new Input.SnapshotRead(read.forPeer(), read.session(), isUnavailable ? null : chunk(read));
     }
 
     private @Nullable SnapshotChunk chunk(Effects.ReadSnapshot read) {
-        Anchor anchor = disk.anchorAt(Math.max(disk.base().id().index(), stateIndex));
+        SnapshotMetadata snapshot = disk.snapshotAt(Math.max(disk.base().id().index(), stateIndex));
         int from = (int) read.position();
         int to = Math.min(state.length(), from + read.maxBytes());
         byte[] bytes = state.substring(from, to).getBytes(StandardCharsets.UTF_8);
-        return new SnapshotChunk(anchor, from, bytes, to == state.length());
+        return new SnapshotChunk(snapshot, from, bytes, to == state.length());
     }
 
     Input stage() {

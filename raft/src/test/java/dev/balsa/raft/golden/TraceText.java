@@ -1,10 +1,10 @@
 package dev.balsa.raft.golden;
 
 import dev.balsa.raft.ReplicaId;
-import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryKind;
 import dev.balsa.raft.log.SnapshotChunk;
+import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.message.RaftMessage;
 import java.nio.charset.StandardCharsets;
@@ -13,7 +13,7 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** How things are written in traces. */
+/** Formats and parses values in trace files. */
 final class TraceText {
     private TraceText() {}
 
@@ -54,12 +54,12 @@ final class TraceText {
                         + m.lastTerm();
             case RaftMessage.PreVoteResponse m ->
                 "PreVoteResponse term=" + m.term() + " proposed=" + m.proposedTerm() + " granted=" + m.granted();
-            case RaftMessage.VoteRequest m ->
-                "VoteRequest term=" + m.term() + " last=" + m.lastIndex() + "@" + m.lastTerm()
+            case RaftMessage.RequestVote m ->
+                "RequestVote term=" + m.term() + " last=" + m.lastIndex() + "@" + m.lastTerm()
                         + (m.transfer() ? " transfer=true" : "");
             case RaftMessage.VoteResponse m -> "VoteResponse term=" + m.term() + " granted=" + m.granted();
-            case RaftMessage.AppendRequest m ->
-                "AppendRequest term=" + m.term() + " session=" + m.session() + " prev=" + m.prevIndex() + "@"
+            case RaftMessage.AppendEntries m ->
+                "AppendEntries term=" + m.term() + " session=" + m.session() + " prev=" + m.prevIndex() + "@"
                         + m.prevTerm() + " commit=" + m.commitIndex() + " " + entries(m.entries());
             case RaftMessage.AppendAccepted m ->
                 "AppendAccepted term=" + m.term() + " session=" + m.session() + " durable=" + m.durableIndex();
@@ -70,10 +70,10 @@ final class TraceText {
                 "Heartbeat term=" + m.term() + " round=" + m.round() + " commit=" + m.commitIndex();
             case RaftMessage.HeartbeatResponse m ->
                 "HeartbeatResponse term=" + m.term() + " round=" + m.round() + " durable=" + m.durableIndex();
-            case RaftMessage.Restart m ->
-                "Restart term=" + m.term() + " session=" + m.session() + " " + chunk(m.chunk());
-            case RaftMessage.RestartProgress m ->
-                "RestartProgress term=" + m.term() + " session=" + m.session() + " position=" + m.position();
+            case RaftMessage.InstallSnapshot m ->
+                "InstallSnapshot term=" + m.term() + " session=" + m.session() + " " + chunk(m.chunk());
+            case RaftMessage.SnapshotProgress m ->
+                "SnapshotProgress term=" + m.term() + " session=" + m.session() + " position=" + m.position();
             case RaftMessage.LeaderHint m -> "LeaderHint term=" + m.term() + " leader=" + node(m.leader());
             case RaftMessage.TimeoutNow m -> "TimeoutNow term=" + m.term();
             case RaftMessage.ObserverHello m ->
@@ -81,12 +81,12 @@ final class TraceText {
         };
     }
 
-    static String anchor(Anchor anchor) {
-        return anchor.id() + " (" + configuration(anchor.configuration()) + ")";
+    static String snapshot(SnapshotMetadata snapshot) {
+        return snapshot.id() + " (" + configuration(snapshot.configuration()) + ")";
     }
 
     static String chunk(SnapshotChunk chunk) {
-        return "anchor=" + anchor(chunk.anchor()) + " at " + chunk.position() + " \""
+        return "snapshot=" + snapshot(chunk.metadata()) + " at " + chunk.position() + " \""
                 + new String(chunk.bytes(), StandardCharsets.UTF_8) + "\"" + (chunk.isLast() ? " end" : "");
     }
 
@@ -94,7 +94,7 @@ final class TraceText {
     static List<Entry> parseEntries(String text) {
         String inner = text.strip();
         if (!inner.startsWith("[") || !inner.endsWith("]")) {
-            throw new IllegalArgumentException("entries stand in brackets: " + text);
+            throw new IllegalArgumentException("entries must be in brackets: " + text);
         }
         inner = inner.substring(1, inner.length() - 1).strip();
         return inner.isEmpty()

@@ -21,14 +21,14 @@ class EntryWindowTest {
             List<Entry> model = new ArrayList<>();
             long first = 7;
             for (int i = 0; i < 2_000; i++) {
-                int dice = random.nextInt(100);
-                // Grows and shrinks by turns, so that the ring is resized in every position.
+                int roll = random.nextInt(100);
+                // Alternate growing and shrinking, so that the ring is resized at every head position.
                 int appends = i / 400 % 2 == 0 ? 70 : 40;
-                if (dice < appends) {
+                if (roll < appends) {
                     Entry entry = TestEntries.entry(first + model.size(), 1);
                     window.append(entry);
                     model.add(entry);
-                } else if (dice < 95 && !model.isEmpty()) {
+                } else if (roll < 95 && !model.isEmpty()) {
                     window.removeFirst();
                     model.removeFirst();
                     first++;
@@ -47,7 +47,7 @@ class EntryWindowTest {
     }
 
     @Test
-    void refusesWhatIsNotThere() {
+    void rejectsOutOfRangeAccess() {
         EntryWindow window = new EntryWindow(3);
         assertThrows(InvariantViolation.class, window::removeFirst);
         assertThrows(InvariantViolation.class, () -> window.append(TestEntries.entry(4, 1)));

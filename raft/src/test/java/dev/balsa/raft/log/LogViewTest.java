@@ -31,7 +31,7 @@ class LogViewTest {
                 .toList();
         return new RecoveredLog(
                 new HardState(1, null),
-                Anchor.beginning(Configuration.EMPTY),
+                SnapshotMetadata.initial(Configuration.EMPTY),
                 List.of(new EntryId(1, 1)),
                 List.of(),
                 tail,
@@ -44,17 +44,17 @@ class LogViewTest {
     void startsEmpty() {
         LogView log = empty(0);
         assertEquals(EntryId.ZERO, log.lastId());
-        assertEquals(Anchor.beginning(Configuration.EMPTY), log.last());
+        assertEquals(SnapshotMetadata.initial(Configuration.EMPTY), log.last());
         assertEquals(1, log.firstIndexInMemory());
     }
 
-    /** Terms 1, 2 and 3, of which the second stood in a part of a segment that could not be read at the start. */
+    /** The entries of term 2 were unreadable at startup. */
     @Test
-    void learnsTheTermsOfWhatWasRepaired() {
+    void correctsTermsAfterRepair() {
         LogView log = new LogView(
                 new RecoveredLog(
                         new HardState(3, null),
-                        Anchor.beginning(Configuration.EMPTY),
+                        SnapshotMetadata.initial(Configuration.EMPTY),
                         List.of(new EntryId(1, 1), new EntryId(4, 3)),
                         List.of(),
                         List.of(entry(4, 3, 10), entry(5, 3, 10)),
@@ -63,96 +63,96 @@ class LogViewTest {
                         4),
                 0);
         assertEquals(1, log.termAt(3));
-        log.termsRead(List.of(new EntryId(1, 1), new EntryId(2, 2), new EntryId(4, 3)));
+        log.repairTerms(List.of(new EntryId(1, 1), new EntryId(2, 2), new EntryId(4, 3)));
         assertEquals(1, log.termAt(1));
         assertEquals(2, log.termAt(3));
         assertEquals(2, log.firstIndexOfTermAt(3));
         assertEquals(3, log.termAt(4));
-        assertThrows(InvariantViolation.class, () -> log.termsRead(List.of(new EntryId(3, 1))));
+        assertThrows(InvariantViolation.class, () -> log.repairTerms(List.of(new EntryId(3, 1))));
     }
 
-    private static Anchor anchor(long index, int term) {
-        return new Anchor(new EntryId(index, term), 0, Configuration.EMPTY, new byte[0]);
+    private static SnapshotMetadata snapshot(long index, int term) {
+        return new SnapshotMetadata(new EntryId(index, term), 0, Configuration.EMPTY, new byte[0]);
     }
 
     @Test
-    void theShareOfTheCacheBoundsWhatStays() {
+    void evictsDownToCacheShare() {
         LogView log = filled(1_000, 10, 10, 10, 10);
-        log.stored(3, 20);
+        log.onStored(3, 20);
         assertEquals(2, log.firstIndexInMemory());
-        log.stored(4, 0);
+        log.onStored(4, 0);
         assertEquals(4, log.firstIndexInMemory(), "the newest one stays");
     }
 
     @Test
-    void aLaterStartKeepsWhatIsBehindIt() {
+    void advancingLogStartKeepsLaterEntries() {
         LogView log = filled(1_000, 10, 10, 10, 10);
-        log.stored(3, Long.MAX_VALUE);
-        assertThrows(InvariantViolation.class, () -> log.startAfter(anchor(4, 1)), "what is not stored is not gone");
-        assertThrows(InvariantViolation.class, () -> log.startAfter(anchor(2, 9)), "another entry");
-        log.startAfter(anchor(3, 1));
+        log.onStored(3, Long.MAX_VALUE);
+        assertThrows(InvariantViolation.class, () -> log.startAfter(snapshot(4, 1)), "entry is not stored");
+        assertThrows(InvariantViolation.class, () -> log.startAfter(snapshot(2, 9)), "wrong term");
+        log.startAfter(snapshot(3, 1));
         assertEquals(new EntryId(3, 1), log.base());
         assertEquals(1, log.termAt(4));
         assertThrows(InvariantViolation.class, () -> log.termAt(2));
-        assertThrows(InvariantViolation.class, () -> log.startAfter(anchor(3, 1)), "starts only go up");
+        assertThrows(InvariantViolation.class, () -> log.startAfter(snapshot(3, 1)), "log start must increase");
         log.truncateFrom(4);
         assertEquals(new EntryId(3, 1), log.last().id());
     }
 
     @Test
-    void aRestartLeavesNothingButTheAnchor() {
+    void resetKeepsOnlySnapshotMetadata() {
         LogView log = filled(1_000, 10, 10, 10, 10);
-        log.stored(2, Long.MAX_VALUE);
-        log.restartAfter(anchor(40, 3));
-        assertEquals(anchor(40, 3), log.last());
+        log.onStored(2, Long.MAX_VALUE);
+        log.resetTo(snapshot(40, 3));
+        assertEquals(snapshot(40, 3), log.last());
         assertEquals(40, log.lastIndex());
         assertEquals(3, log.lastTerm());
         assertEquals(41, log.firstIndexInMemory());
-        log.stored(2, Long.MAX_VALUE);
-        assertEquals(40, log.storedIndex(), "news of the log before are void");
+        log.onStored(2, Long.MAX_VALUE);
+        assertEquals(40, log.storedIndex(), "notification from before the reset is ignored");
         log.append(entry(41, 3, 10));
         assertEquals(41, log.last().id().index());
         assertEquals(1, log.slice(41, 100).size());
     }
 
     @Test
-    void storedEntriesLeaveButTheNewestOfThemStays() {
+    void neverEvictsLastStoredEntry() {
         LogView log = filled(0, 10, 10, 10, 10);
-        log.stored(3, Long.MAX_VALUE);
+        log.onStored(3, Long.MAX_VALUE);
         assertEquals(3, log.firstIndexInMemory());
         log.truncateFrom(4);
         assertEquals(new EntryId(3, 1), log.lastId());
-        assertEquals(3, log.last().id().index(), "the entry before the next one is always there");
+        assertEquals(3, log.last().id().index(), "the last entry is always in memory");
         assertThrows(InvariantViolation.class, () -> log.truncateFrom(3), "stored entries are committed");
     }
 
     @Test
-    void cacheKeepsAsManyBytesAsItMay() {
+    void cacheFillsUpToLimit() {
         LogView log = filled(25, 10, 10, 10, 10, 10);
-        log.stored(2, Long.MAX_VALUE);
+        log.onStored(2, Long.MAX_VALUE);
         assertEquals(1, log.firstIndexInMemory());
-        log.stored(3, Long.MAX_VALUE);
+        log.onStored(3, Long.MAX_VALUE);
         assertEquals(2, log.firstIndexInMemory());
-        log.stored(5, Long.MAX_VALUE);
+        log.onStored(5, Long.MAX_VALUE);
         assertEquals(4, log.firstIndexInMemory());
-        log.stored(4, Long.MAX_VALUE);
-        assertEquals(4, log.firstIndexInMemory(), "told late, nothing new");
+        log.onStored(4, Long.MAX_VALUE);
+        assertEquals(4, log.firstIndexInMemory(), "stale notification is ignored");
         assertEquals(1, log.termAt(1), "terms stay");
-        assertThrows(InvariantViolation.class, () -> log.stored(6, Long.MAX_VALUE));
+        assertThrows(InvariantViolation.class, () -> log.onStored(6, Long.MAX_VALUE));
     }
 
     @Test
     void recoveredEntriesCountAsCached() {
         LogView log = new LogView(recovered(4, 9, 6), 15);
         assertEquals(4, log.firstIndexInMemory());
-        log.stored(6, Long.MAX_VALUE);
+        log.onStored(6, Long.MAX_VALUE);
         assertEquals(6, log.firstIndexInMemory());
-        log.stored(7, Long.MAX_VALUE);
+        log.onStored(7, Long.MAX_VALUE);
         assertEquals(7, log.firstIndexInMemory());
     }
 
     @Test
-    void refusesATailWithoutTheNewestStoredEntry() {
+    void rejectsTailWithoutLastStoredEntry() {
         assertThrows(InvariantViolation.class, () -> new LogView(recovered(7, 9, 6), 0));
         assertEquals(6, new LogView(recovered(6, 9, 6), 0).firstIndexInMemory());
     }
@@ -180,13 +180,13 @@ class LogViewTest {
         assertEquals(new EntryId(6, 1), log.lastId());
         log.append(entry(7, 2, 10));
         log.append(entry(8, 2, 10));
-        log.stored(8, Long.MAX_VALUE);
+        log.onStored(8, Long.MAX_VALUE);
         assertEquals(entry(8, 2, 10).id(), log.last().id());
         assertEquals(8, log.firstIndexInMemory());
     }
 
     @Test
-    void nothingElseStandsForTheNewestStoredEntry() {
+    void placeholderMustMatchLastStoredEntry() {
         LogView alone = new LogView(unreadableAt(recovered(7, 6, 6), 6, 1), 0);
         assertEquals(new EntryId(6, 1), alone.last().id());
         assertThrows(InvariantViolation.class, () -> new LogView(unreadableAt(recovered(7, 9, 6), 5, 1), 0));
@@ -195,21 +195,28 @@ class LogViewTest {
     }
 
     @Test
-    void whereALogBeginsAnewNothingIsUnreadable() {
+    void resetClearsUnreadableEntry() {
         LogView log = new LogView(unreadableAt(recovered(7, 6, 6), 6, 1), 0);
-        log.restartAfter(anchor(9, 3));
-        assertEquals(anchor(9, 3), log.last());
+        log.resetTo(snapshot(9, 3));
+        assertEquals(snapshot(9, 3), log.last());
     }
 
     @Test
-    void refusesATailThatDoesNotFit() {
+    void rejectsInconsistentTail() {
         RecoveredLog good = recovered(1, 3, 0);
         RecoveredLog shorter = new RecoveredLog(
-                good.hardState(), Anchor.beginning(Configuration.EMPTY), good.terms(), List.of(), good.tail(), 4, 0, 0);
+                good.hardState(),
+                SnapshotMetadata.initial(Configuration.EMPTY),
+                good.terms(),
+                List.of(),
+                good.tail(),
+                4,
+                0,
+                0);
         assertThrows(InvariantViolation.class, () -> new LogView(shorter, 0));
         RecoveredLog otherTerm = new RecoveredLog(
                 good.hardState(),
-                Anchor.beginning(Configuration.EMPTY),
+                SnapshotMetadata.initial(Configuration.EMPTY),
                 List.of(new EntryId(1, 1), new EntryId(2, 2)),
                 List.of(),
                 good.tail(),
@@ -219,7 +226,7 @@ class LogViewTest {
         assertThrows(InvariantViolation.class, () -> new LogView(otherTerm, 0));
     }
 
-    /** Packing: at least one entry, and no more bytes than asked for. */
+    /** A slice has at least one entry and otherwise respects the byte limit. */
     @ParameterizedTest
     @CsvSource({
         "1, 1, 1",
@@ -241,7 +248,7 @@ class LogViewTest {
     }
 
     @Test
-    void knowsNothingAfterItsEnd() {
+    void rejectsIndexBeyondEnd() {
         LogView log = filled(0, 1, 1);
         assertThrows(InvariantViolation.class, () -> log.termAt(3));
         assertThrows(InvariantViolation.class, () -> log.slice(3, 10));

@@ -20,10 +20,10 @@ class TermBoundariesTest {
             for (int i = 0; i < 300; i++) {
                 int last = terms.isEmpty() ? base.term() : terms.getLast();
                 if (random.nextInt(20) == 0 && !terms.isEmpty()) {
-                    int gone = random.nextInt(terms.size()) + 1;
-                    base = new EntryId(base.index() + gone, terms.get(gone - 1));
-                    long lastIndex = base.index() - gone + terms.size();
-                    terms.subList(0, gone).clear();
+                    int deleted = random.nextInt(terms.size()) + 1;
+                    base = new EntryId(base.index() + deleted, terms.get(deleted - 1));
+                    long lastIndex = base.index() - deleted + terms.size();
+                    terms.subList(0, deleted).clear();
                     boundaries.startAfter(base, lastIndex);
                 } else if (random.nextInt(10) < 8) {
                     int term = Math.max(1, last + (random.nextInt(3) == 0 ? random.nextInt(3) : 0));
@@ -39,9 +39,9 @@ class TermBoundariesTest {
         }
     }
 
-    /** As after a start with damage: of all terms only those at the edges of what could not be read are known. */
+    /** Simulates startup with corruption: the terms of an unreadable range are unknown. */
     @Test
-    void learnsFromEntriesWhatItMissed() {
+    void correctsMissingTerms() {
         for (long seed = 0; seed < 100; seed++) {
             Random random = new Random(seed);
             List<Integer> terms = new ArrayList<>();
@@ -66,7 +66,7 @@ class TermBoundariesTest {
     }
 
     @Test
-    void learnsNothingThatCannotBe() {
+    void rejectsInconsistentCorrections() {
         TermBoundaries boundaries = new TermBoundaries(EntryId.ZERO);
         boundaries.append(1, 2);
         boundaries.append(5, 4);
@@ -114,7 +114,7 @@ class TermBoundariesTest {
     }
 
     @Test
-    void aLogStartsOnlyAfterAnEntryOfItsOwn() {
+    void newBaseMustMatchLog() {
         TermBoundaries boundaries = new TermBoundaries(EntryId.ZERO);
         boundaries.append(1, 1);
         boundaries.append(2, 2);
@@ -122,11 +122,11 @@ class TermBoundariesTest {
     }
 
     @Test
-    void aRestartForgetsEverything() {
+    void resetClearsBoundaries() {
         TermBoundaries boundaries = new TermBoundaries(EntryId.ZERO);
         boundaries.append(1, 1);
         boundaries.append(2, 5);
-        boundaries.restartAfter(new EntryId(40, 3));
+        boundaries.resetTo(new EntryId(40, 3));
         assertEquals(3, boundaries.lastTerm());
         assertEquals(40, boundaries.lastIndexOfTerm(3, 40));
         boundaries.append(41, 4);
@@ -134,7 +134,7 @@ class TermBoundariesTest {
     }
 
     @Test
-    void termsNeverGoDown() {
+    void termsNeverDecrease() {
         TermBoundaries boundaries = new TermBoundaries(new EntryId(4, 3));
         assertThrows(InvariantViolation.class, () -> boundaries.append(5, 2));
         boundaries.append(5, 3);

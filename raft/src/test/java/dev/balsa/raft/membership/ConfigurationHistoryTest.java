@@ -18,7 +18,7 @@ class ConfigurationHistoryTest {
     }
 
     @Test
-    void theNewestAppendedIsInForceUntilItIsCut() {
+    void latestConfigurationAppliesUntilTruncated() {
         ConfigurationHistory history = new ConfigurationHistory(voters(1), 0);
         assertEquals(voters(1), history.current());
         assertEquals(0, history.currentIndex());
@@ -35,7 +35,7 @@ class ConfigurationHistoryTest {
     }
 
     @Test
-    void whatIsBeforeTheLogIsNotCut() {
+    void baseConfigurationSurvivesTruncation() {
         ConfigurationHistory history = new ConfigurationHistory(voters(1), 0);
         history.append(5, voters(1, 2));
         history.append(9, voters(1, 2, 3));
@@ -50,7 +50,7 @@ class ConfigurationHistoryTest {
     }
 
     @Test
-    void indexesGoUp() {
+    void indexesMustIncrease() {
         ConfigurationHistory history = new ConfigurationHistory(Configuration.EMPTY, 0);
         history.append(5, voters(1));
         assertThrows(InvariantViolation.class, () -> history.append(5, voters(2)));

@@ -18,34 +18,34 @@ class ConfigurationTest {
     private static final Configuration MIXED = new Configuration(List.of(ONE), List.of(TWO));
 
     @Test
-    void isReadAsItWasWritten() {
+    void encodingRoundTrips() {
         assertEquals(MIXED, Configuration.decode(ByteBuffer.wrap(MIXED.encode())));
         assertEquals(Configuration.EMPTY, Configuration.decode(ByteBuffer.wrap(Configuration.EMPTY.encode())));
     }
 
     @Test
-    void refusesEveryTruncationAndEveryTail() {
+    void rejectsTruncatedOrTrailingBytes() {
         byte[] whole = MIXED.encode();
         for (int length = 0; length < whole.length; length++) {
-            ByteBuffer cut = ByteBuffer.wrap(whole, 0, length).slice();
-            assertThrows(IllegalArgumentException.class, () -> Configuration.decode(cut), "length " + length);
+            ByteBuffer truncated = ByteBuffer.wrap(whole, 0, length).slice();
+            assertThrows(IllegalArgumentException.class, () -> Configuration.decode(truncated), "length " + length);
         }
         ByteBuffer longer = ByteBuffer.allocate(whole.length + 1).put(whole).rewind();
         assertThrows(IllegalArgumentException.class, () -> Configuration.decode(longer));
     }
 
     @Test
-    void believesNoClaimedCount() {
+    void rejectsInvalidCount() {
         for (int count : new int[] {-1, 3, 1 << 20, Integer.MAX_VALUE, Integer.MIN_VALUE}) {
-            ByteBuffer claim = ByteBuffer.wrap(MIXED.encode());
-            claim.putInt(0, count);
-            assertThrows(IllegalArgumentException.class, () -> Configuration.decode(claim), "count " + count);
+            ByteBuffer encoded = ByteBuffer.wrap(MIXED.encode());
+            encoded.putInt(0, count);
+            assertThrows(IllegalArgumentException.class, () -> Configuration.decode(encoded), "count " + count);
         }
     }
 
-    /** A voter that is named twice would be counted twice. */
+    /** A duplicate voter would be counted twice. */
     @Test
-    void namesEveryReplicaOnce() {
+    void rejectsDuplicateReplicas() {
         assertThrows(IllegalArgumentException.class, () -> Configuration.ofVoters(List.of(ONE, ONE)));
         assertThrows(IllegalArgumentException.class, () -> new Configuration(List.of(ONE), List.of(ONE)));
         byte[] twice = MIXED.encode();

@@ -20,7 +20,7 @@ class MembershipChangeTest {
             .mapToObj(i -> new ReplicaId(i, new UUID(0, i)))
             .toList();
 
-    /** Standing of each replica: 0 absent, 1 learner, 2 voter. */
+    /** Decodes one base-3 digit per replica: 0 absent, 1 learner, 2 voter. */
     private static Configuration configuration(int code) {
         List<ReplicaId> voters = new ArrayList<>();
         List<ReplicaId> learners = new ArrayList<>();
@@ -59,7 +59,7 @@ class MembershipChangeTest {
         }
     }
 
-    /** What makes a single change safe the moment it is appended. Checked against the definition, all subsets. */
+    /** Exhaustively checks the property that makes single-server changes safe. */
     @Test
     void majoritiesBeforeAndAfterShareAVoter() {
         int codes = (int) Math.pow(3, REPLICAS);
@@ -98,16 +98,16 @@ class MembershipChangeTest {
     }
 
     @Test
-    void kindsAreNamed() {
+    void classifiesChanges() {
         ReplicaId one = ALL.get(0);
         ReplicaId two = ALL.get(1);
         Configuration alone = Configuration.ofVoters(List.of(one));
         Configuration both = Configuration.ofVoters(List.of(one, two));
-        Configuration teaching = new Configuration(List.of(one), List.of(two));
-        assertEquals(Kind.ADD_LEARNER, kind(alone, teaching));
-        assertEquals(Kind.REMOVE_LEARNER, kind(teaching, alone));
-        assertEquals(Kind.PROMOTE, kind(teaching, both));
-        assertEquals(Kind.DEMOTE, kind(both, teaching));
+        Configuration withLearner = new Configuration(List.of(one), List.of(two));
+        assertEquals(Kind.ADD_LEARNER, kind(alone, withLearner));
+        assertEquals(Kind.REMOVE_LEARNER, kind(withLearner, alone));
+        assertEquals(Kind.PROMOTE, kind(withLearner, both));
+        assertEquals(Kind.DEMOTE, kind(both, withLearner));
         assertEquals(Kind.ADD_VOTER, kind(alone, both));
         assertEquals(Kind.REMOVE_VOTER, kind(both, alone));
     }

@@ -13,7 +13,7 @@ class MajorityTest {
 
     /** Every assignment of values 0..voters to up to seven voters, against the definition. */
     @Test
-    void reachedIsTheGreatestValueThatMoreThanHalfHave() {
+    void quorumValueMatchesDefinition() {
         for (int voters = 1; voters <= MAX_VOTERS; voters++) {
             long assignments = Math.round(Math.pow(voters + 1, voters));
             for (long assignment = 0; assignment < assignments; assignment++) {
@@ -24,7 +24,7 @@ class MajorityTest {
                     rest /= voters + 1;
                 }
                 long expected = byDefinition(values);
-                assertEquals(expected, Majority.reached(values, voters), () -> Arrays.toString(values));
+                assertEquals(expected, Majority.quorumValue(values, voters), () -> Arrays.toString(values));
             }
         }
     }
@@ -44,7 +44,7 @@ class MajorityTest {
     }
 
     @Test
-    void anyTwoMajoritiesShareAVoterAndNoSmallerSetsMust() {
+    void majorityIsSmallestSizeThatAlwaysOverlaps() {
         for (int voters = 1; voters <= MAX_VOTERS; voters++) {
             for (int count = 0; count <= voters; count++) {
                 boolean mustOverlap = true;
@@ -61,16 +61,16 @@ class MajorityTest {
     }
 
     @Test
-    void nobodyIsAMajorityOfNoVoters() {
+    void noMajorityWithoutVoters() {
         assertFalse(Majority.isReached(0, 0));
         assertFalse(Majority.isReached(1, 0));
         assertTrue(Majority.isReached(1, 1));
-        assertThrows(IllegalArgumentException.class, () -> Majority.reached(new long[3], 0));
-        assertThrows(IllegalArgumentException.class, () -> Majority.reached(new long[3], 4));
+        assertThrows(IllegalArgumentException.class, () -> Majority.quorumValue(new long[3], 0));
+        assertThrows(IllegalArgumentException.class, () -> Majority.quorumValue(new long[3], 4));
     }
 
     @Test
     void onlyTheFirstValuesCount() {
-        assertEquals(3, Majority.reached(new long[] {5, 3, 1, 99, 99, 99}, 3));
+        assertEquals(3, Majority.quorumValue(new long[] {5, 3, 1, 99, 99, 99}, 3));
     }
 }

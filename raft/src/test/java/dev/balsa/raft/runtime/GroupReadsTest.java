@@ -15,81 +15,82 @@ import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Entries that have left memory: for peers that lag behind, and for listeners that start behind the segments. */
+/** Tests segment reads for lagging peers and for listeners that replay the log. */
 class GroupReadsTest {
     private static final GroupId GROUP = new GroupId(1);
     private static final int ENTRIES = 300;
 
-    /** Appends of a few entries and a cache of a few more, so that lagging a little means reading. */
+    /** Small requests and a small cache, so that a slight lag forces segment reads. */
     private static final RaftSettings SMALL = new RaftSettings(2, 20, 40, 2, 6, 0, 256, 1024, 8 << 20, 256);
 
-    private static TestWorld world(long seed) {
-        HostSettings small = new HostSettings(1, 50 * TestWorld.MS, 3, 512, TestWorld.MS, 1 << 20, 4, 512, 1 << 20);
-        TestWorld world = new TestWorld(seed, 3, small, SMALL);
-        world.createGroups(1);
-        world.brokers.forEach(world::boot);
-        return world;
+    private static TestCluster cluster(long seed) {
+        HostSettings small = new HostSettings(1, 50 * TestCluster.MS, 3, 512, TestCluster.MS, 1 << 20, 4, 512, 1 << 20);
+        TestCluster cluster = new TestCluster(seed, 3, small, SMALL);
+        cluster.createGroups(1);
+        cluster.brokers.forEach(cluster::boot);
+        return cluster;
     }
 
-    private static List<String> produce(TestWorld world, TestWorld.Broker leader) {
+    private static List<String> produce(TestCluster cluster, TestCluster.Broker leader) {
         List<String> texts = new ArrayList<>();
         for (int i = 0; i < ENTRIES; i++) {
             texts.add("record number " + i);
-            world.propose(leader, GROUP, i, texts.getLast());
+            cluster.propose(leader, GROUP, i, texts.getLast());
             if (i % 50 == 0) {
-                world.step();
+                cluster.step();
             }
         }
-        world.runUntil("all commit", 2_000, () -> leader.listener(GROUP).texts().equals(texts));
+        cluster.runUntil(
+                "all commit", 2_000, () -> leader.listener(GROUP).texts().equals(texts));
         return texts;
     }
 
-    private static TestWorld.Broker follower(TestWorld world, TestWorld.Broker leader) {
-        return world.brokers.get(leader.id % 3);
+    private static TestCluster.Broker follower(TestCluster cluster, TestCluster.Broker leader) {
+        return cluster.brokers.get(leader.id % 3);
     }
 
     @Test
-    void aPeerThatLagsBehindMemoryIsServedFromSegments() {
-        TestWorld world = world(1);
-        TestWorld.Broker leader = world.awaitLeader(GROUP);
-        TestWorld.Broker lagging = follower(world, leader);
-        world.kill(lagging);
-        List<String> texts = produce(world, leader);
+    void laggingPeerIsServedFromSegments() {
+        TestCluster cluster = cluster(1);
+        TestCluster.Broker leader = cluster.awaitLeader(GROUP);
+        TestCluster.Broker lagging = follower(cluster, leader);
+        cluster.kill(lagging);
+        List<String> texts = produce(cluster, leader);
         int readsBefore = leader.store.log(GROUP).reads();
-        world.boot(lagging);
-        world.runUntil(
+        cluster.boot(lagging);
+        cluster.runUntil(
                 "the peer catches up",
                 5_000,
                 () -> lagging.listener(GROUP).texts().equals(texts));
         assertTrue(leader.store.log(GROUP).reads() > readsBefore, "it was read from segments");
     }
 
-    /** What others have committed meanwhile becomes durable and goes to segments between two turns. */
+    /** Entries already committed by the others become durable and stored between two turns. */
     @Test
     void theReplicaThatSyncsLastDeliversFromMemory() {
-        TestWorld world = world(11);
-        TestWorld.Broker leader = world.awaitLeader(GROUP);
-        world.run(200);
+        TestCluster cluster = cluster(11);
+        TestCluster.Broker leader = cluster.awaitLeader(GROUP);
+        cluster.run(200);
         leader.isDiskStalled = true;
         List<String> texts = Collections.nCopies(10, "x".repeat(100));
-        world.propose(leader, GROUP, 1, texts.toArray(String[]::new));
-        TestListener other = follower(world, leader).listener(GROUP);
-        world.runUntil("the others commit", 500, () -> other.texts().equals(texts));
+        cluster.propose(leader, GROUP, 1, texts.toArray(String[]::new));
+        TestListener other = follower(cluster, leader).listener(GROUP);
+        cluster.runUntil("the others commit", 500, () -> other.texts().equals(texts));
         leader.isDiskStalled = false;
-        world.runUntil("delivery", 100, () -> leader.listener(GROUP).texts().equals(texts));
+        cluster.runUntil("delivery", 100, () -> leader.listener(GROUP).texts().equals(texts));
         assertEquals(0, leader.store.log(GROUP).reads());
     }
 
     @Test
-    void passingReadFailuresDelayAPeerOnly() {
-        TestWorld world = world(2);
-        TestWorld.Broker leader = world.awaitLeader(GROUP);
-        TestWorld.Broker lagging = follower(world, leader);
-        world.kill(lagging);
-        List<String> texts = produce(world, leader);
+    void transientReadFailuresOnlyDelayPeer() {
+        TestCluster cluster = cluster(2);
+        TestCluster.Broker leader = cluster.awaitLeader(GROUP);
+        TestCluster.Broker lagging = follower(cluster, leader);
+        cluster.kill(lagging);
+        List<String> texts = produce(cluster, leader);
         leader.store.log(GROUP).failReads(2);
-        world.boot(lagging);
-        world.runUntil(
+        cluster.boot(lagging);
+        cluster.runUntil(
                 "the peer catches up",
                 5_000,
                 () -> lagging.listener(GROUP).texts().equals(texts));
@@ -97,18 +98,18 @@ class GroupReadsTest {
     }
 
     @Test
-    void lastingReadFailuresHaltTheReplica() {
-        TestWorld world = world(3);
-        TestWorld.Broker leader = world.awaitLeader(GROUP);
-        TestWorld.Broker lagging = follower(world, leader);
-        world.kill(lagging);
-        List<String> texts = produce(world, leader);
+    void persistentReadFailuresHaltReplica() {
+        TestCluster cluster = cluster(3);
+        TestCluster.Broker leader = cluster.awaitLeader(GROUP);
+        TestCluster.Broker lagging = follower(cluster, leader);
+        cluster.kill(lagging);
+        List<String> texts = produce(cluster, leader);
         leader.store.log(GROUP).failReads(Integer.MAX_VALUE);
-        world.boot(lagging);
-        world.runUntil("the halt", 5_000, () -> leader.listener(GROUP).haltReason != null);
-        assertTrue(leader.failures.isEmpty(), "other groups of the broker go on");
-        world.awaitLeader(GROUP);
-        world.runUntil(
+        cluster.boot(lagging);
+        cluster.runUntil("the halt", 5_000, () -> leader.listener(GROUP).haltReason != null);
+        assertTrue(leader.failures.isEmpty(), "other groups keep running");
+        cluster.awaitLeader(GROUP);
+        cluster.runUntil(
                 "another replica serves the peer",
                 5_000,
                 () -> lagging.listener(GROUP).texts().equals(texts));
@@ -116,17 +117,17 @@ class GroupReadsTest {
 
     @Test
     void readFailuresDuringRepairDoNotHaltTheLeader() {
-        TestWorld world = world(3);
-        TestWorld.Broker leader = world.awaitLeader(GROUP);
-        TestWorld.Broker lagging = follower(world, leader);
-        world.kill(lagging);
-        List<String> texts = produce(world, leader);
+        TestCluster cluster = cluster(3);
+        TestCluster.Broker leader = cluster.awaitLeader(GROUP);
+        TestCluster.Broker lagging = follower(cluster, leader);
+        cluster.kill(lagging);
+        List<String> texts = produce(cluster, leader);
         // With corruption on every disk, the leader cannot transfer leadership.
-        DiskState corrupt = new DiskState(DiskState.Room.OPEN, true, false);
-        world.brokers.forEach(broker -> broker.store.log(GROUP).diskIs(corrupt));
+        DiskState corrupt = new DiskState(DiskState.Capacity.AVAILABLE, true, false);
+        cluster.brokers.forEach(broker -> broker.store.log(GROUP).setDiskState(corrupt));
         leader.store.log(GROUP).failReads(5);
-        world.boot(lagging);
-        world.runUntil(
+        cluster.boot(lagging);
+        cluster.runUntil(
                 "the follower catches up",
                 5_000,
                 () -> lagging.listener(GROUP).texts().equals(texts));
@@ -134,39 +135,39 @@ class GroupReadsTest {
     }
 
     @Test
-    void aListenerThatStartsBehindTheSegmentsGetsEverythingOnceAndInOrder() {
-        TestWorld world = world(4);
-        TestWorld.Broker leader = world.awaitLeader(GROUP);
-        List<String> texts = produce(world, leader);
-        world.brokers.forEach(world::kill);
-        world.brokers.forEach(world::boot);
-        world.awaitLeader(GROUP);
-        world.runUntil(
+    void replaysSegmentsToListenerOnceInOrder() {
+        TestCluster cluster = cluster(4);
+        TestCluster.Broker leader = cluster.awaitLeader(GROUP);
+        List<String> texts = produce(cluster, leader);
+        cluster.brokers.forEach(cluster::kill);
+        cluster.brokers.forEach(cluster::boot);
+        cluster.awaitLeader(GROUP);
+        cluster.runUntil(
                 "delivery",
                 3_000,
-                () -> world.brokers.stream()
+                () -> cluster.brokers.stream()
                         .allMatch(broker -> broker.listener(GROUP).texts().equals(texts)));
-        world.brokers.forEach(broker -> assertTrue(broker.store.log(GROUP).reads() > 1));
+        cluster.brokers.forEach(broker -> assertTrue(broker.store.log(GROUP).reads() > 1));
     }
 
     @Test
     void entriesThatCannotBeDeliveredHaltTheReplica() {
-        TestWorld world = world(5);
-        TestWorld.Broker leader = world.awaitLeader(GROUP);
-        produce(world, leader);
-        world.kill(leader);
+        TestCluster cluster = cluster(5);
+        TestCluster.Broker leader = cluster.awaitLeader(GROUP);
+        produce(cluster, leader);
+        cluster.kill(leader);
         leader.store.log(GROUP).failReads(Integer.MAX_VALUE);
-        world.boot(leader);
-        world.runUntil("the halt", 1_000, () -> leader.listener(GROUP).haltReason != null);
+        cluster.boot(leader);
+        cluster.runUntil("the halt", 1_000, () -> leader.listener(GROUP).haltReason != null);
         assertEquals(List.of(), leader.listener(GROUP).committed);
     }
 
     @Test
-    void inMemoryEndsAtTheBytesWanted() {
-        TestWorld world = world(6);
-        TestWorld.Broker leader = world.awaitLeader(GROUP);
-        world.propose(leader, GROUP, 1, "aaaa", "bbbb", "cccc");
-        world.run(100);
+    void inMemoryRespectsByteLimit() {
+        TestCluster cluster = cluster(6);
+        TestCluster.Broker leader = cluster.awaitLeader(GROUP);
+        cluster.propose(leader, GROUP, 1, "aaaa", "bbbb", "cccc");
+        cluster.run(100);
         RaftGroup group = leader.listener(GROUP).group;
         long first = leader.listener(GROUP).proposed.getOrDefault(1L, 0L);
         assertEquals(2, group.inMemory(first, Long.MAX_VALUE, 8).size());
@@ -181,21 +182,21 @@ class GroupReadsTest {
 
     @Test
     void stopWaitsForWritesAndReads() {
-        TestWorld world = world(7);
-        TestWorld.Broker leader = world.awaitLeader(GROUP);
-        world.run(200);
+        TestCluster cluster = cluster(7);
+        TestCluster.Broker leader = cluster.awaitLeader(GROUP);
+        cluster.run(200);
         leader.isDiskStalled = true;
-        world.propose(leader, GROUP, 1, "not yet durable");
-        world.run(2);
+        cluster.propose(leader, GROUP, 1, "not yet durable");
+        cluster.run(2);
         List<String> stopped = new ArrayList<>();
         leader.running().stop(GROUP, () -> stopped.add("stopped"));
         int callsBefore = leader.listener(GROUP).calls.size();
-        world.run(200);
+        cluster.run(200);
         assertEquals(List.of(), stopped);
         leader.isDiskStalled = false;
-        world.run(2);
+        cluster.run(2);
         assertEquals(List.of("stopped"), stopped);
-        world.run(500);
+        cluster.run(500);
         assertEquals(callsBefore, leader.listener(GROUP).calls.size(), "nothing is called after the stop");
         assertNull(leader.running().group(GROUP));
         leader.running().stop(GROUP, () -> stopped.add("again"));
@@ -204,47 +205,47 @@ class GroupReadsTest {
 
     @Test
     void aStoppedGroupDoesNotWaitForAFailedStore() {
-        TestWorld world = world(8);
-        TestWorld.Broker leader = world.awaitLeader(GROUP);
+        TestCluster cluster = cluster(8);
+        TestCluster.Broker leader = cluster.awaitLeader(GROUP);
         leader.isDiskStalled = true;
-        world.propose(leader, GROUP, 1, "never durable");
-        world.run(2);
+        cluster.propose(leader, GROUP, 1, "never durable");
+        cluster.run(2);
         List<String> stopped = new ArrayList<>();
         leader.running().stop(GROUP, () -> stopped.add("stopped"));
-        world.step();
+        cluster.step();
         leader.store.fail("gone");
-        world.step();
+        cluster.step();
         assertEquals(List.of("stopped"), stopped);
     }
 
     @Test
     void offeredWorkIsBoundedInBytes() {
-        TestWorld world = world(9);
-        world.step();
-        TestWorld.Broker broker = world.brokers.getFirst();
+        TestCluster cluster = cluster(9);
+        cluster.step();
+        TestCluster.Broker broker = cluster.brokers.getFirst();
         RaftGroup group = broker.listener(GROUP).group;
         List<Integer> ran = new ArrayList<>();
         int half = (1 << 20) / 2;
         assertTrue(group.offer(half, () -> ran.add(1)));
         assertTrue(group.offer(half, () -> ran.add(2)));
         assertFalse(group.offer(1, () -> ran.add(3)));
-        world.step();
+        cluster.step();
         assertEquals(List.of(1, 2), ran);
-        assertTrue(group.offer(half, () -> ran.add(4)), "what has run makes room");
+        assertTrue(group.offer(half, () -> ran.add(4)), "completed tasks free capacity");
     }
 
     @Test
-    void haltReasonsAreTold() {
-        TestWorld world = world(10);
-        world.step();
-        TestWorld.Broker broker = world.brokers.getFirst();
+    void reportsHaltReason() {
+        TestCluster cluster = cluster(10);
+        cluster.step();
+        TestCluster.Broker broker = cluster.brokers.getFirst();
         RaftGroup group = broker.listener(GROUP).group;
         group.execute(() -> {
-            throw new IllegalStateException("the test wants this task to fail");
+            throw new IllegalStateException("injected task failure");
         });
-        world.step();
+        cluster.step();
         String reason = broker.listener(GROUP).haltReason;
         assertNotNull(reason);
-        assertTrue(reason.contains("the test wants this task to fail"), reason);
+        assertTrue(reason.contains("injected task failure"), reason);
     }
 }

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Real threads: nothing is lost between those who leave work and a loop that rests. */
+/** Tests with real threads that an idle event loop loses no task or wake-up. */
 @Timeout(30)
 @ParameterizedClass(name = "on a shared thread: {0}")
 @ValueSource(booleans = {false, true})
@@ -40,10 +40,10 @@ class LoopDriverTest {
     private static final HostSettings SETTINGS =
             new HostSettings(2, 5_000_000L, 3, 64, 1_000_000L, 1 << 20, 4, 1 << 20, 1 << 20);
 
-    private static final PeerTransport NOBODY = new PeerTransport() {
+    private static final PeerTransport NO_PEERS = new PeerTransport() {
         @Override
         public void send(int brokerId, List<GroupMessage> messages) {
-            throw new AssertionError("there is nobody to send to");
+            throw new AssertionError("unexpected send");
         }
 
         @Override
@@ -75,10 +75,10 @@ class LoopDriverTest {
         final CountDownLatch isDeposed = new CountDownLatch(1);
         final CountDownLatch committed = new CountDownLatch(THREADS * PER_THREAD);
         final CountDownLatch ticked = new CountDownLatch(10);
-        final AtomicInteger answered = new AtomicInteger();
+        final AtomicInteger completed = new AtomicInteger();
 
         @Override
-        public void roleChanged(RaftStatus status) {
+        public void onRoleChanged(RaftStatus status) {
             if (status.role() == Role.LEADER) {
                 isLeader.countDown();
             } else if (isLeader.getCount() == 0) {
@@ -87,30 +87,30 @@ class LoopDriverTest {
         }
 
         @Override
-        public void proposed(long token, long firstIndex, int term) {
-            answered.incrementAndGet();
+        public void onProposed(long token, long firstIndex, int term) {
+            completed.incrementAndGet();
         }
 
         @Override
-        public void rejected(long token, RejectReason reason) {
-            answered.incrementAndGet();
+        public void onRejected(long token, RejectReason reason) {
+            completed.incrementAndGet();
         }
 
         @Override
-        public void durable(long durableIndex) {}
+        public void onDurable(long durableIndex) {}
 
         @Override
-        public void committed(List<Entry> entries) {
+        public void onCommitted(List<Entry> entries) {
             entries.stream().filter(entry -> entry.kind() == EntryKind.DATA).forEach(entry -> committed.countDown());
         }
 
         @Override
-        public void tick(long nowNanos) {
+        public void onTick(long nowNanos) {
             ticked.countDown();
         }
 
         @Override
-        public void halted(String reason) {
+        public void onHalted(String reason) {
             throw new AssertionError(reason);
         }
     }
@@ -128,8 +128,8 @@ class LoopDriverTest {
     }
 
     private MultiRaftHost host(HostSettings settings, Journal journal, HostFailureListener failures) {
-        HostPorts ports =
-                new HostPorts(journal.store, NOBODY, System::nanoTime, group -> new Random(1), Runnable::run, failures);
+        HostPorts ports = new HostPorts(
+                journal.store, NO_PEERS, System::nanoTime, group -> new Random(1), Runnable::run, failures);
         return isShared ? MultiRaftHost.sharing(shared, settings, ports) : MultiRaftHost.threaded(settings, ports);
     }
 
@@ -143,7 +143,7 @@ class LoopDriverTest {
     }
 
     @Test
-    void ticksGoOnWhileNothingHappens() throws Exception {
+    void ticksWhileIdle() throws Exception {
         try (Journal journal = new Journal();
                 MultiRaftHost host = host(SETTINGS, journal, cause -> {})) {
             Counter counter = new Counter();
@@ -153,7 +153,7 @@ class LoopDriverTest {
     }
 
     @Test
-    void whatCameBeforeTheEndIsDoneAndWhatComesAfterItNeedsNoThread() {
+    void closeDrainsQueuedTasksAndIgnoresLaterOnes() {
         try (Journal journal = new Journal()) {
             MultiRaftHost host = host(SETTINGS, journal, cause -> {});
             RaftGroup group = start(host, journal, new Counter());
@@ -194,29 +194,29 @@ class LoopDriverTest {
                 });
             }
             assertTrue(counter.committed.await(20, TimeUnit.SECONDS), counter.committed.getCount() + " are missing");
-            assertEquals(THREADS * PER_THREAD, counter.answered.get());
+            assertEquals(THREADS * PER_THREAD, counter.completed.get());
             assertThrows(IllegalStateException.class, () -> host.turn(0));
             host.close();
-            assertEquals(0, counter.isDeposed.getCount(), "closing gives leadership up");
+            assertEquals(0, counter.isDeposed.getCount(), "close resigns leadership");
             assertNull(failure.get());
         }
     }
 
     @Test
     void noWakeUpIsLost() throws Exception {
-        // Ticks so far apart that a loop which sleeps over a task sleeps for good.
+        // Ticks are an hour apart, so they cannot mask a lost wake-up.
         HostSettings rareTicks =
                 new HostSettings(1, 3_600_000_000_000L, 3, 64, 1_000_000L, 1 << 20, 4, 1 << 20, 1 << 20);
         try (Journal journal = new Journal()) {
             MultiRaftHost host = host(rareTicks, journal, cause -> {});
             RaftGroup group = start(host, journal, new Counter());
             AtomicInteger ran = new AtomicInteger();
-            // Spinning leaves the next task just when the loop is about to park.
+            // Spinning submits the next task just as the loop is about to park.
             for (int i = 1; i <= 20_000; i++) {
                 group.execute(ran::incrementAndGet);
                 long since = System.nanoTime();
                 while (ran.get() < i) {
-                    assertTrue(System.nanoTime() - since < 10_000_000_000L, "task " + i + " was slept over");
+                    assertTrue(System.nanoTime() - since < 10_000_000_000L, "task " + i + " did not wake the loop");
                     Thread.onSpinWait();
                 }
             }
@@ -231,7 +231,7 @@ class LoopDriverTest {
             MultiRaftHost host = host(SETTINGS, journal, cause -> failed.countDown());
             RaftGroup group = start(host, journal, new Counter());
             group.execute(() -> {
-                throw new StackOverflowError("the test wants the loop to die");
+                throw new StackOverflowError("injected event loop failure");
             });
             assertTrue(failed.await(10, TimeUnit.SECONDS));
             host.close();

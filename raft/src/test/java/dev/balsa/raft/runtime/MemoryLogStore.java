@@ -2,13 +2,13 @@ package dev.balsa.raft.runtime;
 
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.core.Persist;
-import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.DiskState;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.EntryKind;
 import dev.balsa.raft.log.HardState;
 import dev.balsa.raft.log.RecoveredLog;
+import dev.balsa.raft.log.SnapshotMetadata;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,26 +16,26 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A log store whose disk is memory: writes wait until {@link #sync}, as for a slow disk, and are lost by {@link #crash}. What was
- * synced survives, so the same object is the disk of a broker's next life.
+ * An in-memory log store. Writes stay pending until {@link #sync} and are lost by {@link #crash}. Synced data survives,
+ * so a restarted broker reuses the object.
  */
 final class MemoryLogStore implements LogStore, LogJournal {
     /** One group's log on this disk. */
     static final class Log implements GroupLog {
         private final GroupDescriptor descriptor;
         private final List<Entry> durable = new ArrayList<>();
-        private Anchor base;
+        private SnapshotMetadata base;
         private HardState hardState = HardState.INITIAL;
         private long committedIndex;
         private long storedIndex;
         private int failingReads;
         private int reads;
-        private int termsAsked;
+        private int termLookups;
         private DiskState disk = DiskState.HEALTHY;
 
         Log(GroupDescriptor descriptor) {
             this.descriptor = descriptor;
-            this.base = Anchor.beginning(descriptor.initialConfiguration());
+            this.base = SnapshotMetadata.initial(descriptor.initialConfiguration());
         }
 
         @Override
@@ -55,7 +55,7 @@ final class MemoryLogStore implements LogStore, LogJournal {
                     configurations.add(new RecoveredLog.ConfigurationAt(entry.index(), entry.configuration()));
                 }
             }
-            // The newest stored one too: whatever the log is cut to, its last entry has to be in memory.
+            // Include the last stored entry, so that the last entry is in memory after any truncation.
             int tailFrom = Math.max(0, position(storedIndex));
             return new RecoveredLog(
                     hardState,
@@ -69,7 +69,7 @@ final class MemoryLogStore implements LogStore, LogJournal {
         }
 
         @Override
-        public synchronized void committed(long commitIndex) {
+        public synchronized void onCommitted(long commitIndex) {
             committedIndex = commitIndex;
         }
 
@@ -78,7 +78,7 @@ final class MemoryLogStore implements LogStore, LogJournal {
             reads++;
             if (failingReads > 0) {
                 failingReads--;
-                throw new IOException("the test wants this read to fail");
+                throw new IOException("injected read failure");
             }
             if (fromIndex <= base.id().index() || fromIndex > storedIndex) {
                 throw new IOException("entry " + fromIndex + " is not in segments, which end at " + storedIndex);
@@ -101,18 +101,18 @@ final class MemoryLogStore implements LogStore, LogJournal {
             return disk;
         }
 
-        synchronized void diskIs(DiskState now) {
+        synchronized void setDiskState(DiskState now) {
             disk = now;
         }
 
         @Override
         public synchronized List<EntryId> terms() {
-            termsAsked++;
+            termLookups++;
             return recovered().terms();
         }
 
-        synchronized int termsAsked() {
-            return termsAsked;
+        synchronized int termLookups() {
+            return termLookups;
         }
 
         synchronized void failReads(int count) {
@@ -140,16 +140,16 @@ final class MemoryLogStore implements LogStore, LogJournal {
         }
 
         /** Removes entries from the front, up to this one, which must be stored. */
-        private synchronized Anchor removeUpTo(long index, byte[] detail) {
+        private synchronized SnapshotMetadata removeUpTo(long index, byte[] context) {
             RecoveredLog now = recovered();
-            RecoveredLog.ConfigurationAt inForce =
+            RecoveredLog.ConfigurationAt active =
                     new RecoveredLog.ConfigurationAt(base.configurationIndex(), base.configuration());
             for (RecoveredLog.ConfigurationAt at : now.configurations()) {
-                inForce = at.index() <= index ? at : inForce;
+                active = at.index() <= index ? at : active;
             }
             EntryId id = durable.get(position(index)).id();
             durable.subList(0, position(index) + 1).clear();
-            base = new Anchor(id, inForce.index(), inForce.configuration(), detail);
+            base = new SnapshotMetadata(id, active.index(), active.configuration(), context);
             return base;
         }
 
@@ -158,11 +158,11 @@ final class MemoryLogStore implements LogStore, LogJournal {
             if (state != null) {
                 hardState = state;
             }
-            Anchor restart = write.restart();
-            if (restart != null) {
+            SnapshotMetadata snapshot = write.snapshot();
+            if (snapshot != null) {
                 durable.clear();
-                base = restart;
-                storedIndex = restart.id().index();
+                base = snapshot;
+                storedIndex = snapshot.id().index();
             }
             if (write.truncateFrom() > 0) {
                 while (lastIndex() >= write.truncateFrom()) {
@@ -179,9 +179,9 @@ final class MemoryLogStore implements LogStore, LogJournal {
 
         private synchronized boolean store() {
             long storable = Math.min(committedIndex, lastIndex());
-            boolean isNews = storable > storedIndex;
+            boolean hasChanged = storable > storedIndex;
             storedIndex = Math.max(storedIndex, storable);
-            return isNews;
+            return hasChanged;
         }
     }
 
@@ -208,7 +208,7 @@ final class MemoryLogStore implements LogStore, LogJournal {
                 queue.forEach(queued -> queued.log.apply(queued.write));
                 long last = queue.getLast().ticket;
                 queue.clear();
-                listener.durable(last);
+                listener.onDurable(last);
             }
         }
     }
@@ -265,35 +265,35 @@ final class MemoryLogStore implements LogStore, LogJournal {
         return log;
     }
 
-    /** What retention does: entries up to this one are gone. */
+    /** Simulates retention by deleting entries up to this index. */
     synchronized void removeUpTo(GroupId group, long index) {
         Log log = log(group);
-        Anchor anchor = log.removeUpTo(index, new byte[] {7});
-        writers.getLast().listener.logStarts(log, anchor);
+        SnapshotMetadata snapshot = log.removeUpTo(index, new byte[] {7});
+        writers.getLast().listener.onLogStartAdvanced(log, snapshot);
     }
 
-    /** From now on segments do or do not take what is committed. */
-    synchronized void storeInSegments(boolean wanted) {
-        isStoring = wanted;
+    /** Enables or disables moving committed entries to segments. */
+    synchronized void storeInSegments(boolean enabled) {
+        isStoring = enabled;
     }
 
-    /** Makes everything that waits durable and moves what is committed to segments. */
+    /** Makes pending writes durable and moves committed entries to segments. */
     synchronized void sync() {
         writers.forEach(Writer::sync);
         if (isStoring) {
             logs.values().stream()
                     .filter(Log::store)
-                    .forEach(log -> writers.getLast().listener.stored(log, log.storedIndex()));
+                    .forEach(log -> writers.getLast().listener.onStored(log, log.storedIndex()));
         }
     }
 
-    /** Loses what was not synced; nobody of the life before hears anything any more. */
+    /** Drops unsynced writes and detaches the writers. */
     synchronized void crash() {
         writers.clear();
     }
 
     synchronized void fail(String cause) {
-        writers.forEach(writer -> writer.listener.failed(cause));
+        writers.forEach(writer -> writer.listener.onFailed(cause));
         writers.clear();
     }
 

@@ -33,15 +33,15 @@ class MultiRaftHostTest {
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
     void everyGroupElectsAndReplicates(long seed) {
-        TestWorld world = TestWorld.ofThree(seed, GROUPS);
+        TestCluster cluster = TestCluster.ofThree(seed, GROUPS);
         for (long id = 1; id <= GROUPS; id++) {
             GroupId group = new GroupId(id);
-            TestWorld.Broker leader = world.awaitLeader(group);
-            world.propose(leader, group, 1, "a" + id, "b" + id);
-            world.propose(leader, group, 2, "c" + id);
+            TestCluster.Broker leader = cluster.awaitLeader(group);
+            cluster.propose(leader, group, 1, "a" + id, "b" + id);
+            cluster.propose(leader, group, 2, "c" + id);
         }
-        world.run(300);
-        for (TestWorld.Broker broker : world.brokers) {
+        cluster.run(300);
+        for (TestCluster.Broker broker : cluster.brokers) {
             for (long id = 1; id <= GROUPS; id++) {
                 TestListener listener = broker.listener(new GroupId(id));
                 assertEquals(List.of("a" + id, "b" + id, "c" + id), listener.texts());
@@ -53,101 +53,102 @@ class MultiRaftHostTest {
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4})
     void acknowledgedEntriesSurviveTheRestartOfEveryBroker(long seed) {
-        TestWorld world = TestWorld.ofThree(seed, GROUPS);
+        TestCluster cluster = TestCluster.ofThree(seed, GROUPS);
         Map<GroupId, List<String>> acknowledged = new HashMap<>();
         for (int round = 0; round < 3; round++) {
             for (long id = 1; id <= GROUPS; id++) {
                 GroupId group = new GroupId(id);
-                TestWorld.Broker leader = world.awaitLeader(group);
+                TestCluster.Broker leader = cluster.awaitLeader(group);
                 String text = "round " + round + " of " + id;
-                world.propose(leader, group, round, text);
+                cluster.propose(leader, group, round, text);
                 TestListener listener = leader.listener(group);
-                world.runUntil(
+                cluster.runUntil(
                         "commit of " + text, 3_000, () -> listener.texts().contains(text));
                 acknowledged.computeIfAbsent(group, key -> new ArrayList<>()).add(text);
             }
-            TestWorld.Broker victim = world.brokers.get(round);
-            world.kill(victim);
-            world.run(20);
-            world.boot(victim);
+            TestCluster.Broker victim = cluster.brokers.get(round);
+            cluster.kill(victim);
+            cluster.run(20);
+            cluster.boot(victim);
         }
-        world.runUntil(
-                "everybody has everything",
+        cluster.runUntil(
+                "all replicas catch up",
                 10_000,
-                () -> world.brokers.stream()
+                () -> cluster.brokers.stream()
                         .allMatch(broker -> acknowledged.entrySet().stream()
                                 .allMatch(entry ->
                                         broker.listener(entry.getKey()).texts().equals(entry.getValue()))));
     }
 
     @Test
-    void allBrokersCanBeKilledAtOnce() {
-        TestWorld world = TestWorld.ofThree(11, 1);
-        TestWorld.Broker leader = world.awaitLeader(FIRST);
-        world.propose(leader, FIRST, 1, "kept");
-        world.runUntil("commit", 1_000, () -> leader.listener(FIRST).texts().contains("kept"));
-        world.brokers.forEach(world::kill);
-        world.brokers.forEach(world::boot);
-        world.awaitLeader(FIRST);
-        world.run(300);
-        world.brokers.forEach(
+    void survivesCrashOfAllBrokers() {
+        TestCluster cluster = TestCluster.ofThree(11, 1);
+        TestCluster.Broker leader = cluster.awaitLeader(FIRST);
+        cluster.propose(leader, FIRST, 1, "kept");
+        cluster.runUntil("commit", 1_000, () -> leader.listener(FIRST).texts().contains("kept"));
+        cluster.brokers.forEach(cluster::kill);
+        cluster.brokers.forEach(cluster::boot);
+        cluster.awaitLeader(FIRST);
+        cluster.run(300);
+        cluster.brokers.forEach(
                 broker -> assertEquals(List.of("kept"), broker.listener(FIRST).texts()));
     }
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5})
     void aKilledLeaderIsReplacedInAFractionOfTheElectionTimeout(long seed) {
-        TestWorld world = TestWorld.ofThree(seed, GROUPS);
+        TestCluster cluster = TestCluster.ofThree(seed, GROUPS);
         for (long id = 1; id <= GROUPS; id++) {
-            world.awaitLeader(new GroupId(id));
+            cluster.awaitLeader(new GroupId(id));
         }
-        TestWorld.Broker victim = world.awaitLeader(FIRST);
-        long killedAt = world.nowNanos;
-        world.kill(victim);
+        TestCluster.Broker victim = cluster.awaitLeader(FIRST);
+        long killedAt = cluster.nowNanos;
+        cluster.kill(victim);
         for (long id = 1; id <= GROUPS; id++) {
-            assertNotEquals(victim.id, world.awaitLeader(new GroupId(id)).id);
+            assertNotEquals(victim.id, cluster.awaitLeader(new GroupId(id)).id);
         }
-        long tookMs = (world.nowNanos - killedAt) / TestWorld.MS;
+        long tookMs = (cluster.nowNanos - killedAt) / TestCluster.MS;
         assertTrue(tookMs < 900, "took " + tookMs + " ms with seed " + seed);
     }
 
     @Test
     void oneFrameCarriesTheHeartbeatsOfAllGroups() {
         int groups = 40;
-        TestWorld world = TestWorld.ofThree(5, groups);
+        TestCluster cluster = TestCluster.ofThree(5, groups);
         for (long id = 1; id <= groups; id++) {
-            world.awaitLeader(new GroupId(id));
+            cluster.awaitLeader(new GroupId(id));
         }
-        world.run(500);
-        world.brokers.forEach(broker -> broker.sent.clear());
-        world.run(1_000);
+        cluster.run(500);
+        cluster.brokers.forEach(broker -> broker.sent.clear());
+        cluster.run(1_000);
         int heartbeats = 0;
         int frames = 0;
-        for (TestWorld.Broker broker : world.brokers) {
-            for (TestWorld.Frame frame : broker.sent) {
-                int inFrame = (int)
-                        frame.messages().stream().filter(TestWorld::isHeartbeat).count();
+        for (TestCluster.Broker broker : cluster.brokers) {
+            for (TestCluster.Frame frame : broker.sent) {
+                int inFrame = (int) frame.messages().stream()
+                        .filter(TestCluster::isHeartbeat)
+                        .count();
                 heartbeats += inFrame;
                 frames += inFrame > 0 ? 1 : 0;
             }
         }
-        // Ten rounds a second, two peers a group. Groups beat on odd or even ticks, so a second has 20 frames for each
-        // of 6 ways.
+        // Ten rounds per second, two peers per group. Groups use odd or even ticks, giving 20 frames per second on each
+        // of 6 links.
         assertTrue(heartbeats >= groups * 2 * 9, heartbeats + " heartbeats");
         assertTrue(frames <= 6 * 21, frames + " frames for " + heartbeats + " heartbeats");
     }
 
-    /** If each of a thousand groups kept as much as one alone, the heap would be full of entries that nobody needs. */
+    /** Without a shared limit, the caches of a thousand groups would fill the heap. */
     @Test
-    void groupsShareTheRoomForEntriesThatAreInSegments() {
+    void groupsShareEntryCache() {
         int cacheBytes = 8_000;
-        int alone = keptBytes(1, cacheBytes);
+        int alone = cachedBytes(1, cacheBytes);
         assertTrue(alone > cacheBytes / 2 && alone <= cacheBytes, alone + " bytes kept by one group");
-        int shared = keptBytes(4, cacheBytes);
+        int shared = cachedBytes(4, cacheBytes);
         assertTrue(shared > 0 && shared <= cacheBytes / 4, shared + " bytes kept by one of four groups");
     }
 
-    private static int keptBytes(int groups, int cacheBytes) {
+    private static int cachedBytes(int groups, int cacheBytes) {
         HostSettings usual = HostSettings.DEFAULT;
         HostSettings settings = new HostSettings(
                 usual.loops(),
@@ -156,18 +157,18 @@ class MultiRaftHostTest {
                 usual.maxTurnEvents(),
                 usual.maxTurnNanos(),
                 usual.mailboxBytes(),
-                usual.maxColdReads(),
+                usual.maxBlockingTasks(),
                 usual.deliveryBytes(),
                 cacheBytes);
-        TestWorld world = new TestWorld(3, 3, settings, RaftSettings.DEFAULT);
-        world.createGroups(groups);
-        world.brokers.forEach(world::boot);
-        TestWorld.Broker leader = world.awaitLeader(FIRST);
+        TestCluster cluster = new TestCluster(3, 3, settings, RaftSettings.DEFAULT);
+        cluster.createGroups(groups);
+        cluster.brokers.forEach(cluster::boot);
+        TestCluster.Broker leader = cluster.awaitLeader(FIRST);
         for (int i = 0; i < 200; i++) {
-            world.propose(leader, FIRST, i, "x".repeat(100));
-            world.run(5);
+            cluster.propose(leader, FIRST, i, "x".repeat(100));
+            cluster.run(5);
         }
-        world.run(300);
+        cluster.run(300);
         RaftGroup group = leader.listener(FIRST).group;
         long last = group.status().lastIndex();
         List<Entry> kept = List.of();
@@ -182,64 +183,64 @@ class MultiRaftHostTest {
     }
 
     @Test
-    void votesLeaveOnceTheyAreOnDisk() {
-        TestWorld world = TestWorld.ofThree(6, 1);
-        TestWorld.Broker dead = world.awaitLeader(FIRST);
-        world.run(200);
-        world.kill(dead);
-        List<TestWorld.Broker> voters =
-                world.brokers.stream().filter(broker -> broker != dead).toList();
+    void votesAreSentOnlyWhenDurable() {
+        TestCluster cluster = TestCluster.ofThree(6, 1);
+        TestCluster.Broker dead = cluster.awaitLeader(FIRST);
+        cluster.run(200);
+        cluster.kill(dead);
+        List<TestCluster.Broker> voters =
+                cluster.brokers.stream().filter(broker -> broker != dead).toList();
         voters.forEach(broker -> broker.isDiskStalled = true);
         voters.forEach(broker -> broker.sent.clear());
-        world.runUntil(
+        cluster.runUntil(
                 "a vote waits for the disk",
                 3_000,
                 () -> voters.stream().anyMatch(broker -> broker.store.waitingWrites() > 0));
-        world.run(500);
-        for (TestWorld.Broker voter : voters) {
-            for (TestWorld.Frame frame : voter.sent) {
+        cluster.run(500);
+        for (TestCluster.Broker voter : voters) {
+            for (TestCluster.Frame frame : voter.sent) {
                 assertTrue(frame.messages().stream()
-                        .noneMatch(message -> message.message() instanceof RaftMessage.VoteRequest
+                        .noneMatch(message -> message.message() instanceof RaftMessage.RequestVote
                                 || message.message() instanceof RaftMessage.VoteResponse));
             }
         }
         voters.forEach(broker -> broker.isDiskStalled = false);
-        world.awaitLeader(FIRST);
+        cluster.awaitLeader(FIRST);
     }
 
     @Test
-    void nothingIsDeliveredThatIsNotOnThisDisk() {
-        TestWorld world = TestWorld.ofThree(8, 1);
-        TestWorld.Broker leader = world.awaitLeader(FIRST);
-        TestWorld.Broker slow = world.brokers.get(leader.id % 3);
-        world.run(200);
+    void deliversOnlyLocallyDurableEntries() {
+        TestCluster cluster = TestCluster.ofThree(8, 1);
+        TestCluster.Broker leader = cluster.awaitLeader(FIRST);
+        TestCluster.Broker slow = cluster.brokers.get(leader.id % 3);
+        cluster.run(200);
         long before = slow.listener(FIRST).appliedIndex;
         slow.isDiskStalled = true;
         for (int i = 1; i <= 3; i++) {
             String text = "committed without the slow one " + i;
-            world.propose(leader, FIRST, i, text);
-            world.runUntil("commit", 500, () -> leader.listener(FIRST).texts().contains(text));
+            cluster.propose(leader, FIRST, i, text);
+            cluster.runUntil("commit", 500, () -> leader.listener(FIRST).texts().contains(text));
         }
-        world.run(200);
-        assertTrue(slow.listener(FIRST).group.status().commitIndex() > before, "it knows what is committed");
+        cluster.run(200);
+        assertTrue(slow.listener(FIRST).group.status().commitIndex() > before, "commit index has advanced");
         assertEquals(before, slow.listener(FIRST).appliedIndex);
         slow.isDiskStalled = false;
-        world.runUntil("delivery", 500, () -> slow.listener(FIRST).texts().size() == 3);
+        cluster.runUntil("delivery", 500, () -> slow.listener(FIRST).texts().size() == 3);
     }
 
     @Test
-    void whatPromisesAWriteLeavesAfterIt() {
-        TestWorld world = TestWorld.ofThree(7, 1);
-        TestWorld.Broker leader = world.awaitLeader(FIRST);
-        List<TestWorld.Broker> followers =
-                world.brokers.stream().filter(broker -> broker != leader).toList();
-        world.run(200);
+    void acknowledgesOnlyDurableWrites() {
+        TestCluster cluster = TestCluster.ofThree(7, 1);
+        TestCluster.Broker leader = cluster.awaitLeader(FIRST);
+        List<TestCluster.Broker> followers =
+                cluster.brokers.stream().filter(broker -> broker != leader).toList();
+        cluster.run(200);
         followers.forEach(broker -> broker.isDiskStalled = true);
         followers.forEach(broker -> broker.sent.clear());
         long before = leader.listener(FIRST).appliedIndex;
-        world.propose(leader, FIRST, 1, "needs a majority of disks");
-        world.run(300);
-        for (TestWorld.Broker follower : followers) {
+        cluster.propose(leader, FIRST, 1, "needs a majority of disks");
+        cluster.run(300);
+        for (TestCluster.Broker follower : followers) {
             assertTrue(follower.store.waitingWrites() > 0, "the append has reached the follower");
             assertTrue(follower.sent.stream()
                     .flatMap(frame -> frame.messages().stream())
@@ -248,166 +249,167 @@ class MultiRaftHostTest {
         }
         assertEquals(before, leader.listener(FIRST).appliedIndex);
         followers.forEach(broker -> broker.isDiskStalled = false);
-        world.runUntil("commit", 500, () -> leader.listener(FIRST).texts().size() == 1);
+        cluster.runUntil("commit", 500, () -> leader.listener(FIRST).texts().size() == 1);
     }
 
     @Test
-    void aLeaderThatWasFrozenServesNothingWhenItWakes() {
-        TestWorld world = TestWorld.ofThree(9, 1);
-        TestWorld.Broker old = world.awaitLeader(FIRST);
+    void pausedLeaderServesNoReadsOnResume() {
+        TestCluster cluster = TestCluster.ofThree(9, 1);
+        TestCluster.Broker old = cluster.awaitLeader(FIRST);
         RaftGroup group = old.listener(FIRST).group;
         int ticksBefore = old.listener(FIRST).ticks;
-        old.isFrozen = true;
-        TestWorld.Broker next = world.awaitLeader(FIRST);
+        old.isPaused = true;
+        TestCluster.Broker next = cluster.awaitLeader(FIRST);
         assertNotEquals(old.id, next.id);
-        assertEquals(Role.LEADER, group.status().role(), "it has not heard of the other one yet");
-        assertFalse(group.mayServeReads(world.nowNanos));
+        assertEquals(Role.LEADER, group.status().role(), "unaware of the new leader");
+        assertFalse(group.mayServeReads(cluster.nowNanos));
 
-        old.isFrozen = false;
-        world.step();
+        old.isPaused = false;
+        cluster.step();
         int caughtUp = old.listener(FIRST).ticks - ticksBefore;
-        assertTrue(caughtUp <= HostSettings.DEFAULT.maxCatchUpTicks(), caughtUp + " ticks at once");
-        world.runUntil("the old leader follows", 500, () -> group.status().role() == Role.FOLLOWER);
+        assertTrue(caughtUp <= HostSettings.DEFAULT.maxCatchUpTicks(), caughtUp + " ticks replayed");
+        cluster.runUntil("the old leader follows", 500, () -> group.status().role() == Role.FOLLOWER);
         assertTrue(group.readsUntilNanos().isEmpty());
     }
 
     @Test
-    void readsEndAnElectionTimeoutAfterTheLastAnsweredRound() {
-        TestWorld world = TestWorld.ofThree(10, 1);
-        TestWorld.Broker leader = world.awaitLeader(FIRST);
+    void leaseExpiresElectionTimeoutAfterLastAckedRound() {
+        TestCluster cluster = TestCluster.ofThree(10, 1);
+        TestCluster.Broker leader = cluster.awaitLeader(FIRST);
         RaftGroup group = leader.listener(FIRST).group;
-        world.run(500);
+        cluster.run(500);
         long until = group.readsUntilNanos().orElseThrow();
-        long leftMs = (until - world.nowNanos) / TestWorld.MS;
+        long leftMs = (until - cluster.nowNanos) / TestCluster.MS;
         int timeoutMs = RaftSettings.DEFAULT.electionTicksMin() * 50;
         assertTrue(leftMs > timeoutMs - 300 && leftMs < timeoutMs, leftMs + " ms left");
-        world.lost = frame -> frame.to() == leader.id;
-        world.runUntil("the last answers have come", 50, () -> true);
-        long cutAt = world.nowNanos;
-        world.runUntil("no more reads", 2_000, () -> !group.mayServeReads(world.nowNanos));
-        assertTrue(world.nowNanos - cutAt < (timeoutMs + 1) * TestWorld.MS);
+        cluster.lost = frame -> frame.to() == leader.id;
+        cluster.runUntil("last responses arrive", 50, () -> true);
+        long cutAt = cluster.nowNanos;
+        cluster.runUntil("no more reads", 2_000, () -> !group.mayServeReads(cluster.nowNanos));
+        assertTrue(cluster.nowNanos - cutAt < (timeoutMs + 1) * TestCluster.MS);
     }
 
     @Test
     void aFailedStoreHaltsEveryGroupAndIsReportedOnce() {
-        TestWorld world = TestWorld.ofThree(12, GROUPS);
-        world.awaitLeader(FIRST);
-        TestWorld.Broker broker = world.brokers.getFirst();
+        TestCluster cluster = TestCluster.ofThree(12, GROUPS);
+        cluster.awaitLeader(FIRST);
+        TestCluster.Broker broker = cluster.brokers.getFirst();
         broker.store.fail("the disk is gone");
-        world.step();
+        cluster.step();
         assertEquals(List.of("the disk is gone"), broker.failures);
         for (TestListener listener : broker.listeners.values()) {
             assertNotNull(listener.haltReason);
             assertEquals(Role.HALTED, listener.group.status().role());
         }
-        world.propose(broker, FIRST, 77, "too late");
-        world.step();
+        cluster.propose(broker, FIRST, 77, "too late");
+        cluster.step();
         assertEquals(RejectReason.HALTED, broker.listener(FIRST).rejected.get(77L));
     }
 
     @Test
-    void aProposalThatIsTakenAndThenOrphanedIsAnnouncedBeforeTheLoss() {
-        TestWorld world = TestWorld.ofThree(13, 1);
-        TestWorld.Broker leader = world.awaitLeader(FIRST);
+    void reportsProposalBeforeLeadershipLoss() {
+        TestCluster cluster = TestCluster.ofThree(13, 1);
+        TestCluster.Broker leader = cluster.awaitLeader(FIRST);
         TestListener listener = leader.listener(FIRST);
         int term = listener.group.status().term();
         listener.calls.clear();
         // Both in one turn: the core merges their effects.
-        world.propose(leader, FIRST, 5, "orphan");
+        cluster.propose(leader, FIRST, 5, "orphan");
         leader.running()
-                .received(List.of(new GroupMessage(
+                .onMessages(List.of(new GroupMessage(
                         FIRST,
-                        world.brokers.get(leader.id % 3).replica,
+                        cluster.brokers.get(leader.id % 3).replica,
                         leader.replica,
                         new RaftMessage.HeartbeatResponse(term + 1, 1, 0))));
-        leader.running().turn(world.nowNanos);
+        leader.running().turn(cluster.nowNanos);
         assertEquals(List.of("proposed 5", "role FOLLOWER " + (term + 1)), listener.calls);
     }
 
     @Test
-    void proposalsOfAListenerAreAnsweredInTheSameTurn() {
-        TestWorld world = TestWorld.ofThree(14, 1);
-        TestWorld.Broker leader = world.awaitLeader(FIRST);
+    void listenerProposalsGetResultInSameTurn() {
+        TestCluster cluster = TestCluster.ofThree(14, 1);
+        TestCluster.Broker leader = cluster.awaitLeader(FIRST);
         TestListener listener = leader.listener(FIRST);
-        world.propose(leader, FIRST, 1, "first");
+        cluster.propose(leader, FIRST, 1, "first");
         listener.onCommitted = () -> {
             listener.onCommitted = () -> {};
             listener.group.propose(2, List.of(new TestEntries.Text("second")));
         };
-        world.runUntil("both commit", 500, () -> listener.texts().equals(List.of("first", "second")));
+        cluster.runUntil("both commit", 500, () -> listener.texts().equals(List.of("first", "second")));
         int committedFirst = listener.calls.indexOf("committed " + listener.proposed.get(1L));
         assertEquals("proposed 2", listener.calls.get(committedFirst + 1));
     }
 
     @Test
     void aListenerThatThrowsHaltsItsGroupOnly() {
-        TestWorld world = TestWorld.ofThree(15, 2);
-        TestWorld.Broker leader = world.awaitLeader(FIRST);
-        world.awaitLeader(new GroupId(2));
+        TestCluster cluster = TestCluster.ofThree(15, 2);
+        TestCluster.Broker leader = cluster.awaitLeader(FIRST);
+        cluster.awaitLeader(new GroupId(2));
         TestListener listener = leader.listener(FIRST);
         listener.onCommitted = () -> {
-            throw new IllegalStateException("the test wants this to fail");
+            throw new IllegalStateException("injected failure");
         };
-        world.propose(leader, FIRST, 1, "poison");
-        world.runUntil("the halt", 500, () -> listener.haltReason != null);
+        cluster.propose(leader, FIRST, 1, "poison");
+        cluster.runUntil("the halt", 500, () -> listener.haltReason != null);
         assertEquals(Role.HALTED, listener.group.status().role());
         assertNull(leader.listener(new GroupId(2)).haltReason);
         assertTrue(leader.failures.isEmpty());
-        TestWorld.Broker next = world.awaitLeader(FIRST);
+        TestCluster.Broker next = cluster.awaitLeader(FIRST);
         assertNotEquals(leader.id, next.id);
     }
 
     @Test
-    void whatCannotBeStampedIsRejected() {
-        TestWorld world = TestWorld.ofThree(16, 1);
-        TestWorld.Broker leader = world.awaitLeader(FIRST);
+    void rejectsProposalWhenFactoryThrows() {
+        TestCluster cluster = TestCluster.ofThree(16, 1);
+        TestCluster.Broker leader = cluster.awaitLeader(FIRST);
         TestListener listener = leader.listener(FIRST);
-        world.propose(leader, FIRST, 1, "good", "");
-        world.propose(leader, FIRST, 2, "good");
-        world.runUntil("commit", 500, () -> listener.texts().equals(List.of("good")));
+        cluster.propose(leader, FIRST, 1, "good", "");
+        cluster.propose(leader, FIRST, 2, "good");
+        cluster.runUntil("commit", 500, () -> listener.texts().equals(List.of("good")));
         assertEquals(RejectReason.HALTED, listener.rejected.get(1L));
         assertNull(listener.haltReason);
     }
 
     @Test
-    void anIncarnationThatIsNotHereGetsNothing() {
-        TestWorld world = TestWorld.ofThree(17, 1);
-        TestWorld.Broker broker = world.brokers.getFirst();
-        world.run(100);
+    void dropsMessagesForUnknownReplicas() {
+        TestCluster cluster = TestCluster.ofThree(17, 1);
+        TestCluster.Broker broker = cluster.brokers.getFirst();
+        cluster.run(100);
         long before = broker.running().droppedMessages();
-        var stranger = new ReplicaId(1, new UUID(99, 99));
-        var sender = world.brokers.get(1).replica;
+        var otherIncarnation = new ReplicaId(1, new UUID(99, 99));
+        var sender = cluster.brokers.get(1).replica;
         broker.running()
-                .received(List.of(
-                        new GroupMessage(FIRST, sender, stranger, new RaftMessage.VoteRequest(50, 100, 40, false)),
+                .onMessages(List.of(
+                        new GroupMessage(
+                                FIRST, sender, otherIncarnation, new RaftMessage.RequestVote(50, 100, 40, false)),
                         new GroupMessage(
                                 new GroupId(999),
                                 sender,
                                 broker.replica,
-                                new RaftMessage.VoteRequest(50, 100, 40, false))));
-        world.step();
+                                new RaftMessage.RequestVote(50, 100, 40, false))));
+        cluster.step();
         assertEquals(before + 2, broker.running().droppedMessages());
         assertTrue(broker.listener(FIRST).group.status().term() < 50);
     }
 
-    /** As after all disks it knew of were replaced, one by one, while it was away. */
+    /** Happens when every disk the observer knew was replaced while it was offline. */
     @Test
-    void anObserverMayAskFormerReplicasWhoLeads() {
-        TestWorld world = TestWorld.ofThree(19, 1);
-        TestWorld.Broker leader = world.awaitLeader(FIRST);
+    void acceptsObserverHelloForOldIncarnation() {
+        TestCluster cluster = TestCluster.ofThree(19, 1);
+        TestCluster.Broker leader = cluster.awaitLeader(FIRST);
         var former = new ReplicaId(leader.id, new UUID(99, 99));
         var observer = new ReplicaId(7, new UUID(0, 7));
         leader.running()
-                .received(List.of(new GroupMessage(FIRST, observer, former, new RaftMessage.ObserverHello(0, 0, 0))));
-        world.step();
+                .onMessages(List.of(new GroupMessage(FIRST, observer, former, new RaftMessage.ObserverHello(0, 0, 0))));
+        cluster.step();
         assertTrue(leader.listener(FIRST).group.peers().stream()
                 .anyMatch(peer -> peer.replica().equals(observer)));
     }
 
     @Test
-    void aGroupRunsOnce() {
-        TestWorld world = TestWorld.ofThree(18, 1);
-        TestWorld.Broker broker = world.brokers.getFirst();
+    void rejectsDuplicateStart() {
+        TestCluster cluster = TestCluster.ofThree(18, 1);
+        TestCluster.Broker broker = cluster.brokers.getFirst();
         assertSame(broker.listener(FIRST).group, broker.running().group(FIRST));
         assertThrows(
                 IllegalStateException.class,
@@ -424,15 +426,15 @@ class MultiRaftHostTest {
     void sameSeedSameHistory() {
         List<String> histories = new ArrayList<>();
         for (int i = 0; i < 2; i++) {
-            TestWorld world = TestWorld.ofThree(42, GROUPS);
-            TestWorld.Broker leader = world.awaitLeader(FIRST);
-            world.propose(leader, FIRST, 1, "x");
-            world.run(100);
-            world.kill(leader);
-            world.awaitLeader(FIRST);
-            world.boot(leader);
-            world.run(500);
-            histories.add(world.trace.toString());
+            TestCluster cluster = TestCluster.ofThree(42, GROUPS);
+            TestCluster.Broker leader = cluster.awaitLeader(FIRST);
+            cluster.propose(leader, FIRST, 1, "x");
+            cluster.run(100);
+            cluster.kill(leader);
+            cluster.awaitLeader(FIRST);
+            cluster.boot(leader);
+            cluster.run(500);
+            histories.add(cluster.trace.toString());
         }
         assertFalse(histories.getFirst().isEmpty());
         assertEquals(histories.getFirst().hashCode(), histories.getLast().hashCode());

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
-import dev.balsa.raft.core.ChangeRefusal;
+import dev.balsa.raft.core.ChangeRejectReason;
 import dev.balsa.raft.core.PeerStatus;
 import dev.balsa.raft.core.RejectReason;
 import dev.balsa.raft.core.TransferFailure;
@@ -16,149 +16,149 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/** Reads, transfers and changes of membership, each asked of a whole host and answered exactly once. */
+/** Tests that reads, leadership transfers and membership changes on a host complete exactly once. */
 class PendingCallsTest {
     private static final GroupId GROUP = new GroupId(1);
 
-    private final TestWorld world = TestWorld.ofThree(1, 1);
-    private final List<String> heard = new ArrayList<>();
-    private final TestWorld.Broker leader = world.awaitLeader(GROUP);
-    private final TestWorld.Broker other = world.brokers.get(leader.id % 3);
+    private final TestCluster cluster = TestCluster.ofThree(1, 1);
+    private final List<String> results = new ArrayList<>();
+    private final TestCluster.Broker leader = cluster.awaitLeader(GROUP);
+    private final TestCluster.Broker other = cluster.brokers.get(leader.id % 3);
 
-    private static RaftGroup group(TestWorld.Broker broker) {
+    private static RaftGroup group(TestCluster.Broker broker) {
         return broker.listener(GROUP).group;
     }
 
-    private void read(TestWorld.Broker at) {
-        group(at)
-                .execute(() -> group(at).readIndex(new ReadCallback() {
+    private void read(TestCluster.Broker broker) {
+        group(broker)
+                .execute(() -> group(broker).readIndex(new ReadCallback() {
                     @Override
-                    public void ready(long index) {
-                        heard.add("read " + index);
+                    public void onReady(long index) {
+                        results.add("read " + index);
                     }
 
                     @Override
-                    public void failed(RejectReason reason) {
-                        heard.add("no read " + reason);
-                    }
-                }));
-    }
-
-    private void transfer(TestWorld.Broker at, ReplicaId target) {
-        group(at)
-                .execute(() -> group(at).transfer(target, new TransferCallback() {
-                    @Override
-                    public void handedOver(int term) {
-                        heard.add("handed over");
-                    }
-
-                    @Override
-                    public void failed(TransferFailure reason) {
-                        heard.add("no transfer " + reason);
+                    public void onFailed(RejectReason reason) {
+                        results.add("no read " + reason);
                     }
                 }));
     }
 
-    private void change(TestWorld.Broker at, List<ReplicaId> voters, List<ReplicaId> learners) {
-        Configuration wanted = new Configuration(voters, learners);
-        group(at)
-                .execute(() -> group(at).changeMembership(wanted, new ChangeCallback() {
+    private void transfer(TestCluster.Broker broker, ReplicaId target) {
+        group(broker)
+                .execute(() -> group(broker).transfer(target, new TransferCallback() {
                     @Override
-                    public void committed(long index) {
-                        heard.add("changed");
+                    public void onTransferred(int term) {
+                        results.add("transferred");
                     }
 
                     @Override
-                    public void refused(ChangeRefusal reason) {
-                        heard.add("no change " + reason);
-                    }
-
-                    @Override
-                    public void unknown() {
-                        heard.add("change unknown");
+                    public void onFailed(TransferFailure reason) {
+                        results.add("no transfer " + reason);
                     }
                 }));
     }
 
-    private void awaitHeard(String... expected) {
-        world.runUntil(List.of(expected) + " after " + heard, 5_000, () -> heard.equals(List.of(expected)));
+    private void change(TestCluster.Broker broker, List<ReplicaId> voters, List<ReplicaId> learners) {
+        Configuration proposed = new Configuration(voters, learners);
+        group(broker)
+                .execute(() -> group(broker).changeMembership(proposed, new ChangeCallback() {
+                    @Override
+                    public void onCommitted(long index) {
+                        results.add("changed");
+                    }
+
+                    @Override
+                    public void onRejected(ChangeRejectReason reason) {
+                        results.add("no change " + reason);
+                    }
+
+                    @Override
+                    public void onUnknownOutcome() {
+                        results.add("change unknown");
+                    }
+                }));
+    }
+
+    private void awaitResults(String... expected) {
+        cluster.runUntil(List.of(expected) + " after " + results, 5_000, () -> results.equals(List.of(expected)));
     }
 
     private List<ReplicaId> all() {
-        return world.brokers.stream().map(broker -> broker.replica).toList();
+        return cluster.brokers.stream().map(broker -> broker.replica).toList();
     }
 
-    private List<ReplicaId> without(TestWorld.Broker broker) {
+    private List<ReplicaId> without(TestCluster.Broker broker) {
         return all().stream().filter(replica -> !replica.equals(broker.replica)).toList();
     }
 
     @Test
     void aReadIsConfirmedWithinARoundTrip() {
-        world.propose(leader, GROUP, 1, "a");
-        world.run(50);
+        cluster.propose(leader, GROUP, 1, "a");
+        cluster.run(50);
         long committed = group(leader).status().commitIndex();
         read(leader);
         read(leader);
-        world.run(8);
-        assertEquals(List.of("read " + committed, "read " + committed), heard);
+        cluster.run(8);
+        assertEquals(List.of("read " + committed, "read " + committed), results);
         read(other);
-        world.step();
-        assertEquals("no read NOT_LEADER", heard.getLast());
+        cluster.step();
+        assertEquals("no read NOT_LEADER", results.getLast());
     }
 
     @Test
-    void aReadOfALeaderThatIsCutOffFails() {
-        world.lost = frame -> frame.from() == leader.id || frame.to() == leader.id;
+    void readFailsOnIsolatedLeader() {
+        cluster.lost = frame -> frame.from() == leader.id || frame.to() == leader.id;
         read(leader);
-        awaitHeard("no read NOT_LEADER");
+        awaitResults("no read NOT_LEADER");
     }
 
     @Test
-    void leadershipGoesWhereItIsWanted() {
-        world.propose(leader, GROUP, 1, "a");
+    void transfersLeadershipToTarget() {
+        cluster.propose(leader, GROUP, 1, "a");
         transfer(leader, other.replica);
-        awaitHeard("handed over");
-        world.runUntil("the target leads", 200, () -> Objects.equals(world.leader(GROUP), other));
-        world.propose(other, GROUP, 2, "b");
-        world.runUntil(
+        awaitResults("transferred");
+        cluster.runUntil("the target leads", 200, () -> Objects.equals(cluster.leader(GROUP), other));
+        cluster.propose(other, GROUP, 2, "b");
+        cluster.runUntil(
                 "all have both",
                 1_000,
-                () -> world.brokers.stream()
+                () -> cluster.brokers.stream()
                         .allMatch(broker -> broker.listener(GROUP).texts().equals(List.of("a", "b"))));
     }
 
     @Test
-    void proposalsAreRejectedWhileATransferIsUnderWay() {
-        world.lost = frame -> frame.to() == other.id || frame.from() == other.id;
-        world.propose(leader, GROUP, 1, "a");
-        world.run(10);
+    void rejectsProposalsDuringTransfer() {
+        cluster.lost = frame -> frame.to() == other.id || frame.from() == other.id;
+        cluster.propose(leader, GROUP, 1, "a");
+        cluster.run(10);
         transfer(leader, other.replica);
-        world.propose(leader, GROUP, 2, "b");
-        world.run(10);
+        cluster.propose(leader, GROUP, 2, "b");
+        cluster.run(10);
         assertEquals(RejectReason.TRANSFERRING, leader.listener(GROUP).rejected.get(2L));
-        awaitHeard("no transfer TIMED_OUT");
-        world.propose(leader, GROUP, 3, "c");
-        world.run(10);
+        awaitResults("no transfer TIMED_OUT");
+        cluster.propose(leader, GROUP, 3, "c");
+        cluster.run(10);
         assertTrue(leader.listener(GROUP).proposed.containsKey(3L));
     }
 
     @Test
     void aVoterLeavesAndComesBackAsALearner() {
         change(leader, without(other), List.of());
-        awaitHeard("changed");
-        heard.clear();
+        awaitResults("changed");
+        results.clear();
         change(leader, without(other), List.of(other.replica));
-        awaitHeard("changed");
-        heard.clear();
+        awaitResults("changed");
+        results.clear();
         change(leader, all(), List.of());
-        awaitHeard("no change NOT_CAUGHT_UP");
-        heard.clear();
-        world.runUntil(
-                "the learner keeps up",
+        awaitResults("no change NOT_CAUGHT_UP");
+        results.clear();
+        cluster.runUntil(
+                "learner catches up",
                 1_000,
                 () -> group(leader).peers().stream().allMatch(PeerStatus::isCaughtUp));
         change(leader, all(), List.of());
-        awaitHeard("changed");
+        awaitResults("changed");
         assertEquals(
                 all().size(), group(leader).status().configuration().voters().size());
     }
@@ -166,25 +166,25 @@ class PendingCallsTest {
     @Test
     void aLeaderRemovesItself() {
         change(leader, without(leader), List.of());
-        awaitHeard("changed");
-        world.runUntil("another one leads", 200, () -> world.leader(GROUP) != null);
-        assertNotEquals(leader, world.leader(GROUP));
+        awaitResults("changed");
+        cluster.runUntil("new leader", 200, () -> cluster.leader(GROUP) != null);
+        assertNotEquals(leader, cluster.leader(GROUP));
     }
 
     @Test
-    void aChangeThatALostLeadershipLeavesBehindIsUnknown() {
-        world.lost = frame -> frame.from() == leader.id || frame.to() == leader.id;
+    void changeOutcomeIsUnknownAfterLeadershipLoss() {
+        cluster.lost = frame -> frame.from() == leader.id || frame.to() == leader.id;
         change(leader, without(other), List.of());
-        awaitHeard("change unknown");
+        awaitResults("change unknown");
     }
 
     @Test
-    void whatIsRefusedIsSaid() {
+    void reportsRejectReasons() {
         change(leader, all(), List.of());
         change(other, without(other), List.of());
         transfer(leader, leader.replica);
         transfer(other, leader.replica);
-        awaitHeard(
+        awaitResults(
                 "no change NOT_ONE_REPLICA",
                 "no transfer NO_SUCH_TARGET",
                 "no change NOT_LEADER",
@@ -192,21 +192,21 @@ class PendingCallsTest {
     }
 
     @Test
-    void aHaltAndAStopEndEverything() {
-        world.lost = frame -> frame.from() == leader.id || frame.to() == leader.id;
+    void haltAndStopCompleteAllCalls() {
+        cluster.lost = frame -> frame.from() == leader.id || frame.to() == leader.id;
         read(leader);
         transfer(leader, other.replica);
-        world.step();
-        assertEquals(List.of(), heard);
+        cluster.step();
+        assertEquals(List.of(), results);
         leader.store.fail("gone");
-        world.step();
-        assertEquals(List.of("no read HALTED", "no transfer HALTED"), heard);
-        heard.clear();
+        cluster.step();
+        assertEquals(List.of("no read HALTED", "no transfer HALTED"), results);
+        results.clear();
         read(other);
         change(other, all(), List.of());
-        other.running().stop(GROUP, () -> heard.add("stopped"));
-        world.step();
-        assertTrue(heard.contains("stopped"), heard::toString);
-        assertEquals(3, heard.size(), heard::toString);
+        other.running().stop(GROUP, () -> results.add("stopped"));
+        cluster.step();
+        assertTrue(results.contains("stopped"), results::toString);
+        assertEquals(3, results.size(), results::toString);
     }
 }

@@ -35,7 +35,7 @@ class SeveralJournalsTest {
 
         @Override
         public List<GroupLog> create(List<GroupDescriptor> descriptors) {
-            throw new UnsupportedOperationException("made beforehand");
+            throw new UnsupportedOperationException("groups are created during setup");
         }
 
         @Override
@@ -64,7 +64,7 @@ class SeveralJournalsTest {
     private final List<String> failures = new ArrayList<>();
     private final Map<GroupId, TestListener> listeners = new TreeMap<>();
     private MultiRaftHost host;
-    private long nowNanos = 1_000 * TestWorld.MS;
+    private long nowNanos = 1_000 * TestCluster.MS;
 
     @BeforeEach
     void start() {
@@ -72,10 +72,10 @@ class SeveralJournalsTest {
         Configuration alone = Configuration.ofVoters(List.of(self));
         disks.quick.create(List.of(new GroupDescriptor(QUICK, "t", new UUID(7, 1), 0, self, alone)));
         disks.slow.create(List.of(new GroupDescriptor(SLOW, "t", new UUID(7, 2), 1, self, alone)));
-        PeerTransport nobody = new PeerTransport() {
+        PeerTransport noPeers = new PeerTransport() {
             @Override
             public void send(int brokerId, List<GroupMessage> messages) {
-                throw new AssertionError("there is nobody to send to");
+                throw new AssertionError("unexpected send");
             }
 
             @Override
@@ -85,7 +85,7 @@ class SeveralJournalsTest {
                 HostSettings.DEFAULT.withLoops(1),
                 new HostPorts(
                         disks,
-                        nobody,
+                        noPeers,
                         () -> nowNanos,
                         group -> new Random(group.value()),
                         Runnable::run,
@@ -105,9 +105,9 @@ class SeveralJournalsTest {
     }
 
     private void turn() {
-        nowNanos += TestWorld.MS;
+        nowNanos += TestCluster.MS;
         for (int i = 0; i < 100 && host.turn(nowNanos); i++) {
-            assertTrue(i < 99, "the loop does not come to rest");
+            assertTrue(i < 99, "the event loop does not become idle");
         }
     }
 
@@ -140,7 +140,7 @@ class SeveralJournalsTest {
     }
 
     @Test
-    void oneDiskThatFailsEndsTheGroupsOfBoth() {
+    void diskFailureHaltsGroupsOnAllDisks() {
         propose(QUICK, "before");
         disks.quick.sync();
         turn();
@@ -150,6 +150,6 @@ class SeveralJournalsTest {
         propose(QUICK, "after");
         disks.quick.sync();
         turn();
-        assertEquals(List.of("before"), listener(QUICK).texts(), "this broker is on its way out");
+        assertEquals(List.of("before"), listener(QUICK).texts(), "all groups have halted");
     }
 }

@@ -23,7 +23,7 @@ final class TestEntries implements EntryFactory {
     }
 
     @Override
-    public Entry stamp(Predecessor previous, long index, int term, Proposal proposal) {
+    public Entry create(Predecessor previous, long index, int term, Proposal proposal) {
         String text = ((Text) proposal).text();
         if (text.isEmpty()) {
             throw new IllegalArgumentException("an empty text cannot be an entry");
@@ -37,7 +37,7 @@ final class TestEntries implements EntryFactory {
     }
 
     @Override
-    public byte[] detailAfter(Entry entry) {
+    public byte[] snapshotContext(Entry entry) {
         return ByteBuffer.allocate(Long.BYTES).putLong(entry.index()).array();
     }
 

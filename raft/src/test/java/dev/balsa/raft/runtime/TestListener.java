@@ -4,16 +4,16 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.core.RejectReason;
-import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryKind;
+import dev.balsa.raft.log.SnapshotMetadata;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** An application that remembers what it was told and checks that commits come in order, once. */
+/** Records callbacks and checks that entries are delivered in order, exactly once. */
 final class TestListener implements GroupListener {
     final RaftGroup group;
     final List<String> calls = new ArrayList<>();
@@ -31,32 +31,32 @@ final class TestListener implements GroupListener {
     long appliedIndex;
     long durableIndex;
     int ticks;
-    boolean needsEveryEntry;
-    boolean isAtRest;
+    boolean rejectsSnapshots;
+    boolean isIdle;
     Runnable onCommitted = () -> {};
 
     TestListener(RaftGroup group, long appliedIndex) {
         this(group, appliedIndex, null);
     }
 
-    /** @param snapshots null if the log is all there is */
+    /** @param snapshots null if there is no state beyond the log */
     TestListener(RaftGroup group, long appliedIndex, @Nullable TestSnapshots snapshots) {
         this.group = group;
         this.appliedIndex = appliedIndex;
         this.snapshots = snapshots;
         if (snapshots != null) {
-            snapshots.serves(this);
+            snapshots.attach(this);
         }
     }
 
     @Override
-    public void restarted(Anchor anchor) {
-        if (needsEveryEntry) {
-            GroupListener.super.restarted(anchor);
+    public void onSnapshotInstalled(SnapshotMetadata snapshot) {
+        if (rejectsSnapshots) {
+            GroupListener.super.onSnapshotInstalled(snapshot);
         }
-        appliedIndex = anchor.id().index();
+        appliedIndex = snapshot.id().index();
         committed.clear();
-        calls.add("restarted " + anchor.id());
+        calls.add("installed " + snapshot.id());
     }
 
     @Override
@@ -65,30 +65,30 @@ final class TestListener implements GroupListener {
     }
 
     @Override
-    public void roleChanged(RaftStatus status) {
+    public void onRoleChanged(RaftStatus status) {
         lastRole = status;
         calls.add("role " + status.role() + " " + status.term());
     }
 
     @Override
-    public void proposed(long token, long firstIndex, int term) {
+    public void onProposed(long token, long firstIndex, int term) {
         proposed.put(token, firstIndex);
         calls.add("proposed " + token);
     }
 
     @Override
-    public void rejected(long token, RejectReason reason) {
+    public void onRejected(long token, RejectReason reason) {
         rejected.put(token, reason);
         calls.add("rejected " + token + " " + reason);
     }
 
     @Override
-    public void durable(long index) {
+    public void onDurable(long index) {
         durableIndex = index;
     }
 
     @Override
-    public void committed(List<Entry> entries) {
+    public void onCommitted(List<Entry> entries) {
         for (Entry entry : entries) {
             assertEquals(appliedIndex + 1, entry.index(), "committed entries come in order and once");
             appliedIndex = entry.index();
@@ -99,22 +99,22 @@ final class TestListener implements GroupListener {
     }
 
     @Override
-    public void tick(long nowNanos) {
+    public void onTick(long nowNanos) {
         ticks++;
     }
 
     @Override
-    public boolean isAtRest() {
-        return isAtRest;
+    public boolean isIdle() {
+        return isIdle;
     }
 
     @Override
-    public void halted(String reason) {
+    public void onHalted(String reason) {
         haltReason = reason;
         calls.add("halted");
     }
 
-    /** The state: what was put in place of earlier entries, and what came after. */
+    /** The state: the snapshot's texts followed by those committed since. */
     List<String> texts() {
         List<String> texts = new ArrayList<>(snapshots == null ? List.of() : snapshots.base());
         committed.stream()

@@ -1,7 +1,7 @@
 package dev.balsa.raft.runtime;
 
-import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.SnapshotChunk;
+import dev.balsa.raft.log.SnapshotMetadata;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -9,7 +9,7 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The state of one replica on its disk, which outlives its process: a list of texts. Checks the order in which it is used. */
+/** A replica's durable state, a list of texts that survives restarts. Checks the order of snapshot calls. */
 final class TestSnapshots implements GroupSnapshots {
     final List<String> calls = new ArrayList<>();
     Runnable onAllStaged = () -> {};
@@ -21,15 +21,15 @@ final class TestSnapshots implements GroupSnapshots {
     private List<String> base = List.of();
     private long appliedIndex;
     private byte[] staged = {};
-    private @Nullable Anchor stagedFor;
-    private @Nullable Anchor installedAt;
+    private @Nullable SnapshotMetadata stagedFor;
+    private @Nullable SnapshotMetadata installedAt;
     private @Nullable TestListener listener;
 
-    void serves(TestListener application) {
+    void attach(TestListener application) {
         listener = application;
     }
 
-    /** What is put in place at the process's start. */
+    /** The state loaded at startup. */
     List<String> base() {
         return base;
     }
@@ -38,7 +38,7 @@ final class TestSnapshots implements GroupSnapshots {
         return appliedIndex;
     }
 
-    /** Makes the present state durable, so that entries up to here may go. */
+    /** Makes the current state durable, so that applied entries may be deleted. */
     void flush() {
         TestListener application = application();
         base = application.texts();
@@ -54,10 +54,10 @@ final class TestSnapshots implements GroupSnapshots {
     }
 
     @Override
-    public SnapshotReader open(Anchor at) throws IOException {
+    public SnapshotReader open(SnapshotMetadata at) throws IOException {
         if (failingOpens > 0) {
             failingOpens--;
-            throw new IOException("the test wants this to fail");
+            throw new IOException("injected failure");
         }
         if (at.id().index() != application().appliedIndex) {
             throw new IllegalStateException("opened at " + at + ", applied is " + application().appliedIndex);
@@ -91,31 +91,31 @@ final class TestSnapshots implements GroupSnapshots {
     @Override
     public void stage(SnapshotChunk chunk) throws IOException {
         if (failsStaging) {
-            throw new IOException("the test wants this to fail");
+            throw new IOException("injected failure");
         }
         calls.add("stage " + chunk.position());
         byte[] longer = Arrays.copyOf(staged, (int) chunk.end());
         System.arraycopy(chunk.bytes(), 0, longer, (int) chunk.position(), chunk.bytes().length);
         staged = longer;
-        stagedFor = chunk.isLast() ? chunk.anchor() : null;
+        stagedFor = chunk.isLast() ? chunk.metadata() : null;
         if (chunk.isLast()) {
             onAllStaged.run();
         }
     }
 
     @Override
-    public void install(Anchor anchor) throws IOException {
-        calls.add("install " + anchor.id());
-        if (anchor.equals(installedAt)) {
+    public void install(SnapshotMetadata snapshot) throws IOException {
+        calls.add("install " + snapshot.id());
+        if (snapshot.equals(installedAt)) {
             return;
         }
-        if (!anchor.equals(stagedFor)) {
-            throw new IOException("nothing was staged for " + anchor);
+        if (!snapshot.equals(stagedFor)) {
+            throw new IOException("nothing was staged for " + snapshot);
         }
         String text = new String(staged, StandardCharsets.UTF_8);
         base = text.isEmpty() ? List.of() : List.of(text.split("\n", -1));
-        appliedIndex = anchor.id().index();
-        installedAt = anchor;
+        appliedIndex = snapshot.id().index();
+        installedAt = snapshot;
         staged = new byte[0];
         stagedFor = null;
     }

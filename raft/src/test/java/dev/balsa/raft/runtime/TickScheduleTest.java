@@ -10,7 +10,7 @@ class TickScheduleTest {
     private static final long TICK = 50;
 
     @Test
-    void makesUpForFewMissedTicksOnly() {
+    void limitsCatchUpTicks() {
         // The clock may be negative and pass zero, as System.nanoTime does.
         TickSchedule ticks = new TickSchedule(TICK, 3, -40);
         assertEquals(0, ticks.due(9));
@@ -18,13 +18,13 @@ class TickScheduleTest {
         assertEquals(0, ticks.due(59));
         assertEquals(2, ticks.due(110));
         assertEquals(3, ticks.due(10_000));
-        assertEquals(0, ticks.due(10_009), "lost ticks are not made up for later");
+        assertEquals(0, ticks.due(10_009), "dropped ticks are not replayed");
         assertEquals(1, ticks.due(10_010));
         assertEquals(10_060, ticks.nextNanos());
     }
 
     @Test
-    void remembersWhenTicksHappened() {
+    void recordsTickTimes() {
         TickSchedule ticks = new TickSchedule(TICK, 3, 7);
         assertEquals(7, ticks.nanosOf(0));
         for (int i = 1; i <= 2000; i++) {
@@ -32,9 +32,9 @@ class TickScheduleTest {
         }
         assertEquals(2000 * TICK, ticks.nanosOf(2000));
         assertEquals(1000 * TICK, ticks.nanosOf(1000));
-        assertTrue(ticks.remembers(2000));
-        assertFalse(ticks.remembers(2001));
-        assertFalse(ticks.remembers(900), "overwritten since");
-        assertFalse(ticks.remembers(-1));
+        assertTrue(ticks.isInHistory(2000));
+        assertFalse(ticks.isInHistory(2001));
+        assertFalse(ticks.isInHistory(900), "overwritten since");
+        assertFalse(ticks.isInHistory(-1));
     }
 }

@@ -8,27 +8,27 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** How much one turn takes from the mailbox. */
+/** Tests the event and time limits of one turn. */
 class TurnBoundsTest {
     private static final int EVENTS = 1_000;
 
-    private final AtomicInteger taken = new AtomicInteger();
-    private long nowNanos = 1_000 * TestWorld.MS;
-    private long lookNanos;
+    private final AtomicInteger processed = new AtomicInteger();
+    private long nowNanos = 1_000 * TestCluster.MS;
+    private long nanosPerClockRead;
     private final MultiRaftHost host = MultiRaftHost.stepped(
             HostSettings.DEFAULT,
             new HostPorts(
                     new MemoryLogStore(),
-                    new Nobody(),
-                    () -> nowNanos += lookNanos,
+                    new NoPeers(),
+                    () -> nowNanos += nanosPerClockRead,
                     group -> new Random(group.value()),
                     Runnable::run,
                     cause -> {}));
 
-    private static final class Nobody implements PeerTransport {
+    private static final class NoPeers implements PeerTransport {
         @Override
         public void send(int brokerId, List<GroupMessage> messages) {
-            throw new AssertionError("there is nobody to send to");
+            throw new AssertionError("unexpected send");
         }
 
         @Override
@@ -37,35 +37,35 @@ class TurnBoundsTest {
 
     private void fillMailbox() {
         for (int i = 0; i < EVENTS; i++) {
-            host.received(List.of(), taken::incrementAndGet);
+            host.onMessages(List.of(), processed::incrementAndGet);
         }
     }
 
     @Test
-    void aTurnWithTimeTakesAsManyEventsAsItMay() {
+    void stopsAtEventLimit() {
         fillMailbox();
         assertTrue(host.turn(nowNanos), "there is more");
-        assertEquals(HostSettings.DEFAULT.maxTurnEvents(), taken.get());
+        assertEquals(HostSettings.DEFAULT.maxTurnEvents(), processed.get());
     }
 
-    /** As when ticks of a thousand groups took longer than that, or its thread had no processor. */
+    /** Simulates slow ticks or CPU starvation before the mailbox is drained. */
     @Test
-    void aTurnThatBeganLongAgoTakesEventsAllTheSame() {
+    void timeLimitCountsFromFirstEvent() {
         fillMailbox();
         long beganNanos = nowNanos;
         nowNanos += 10 * HostSettings.DEFAULT.maxTurnNanos();
         host.turn(beganNanos);
-        assertEquals(HostSettings.DEFAULT.maxTurnEvents(), taken.get());
+        assertEquals(HostSettings.DEFAULT.maxTurnEvents(), processed.get());
     }
 
     @Test
-    void aTurnWhoseTimeIsOverLeavesTheRestToTheNext() {
+    void stopsAtTimeLimit() {
         fillMailbox();
-        lookNanos = 2 * HostSettings.DEFAULT.maxTurnNanos();
+        nanosPerClockRead = 2 * HostSettings.DEFAULT.maxTurnNanos();
         assertTrue(host.turn(nowNanos), "there is more");
-        int first = taken.get();
+        int first = processed.get();
         assertTrue(first > 1 && first < HostSettings.DEFAULT.maxTurnEvents(), () -> first + " events");
         host.turn(nowNanos);
-        assertEquals(2 * first, taken.get());
+        assertEquals(2 * first, processed.get());
     }
 }

@@ -16,9 +16,9 @@ final class Digests {
         return switch (message) {
             case RaftMessage.PreVoteRequest m -> fold(1, m.term(), m.proposedTerm(), m.lastIndex(), m.lastTerm());
             case RaftMessage.PreVoteResponse m -> fold(2, m.term(), m.proposedTerm(), bit(m.granted()));
-            case RaftMessage.VoteRequest m -> fold(3, m.term(), m.lastIndex(), m.lastTerm(), bit(m.transfer()));
+            case RaftMessage.RequestVote m -> fold(3, m.term(), m.lastIndex(), m.lastTerm(), bit(m.transfer()));
             case RaftMessage.VoteResponse m -> fold(4, m.term(), bit(m.granted()));
-            case RaftMessage.AppendRequest m ->
+            case RaftMessage.AppendEntries m ->
                 fold(5, m.term(), m.session(), m.prevIndex(), m.prevTerm(), m.commitIndex(), of(m.entries()));
             case RaftMessage.AppendAccepted m -> fold(6, m.term(), m.session(), m.durableIndex());
             case RaftMessage.AppendRejected m ->
@@ -32,15 +32,15 @@ final class Digests {
                         m.lastIndex());
             case RaftMessage.Heartbeat m -> fold(8, m.term(), m.round(), m.commitIndex());
             case RaftMessage.HeartbeatResponse m -> fold(9, m.term(), m.round(), m.durableIndex());
-            case RaftMessage.Restart m ->
+            case RaftMessage.InstallSnapshot m ->
                 fold(
                         12,
                         m.term(),
                         m.session(),
-                        m.chunk().anchor().id().index(),
+                        m.chunk().metadata().id().index(),
                         m.chunk().position(),
                         m.chunk().end());
-            case RaftMessage.RestartProgress m -> fold(13, m.term(), m.session(), m.position());
+            case RaftMessage.SnapshotProgress m -> fold(13, m.term(), m.session(), m.position());
             case RaftMessage.LeaderHint m -> fold(14, m.term(), m.leader().brokerId());
             case RaftMessage.TimeoutNow m -> fold(11, m.term());
             case RaftMessage.ObserverHello m -> fold(10, m.term(), m.lastIndex(), m.lastTerm());

@@ -6,16 +6,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What one seed's world is like before any fault: how many nodes, how fast network, disks and clocks are, how small the
- * core's limits. Limits are far below production's so that windows fill, appends split and catch-up needs the disk.
+ * The fault-free parameters of one seed: cluster size, latencies, clock rates and Raft limits. Limits are far below
+ * production values so that windows fill, requests split and catch-up reads from disk.
  *
- * @param voters number of voters; nodes {@code 0..voters-1}
- * @param learners number of learners, the nodes after the voters
- * @param observers nodes that are no members and follow, the nodes after the learners
- * @param spares nodes that know no member and wait to be made one, the last ones
- * @param clockRates per node, length of its tick relative to {@link #TICK_US}
- * @param hasState a state machine stands above the log, whose state travels with a restart
- * @param safetyUs how long faults are injected
+ * @param voters number of voters, nodes {@code 0..voters-1}
+ * @param learners number of learners, numbered after the voters
+ * @param observers number of non-members that replicate, numbered after the learners
+ * @param spares number of uninitialized nodes waiting to be added, numbered last
+ * @param clockRates each node's tick length relative to {@link #TICK_US}
+ * @param hasState whether there is a state machine, so that snapshots carry data
+ * @param safetyUs duration of the fault phase
  */
 public record Environment(
         int voters,
@@ -33,30 +33,34 @@ public record Environment(
     public static final long TICK_US = 50_000;
 
     /**
-     * @param keepsOrder messages of one lane between two nodes arrive in order unless a fault reorders them
-     * @param refusals a process that dies makes its peers see a refused or reset connection
-     * @param outlivesCrash messages under way to a process that died may reach its successor
+     * @param keepsOrder messages on one connection arrive in order unless a fault reorders them
+     * @param reportsConnectionRefused peers of a crashed process see a refused or reset connection
+     * @param outlivesCrash messages in flight to a crashed process may arrive after its restart
      */
     public record Network(
-            long latencyMinUs, long latencyMaxUs, boolean keepsOrder, boolean refusals, boolean outlivesCrash) {}
+            long latencyMinUs,
+            long latencyMaxUs,
+            boolean keepsOrder,
+            boolean reportsConnectionRefused,
+            boolean outlivesCrash) {}
 
     /**
-     * @param maxWritesPerForce writes that one force covers at most
-     * @param failedReads share of reads for lagging peers that fail for a passing reason
+     * @param maxWritesPerFsync maximum writes covered by one fsync
+     * @param failedReads fraction of catch-up reads that fail transiently
      */
     public record Disk(
-            long forceMinUs,
-            long forceMaxUs,
+            long fsyncMinUs,
+            long fsyncMaxUs,
             long segmentMinUs,
             long segmentMaxUs,
             long readMinUs,
             long readMaxUs,
-            int maxWritesPerForce,
+            int maxWritesPerFsync,
             double failedReads) {}
 
     /**
-     * @param turnDelayMaxUs longest wait between an input's arrival and the turn that takes it
-     * @param maxInputsPerTurn inputs stepped before the effects are carried out
+     * @param turnDelayMaxUs maximum delay before an input is processed
+     * @param maxInputsPerTurn maximum inputs stepped before their effects are executed
      */
     public record Host(long turnDelayMaxUs, int maxInputsPerTurn) {}
 
@@ -108,9 +112,9 @@ public record Environment(
         };
     }
 
-    /** Short timeouts make elections collide, but one that is no longer than an election takes never ends. */
+    /** Timeouts are short to provoke competing elections, but long enough for an election to finish. */
     private static RaftSettings drawSettings(Randomness random, Network network, Disk disk, Host host) {
-        long electionUs = 2 * (network.latencyMaxUs() + disk.forceMaxUs() + 2 * host.turnDelayMaxUs());
+        long electionUs = 2 * (network.latencyMaxUs() + disk.fsyncMaxUs() + 2 * host.turnDelayMaxUs());
         int shortest = (int) (6 * electionUs / TICK_US) + 1;
         int electionMin = Math.max(shortest, random.pick(List.of(5, 10, 20, 30)));
         return new RaftSettings(
@@ -142,11 +146,11 @@ public record Environment(
     }
 
     private static Disk drawDisk(Randomness random) {
-        long force = random.pick(List.of(20L, 500L, 2_000L, 8_000L));
+        long fsync = random.pick(List.of(20L, 500L, 2_000L, 8_000L));
         long segment = random.pick(List.of(100L, 20_000L, 500_000L));
         return new Disk(
-                force,
-                force * random.between(2, 8),
+                fsync,
+                fsync * random.between(2, 8),
                 segment,
                 segment * 4,
                 200,

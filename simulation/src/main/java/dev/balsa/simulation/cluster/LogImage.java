@@ -1,27 +1,27 @@
 package dev.balsa.simulation.cluster;
 
-import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.Predecessor;
+import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A log as somebody outside the core sees it: what was handed to a disk, or what is on it. */
+/** A model of a log, kept outside the core: either the submitted or the durable entries. */
 public final class LogImage {
-    private Anchor base;
+    private SnapshotMetadata base;
     private final List<Entry> entries;
-    /** Those of the entries that hold a configuration. */
+    /** The configuration entries. */
     private final List<Entry> configurations;
 
-    /** An empty log that begins there. */
-    LogImage(Anchor base) {
+    /** An empty log after this snapshot. */
+    LogImage(SnapshotMetadata base) {
         this(base, new ArrayList<>(), new ArrayList<>());
     }
 
-    private LogImage(Anchor base, List<Entry> entries, List<Entry> configurations) {
+    private LogImage(SnapshotMetadata base, List<Entry> entries, List<Entry> configurations) {
         this.base = base;
         this.entries = entries;
         this.configurations = configurations;
@@ -36,8 +36,8 @@ public final class LogImage {
         return base.id();
     }
 
-    /** Where the log begins. */
-    public Anchor anchor() {
+    /** Metadata of the snapshot that precedes the first entry. */
+    public SnapshotMetadata snapshot() {
         return base;
     }
 
@@ -65,7 +65,7 @@ public final class LogImage {
         return entries.get((int) (index - base().index() - 1));
     }
 
-    /** What the entry at this index follows; null if the log has nothing there. */
+    /** The predecessor of the entry at this index, or null if it is not in the log. */
     public @Nullable Predecessor before(long index) {
         if (index == base().index() + 1) {
             return base;
@@ -97,26 +97,30 @@ public final class LogImage {
         return newest == null ? base.configuration() : newest;
     }
 
-    /** What a log that begins after this entry has to know of what is before. */
-    Anchor anchorAt(long index) {
+    /** The metadata of a snapshot that ends at this index. */
+    SnapshotMetadata snapshotAt(long index) {
         if (index == base().index()) {
             return base;
         }
         Entry entry = get(index);
-        Entry holder = configurationBefore(index + 1);
-        Configuration held = holder == null ? null : holder.configuration();
-        return holder == null || held == null
-                ? new Anchor(
-                        entry.id(), base.configurationIndex(), base.configuration(), SimEntries.anchorDetail(entry))
-                : new Anchor(entry.id(), holder.index(), held, SimEntries.anchorDetail(entry));
+        Entry configurationEntry = configurationBefore(index + 1);
+        Configuration configuration = configurationEntry == null ? null : configurationEntry.configuration();
+        return configurationEntry == null || configuration == null
+                ? new SnapshotMetadata(
+                        entry.id(),
+                        base.configurationIndex(),
+                        base.configuration(),
+                        SimEntryFactory.contextAfter(entry))
+                : new SnapshotMetadata(
+                        entry.id(), configurationEntry.index(), configuration, SimEntryFactory.contextAfter(entry));
     }
 
-    /** Entries up to this one are gone from now on. */
+    /** Deletes the entries up to this index. */
     void startAfter(long index) {
         if (index <= base().index()) {
             return;
         }
-        Anchor next = anchorAt(index);
+        SnapshotMetadata next = snapshotAt(index);
         entries.subList(0, (int) (index - base().index())).clear();
         configurations.removeIf(entry -> entry.index() <= index);
         base = next;

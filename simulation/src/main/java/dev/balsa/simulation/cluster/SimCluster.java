@@ -13,17 +13,17 @@ import org.jspecify.annotations.Nullable;
 
 /** The nodes of one simulated cluster and the network between them. */
 public final class SimCluster {
-    private final World world;
+    private final SimContext context;
     private final List<SimNode> nodes = new ArrayList<>();
     private final SimNetwork network;
     private final Randomness identities;
-    /** What was on the disks that are lost, by the replica that died with each. */
+    /** The final contents of each lost disk, by replica. */
     private final SortedMap<ReplicaId, LogImage> lost = new TreeMap<>();
 
-    public SimCluster(World world) {
-        this.world = world;
-        Environment environment = world.environment();
-        identities = world.stream("identities");
+    public SimCluster(SimContext context) {
+        this.context = context;
+        Environment environment = context.environment();
+        identities = context.stream("identities");
         List<ReplicaId> ids = new ArrayList<>();
         for (int i = 0; i < environment.nodes(); i++) {
             ids.add(newIdentity(i));
@@ -33,9 +33,9 @@ public final class SimCluster {
                 new Configuration(ids.subList(0, environment.voters()), ids.subList(environment.voters(), members));
         for (int i = 0; i < environment.nodes(); i++) {
             boolean isSpare = i >= environment.nodes() - environment.spares();
-            nodes.add(new SimNode(world, i, ids.get(i), isSpare ? Configuration.EMPTY : initial));
+            nodes.add(new SimNode(context, i, ids.get(i), isSpare ? Configuration.EMPTY : initial));
         }
-        network = new SimNetwork(world, nodes);
+        network = new SimNetwork(context, nodes);
         nodes.forEach(node -> node.connect(network));
     }
 
@@ -43,8 +43,8 @@ public final class SimCluster {
         return new ReplicaId(number, new UUID(identities.nextLong(), identities.nextLong()));
     }
 
-    public World world() {
-        return world;
+    public SimContext context() {
+        return context;
     }
 
     public SimNetwork network() {
@@ -70,70 +70,69 @@ public final class SimCluster {
 
     // ---- lost disks ---------------------------------------------------------------------------------------------
 
-    /** The replica died with its disk. */
+    /** Whether the replica's disk was lost. */
     public boolean isLost(ReplicaId id) {
         return lost.containsKey(id);
     }
 
-    /** What the replica has on its disk, or had when it lost it; null for one that never was. */
+    /** The replica's durable log, as of the loss if its disk was lost. Null for an unknown replica. */
     public @Nullable LogImage diskLog(ReplicaId id) {
         SimNode node = node(id);
         return node == null ? lost.get(id) : node.disk().log();
     }
 
     /**
-     * Whether a group that follows the protocol survives the loss of this node's disk: all agree on the members, and a majority of
-     * the voters will be left. Losing more is what no group is promised to survive.
+     * Whether Raft must tolerate losing this node's disk: all members agree on the configuration and a majority of
+     * voters would remain.
      */
     public boolean survivesLossOf(SimNode node) {
         SimNode leader = leader();
-        // What a stopped leader has been asked to change, it does when it goes on, with as many voters as there were
-        // when it was asked.
+        // A paused leader may have queued membership changes that assume the voters from before the loss.
         if (leader == null || leader.state() != SimNode.State.RUNNING || !isMembershipSettled(leader)) {
             return false;
         }
         List<ReplicaId> voters = leader.status().configuration().voters();
-        long gone = voters.stream().filter(this::isLost).count() + (voters.contains(node.id()) ? 1 : 0);
-        return gone <= (voters.size() - 1) / 2;
+        long lostVoters = voters.stream().filter(this::isLost).count() + (voters.contains(node.id()) ? 1 : 0);
+        return lostVoters <= (voters.size() - 1) / 2;
     }
 
-    /** Whether the newest configuration of this leader is committed and no member has one that could still take its place. */
+    /** Whether the leader's latest configuration is committed and no member has a competing one. */
     public boolean isMembershipSettled(SimNode leader) {
         long settled = leader.log().lastConfigurationIndex();
         return leader.status().committedInTerm()
                 && settled <= leader.status().commitIndex()
                 && nodes.stream()
                         .filter(node -> leader.status().configuration().isMember(node.id()))
-                        .allMatch(node -> isKnown(node.log(), leader)
-                                && isKnown(node.disk().log(), leader));
+                        .allMatch(node -> configurationMatches(node.log(), leader)
+                                && configurationMatches(node.disk().log(), leader));
     }
 
-    private static boolean isKnown(LogImage log, SimNode leader) {
+    private static boolean configurationMatches(LogImage log, SimNode leader) {
         long index = log.lastConfigurationIndex();
-        boolean isGone =
+        boolean isInSnapshot =
                 index <= Math.max(log.base().index(), leader.log().base().index());
-        return isGone
+        return isInSnapshot
                 || (index <= leader.log().lastConfigurationIndex()
                         && log.termAt(index) == leader.log().termAt(index));
     }
 
-    /** The node's disk is gone for good: its replica never comes back, the host comes back as another one that knows nothing. */
+    /** Wipes the node's disk. The node returns as a new, uninitialized replica. */
     public void loseDisk(SimNode node) {
         if (node.state() != SimNode.State.DOWN) {
             node.crash(true);
         }
         lost.put(node.id(), node.disk().log());
         node.loseDisk(newIdentity(node.number()));
-        network.rename(node);
-        world.reached(RareState.DISK_LOST);
+        network.onReplicaIdChanged(node);
+        context.reached(RareState.DISK_LOST);
     }
 
-    /** Replicas that died with their disks. */
+    /** The replicas whose disks were lost. */
     public Set<ReplicaId> lost() {
         return lost.keySet();
     }
 
-    /** The leader of the highest term among those that think they lead. */
+    /** The leader with the highest term, or null. */
     public @Nullable SimNode leader() {
         SimNode best = null;
         for (SimNode node : nodes) {

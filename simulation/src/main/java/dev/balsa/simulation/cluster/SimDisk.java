@@ -1,12 +1,12 @@
 package dev.balsa.simulation.cluster;
 
 import dev.balsa.raft.core.Persist;
-import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.EntryKind;
 import dev.balsa.raft.log.HardState;
 import dev.balsa.raft.log.RecoveredLog;
+import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
 import dev.balsa.simulation.engine.InvariantViolation;
 import dev.balsa.simulation.engine.Randomness;
@@ -16,34 +16,34 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The disk of one node: a journal whose writes become durable in order, one force at a time, and segments that trail
- * behind it. A crash keeps a prefix of what was not durable yet, and may tear the first write it does not keep:
- * {@link Persist} promises that its hard state is not lost when its entries are kept, nothing else.
+ * A simulated disk: a journal whose writes become durable in order, one fsync at a time, and segments written later. A
+ * crash keeps a prefix of the unsynced writes and may tear the next one. {@link Persist} guarantees only that the hard
+ * state survives if any of its entries do.
  */
 public final class SimDisk {
-    /** The process that uses the disk. Not called any more once it has died. */
+    /** The process that uses the disk. Receives no completions after it crashes. */
     interface Owner {
-        /** What the disk holds has changed; a matter of physics, whether or not the process lives to hear of it. */
-        void diskChanged();
+        /** The durable state changed. Also called during a crash. */
+        void onDiskChanged();
 
         /** All of these are durable, in order. */
-        void durable(List<Persist> writes);
+        void onDurable(List<Persist> writes);
 
-        void failed(String cause);
+        void onFailed(String cause);
 
-        void stored(long index);
+        void onStored(long index);
 
-        /** Everything up to the anchor's entry has been removed. */
-        void logStarts(Anchor anchor);
+        /** Entries up to the snapshot index were deleted. */
+        void onLogStartAdvanced(SnapshotMetadata snapshot);
 
-        /** A restart has become durable: the state that was set aside for it is in force. */
-        long stateAt(Anchor anchor);
+        /** Installs the staged snapshot once the log reset is durable, and returns its state digest. */
+        long installSnapshot(SnapshotMetadata snapshot);
     }
 
     private record Queued(Persist write, long commitIndex) {}
 
-    private final World world;
-    private final Environment.Disk traits;
+    private final SimContext context;
+    private final Environment.Disk config;
     private final Owner owner;
     private final Randomness random;
     private final int node;
@@ -56,34 +56,34 @@ public final class SimDisk {
     private long commitHint;
 
     private final ArrayDeque<Queued> queued = new ArrayDeque<>();
-    private final List<Queued> forcing = new ArrayList<>();
-    /** Outdates events of earlier processes. */
+    private final List<Queued> syncing = new ArrayList<>();
+    /** Invalidates events scheduled by earlier processes. */
     private long generation;
 
     private long committedIndex;
     private long storedIndex;
     private long checkpointIndex;
     private boolean storing;
-    /** Outdates what is on its way to segments when the log begins anew. */
+    /** Invalidates in-flight segment writes when the log is reset. */
     private long storeEpoch;
 
     private boolean stalled;
-    private boolean forceIsDue;
-    private boolean failsNextForce;
+    private boolean fsyncIsDue;
+    private boolean failsNextFsync;
     private boolean failed;
-    private long slowerForceUs;
-    private long slowerSegmentUs;
+    private long extraFsyncUs;
+    private long extraSegmentUs;
 
-    SimDisk(World world, int node, Configuration initial, Owner owner) {
-        this.world = world;
-        this.traits = world.environment().disk();
+    SimDisk(SimContext context, int node, Configuration initial, Owner owner) {
+        this.context = context;
+        this.config = context.environment().disk();
         this.owner = owner;
-        this.log = new LogImage(Anchor.beginning(initial));
+        this.log = new LogImage(SnapshotMetadata.initial(initial));
         this.node = node;
-        this.random = world.stream("disk-" + node);
+        this.random = context.stream("disk-" + node);
     }
 
-    // ---- what is durable ----------------------------------------------------------------------------------------
+    // ---- durable state ------------------------------------------------------------------------------------------
 
     public HardState hardState() {
         return hardState;
@@ -100,14 +100,14 @@ public final class SimDisk {
 
     // ---- used by the process ------------------------------------------------------------------------------------
 
-    /** @param commitIndex what the process knows at this moment; a hint that the journal carries along */
+    /** @param commitIndex the current commit index, journaled as a hint */
     void write(Persist write, long commitIndex) {
         if (failed) {
             return;
         }
         queued.add(new Queued(write, commitIndex));
-        if (forcing.isEmpty()) {
-            beginForce();
+        if (syncing.isEmpty()) {
+            beginFsync();
         }
     }
 
@@ -120,8 +120,8 @@ public final class SimDisk {
     /** Entries in segments, at least one; empty if the range is not there or the read fails. */
     List<Entry> read(long fromIndex, int maxBytes) {
         List<Entry> entries = new ArrayList<>();
-        if (random.chance(traits.failedReads())) {
-            world.reached(RareState.READ_FAILED);
+        if (random.chance(config.failedReads())) {
+            context.reached(RareState.READ_FAILED);
             return entries;
         }
         long bytes = 0;
@@ -137,22 +137,22 @@ public final class SimDisk {
     }
 
     long readLatencyUs() {
-        return random.between(traits.readMinUs(), traits.readMaxUs()) + slowerForceUs;
+        return random.between(config.readMinUs(), config.readMaxUs()) + extraFsyncUs;
     }
 
-    /** The process is gone: some of what it had handed in survives, in order. */
+    /** Simulates a crash, which a random prefix of the unsynced writes survives. */
     void crash() {
-        loseUnforced();
+        loseUnsynced();
         storedIndex = random.between(checkpointIndex, storedIndex);
         checkpointIndex = storedIndex;
         committedIndex = 0;
     }
 
-    /** A new, empty disk stands where this one was. Only while no process uses it. */
-    void lose() {
-        loseUnforced();
+    /** Replaces the disk with an empty one. The process must be down. */
+    void wipe() {
+        loseUnsynced();
         hardState = HardState.INITIAL;
-        log = new LogImage(Anchor.beginning(Configuration.EMPTY));
+        log = new LogImage(SnapshotMetadata.initial(Configuration.EMPTY));
         baseDigest = StateDigest.INITIAL;
         commitHint = 0;
         storedIndex = 0;
@@ -160,22 +160,19 @@ public final class SimDisk {
         committedIndex = 0;
     }
 
-    private void loseUnforced() {
+    private void loseUnsynced() {
         generation++;
-        List<Queued> pending = new ArrayList<>(forcing);
+        List<Queued> pending = new ArrayList<>(syncing);
         pending.addAll(queued);
-        forcing.clear();
+        syncing.clear();
         queued.clear();
         storing = false;
-        forceIsDue = false;
-        failsNextForce = false;
-        keepSome(pending);
+        fsyncIsDue = false;
+        failsNextFsync = false;
+        persistRandomPrefix(pending);
     }
 
-    /**
-     * Removes entries from the front, up to this one or as far as a checkpoint allows: what a crash may take back from the segments
-     * is needed again.
-     */
+    /** Deletes entries up to this index, but not beyond the checkpoint: a crash may roll the segments back to it. */
     void removeUpTo(long index) {
         long last = Math.min(index, checkpointIndex);
         if (failed || last <= log.base().index()) {
@@ -183,15 +180,15 @@ public final class SimDisk {
         }
         baseDigest = digestAt(last);
         log.startAfter(last);
-        world.reached(RareState.LOG_START_MOVED);
-        world.trace().note(node, "retain", last, log.anchor());
-        owner.logStarts(log.anchor());
+        context.reached(RareState.LOG_START_MOVED);
+        context.trace().record(node, "retain", last, log.snapshot());
+        owner.onLogStartAdvanced(log.snapshot());
     }
 
     /** The state after this entry, which must be on the disk. */
     long digestAt(long index) {
         long digest = baseDigest;
-        if (world.environment().hasState()) {
+        if (context.environment().hasState()) {
             for (long at = log.base().index() + 1; at <= index; at++) {
                 digest = StateDigest.after(digest, log.get(at));
             }
@@ -222,7 +219,7 @@ public final class SimDisk {
         }
         return new RecoveredLog(
                 hardState,
-                log.anchor(),
+                log.snapshot(),
                 terms,
                 configurations,
                 tail,
@@ -243,100 +240,100 @@ public final class SimDisk {
 
     public void unstall() {
         stalled = false;
-        if (forceIsDue) {
-            forceIsDue = false;
-            scheduleForceEnd();
+        if (fsyncIsDue) {
+            fsyncIsDue = false;
+            scheduleFsyncEnd();
         }
     }
 
-    /** The next force fails; what it covered may or may not be on disk. */
-    public void failNextForce() {
-        failsNextForce = true;
+    /** Makes the next fsync fail. Its writes may or may not reach the disk. */
+    public void failNextFsync() {
+        failsNextFsync = true;
     }
 
-    /** Takes {@link #failNextForce} back if no force has come yet; otherwise the process halts, or is about to. */
-    public boolean failNoForce() {
-        failsNextForce = false;
+    /** Cancels {@link #failNextFsync}. Returns false if the fsync has already failed, which halts the process. */
+    public boolean cancelFsyncFailure() {
+        failsNextFsync = false;
         return !failed;
     }
 
-    /** Adds to the time of every force and read; negative takes back. */
+    /** Adds latency to every fsync and read. A negative value removes it. */
     public void slowDown(long byUs) {
-        slowerForceUs += byUs;
+        extraFsyncUs += byUs;
     }
 
     public void slowDownSegments(long byUs) {
-        slowerSegmentUs += byUs;
+        extraSegmentUs += byUs;
     }
 
     // ---- journal ------------------------------------------------------------------------------------------------
 
-    private void beginForce() {
-        while (!queued.isEmpty() && forcing.size() < traits.maxWritesPerForce()) {
-            forcing.add(queued.remove());
+    private void beginFsync() {
+        while (!queued.isEmpty() && syncing.size() < config.maxWritesPerFsync()) {
+            syncing.add(queued.remove());
         }
-        if (forcing.size() > 1) {
-            world.reached(RareState.SEVERAL_WRITES_IN_ONE_FORCE);
+        if (syncing.size() > 1) {
+            context.reached(RareState.SEVERAL_WRITES_IN_ONE_FSYNC);
         }
-        scheduleForceEnd();
+        scheduleFsyncEnd();
     }
 
-    private void scheduleForceEnd() {
+    private void scheduleFsyncEnd() {
         long started = generation;
-        long latencyUs = random.between(traits.forceMinUs(), traits.forceMaxUs()) + slowerForceUs;
-        world.queue().in(latencyUs, () -> {
+        long latencyUs = random.between(config.fsyncMinUs(), config.fsyncMaxUs()) + extraFsyncUs;
+        context.queue().in(latencyUs, () -> {
             if (started == generation) {
-                endForce();
+                endFsync();
             }
         });
     }
 
-    private void endForce() {
+    private void endFsync() {
         if (stalled) {
-            forceIsDue = true;
+            fsyncIsDue = true;
             return;
         }
-        if (failsNextForce) {
-            loseUnforced();
+        if (failsNextFsync) {
+            loseUnsynced();
             failed = true;
-            owner.failed("simulated error of a force");
+            owner.onFailed("simulated fsync failure");
             return;
         }
         List<Persist> done = new ArrayList<>();
-        for (Queued item : forcing) {
-            keep(item);
+        for (Queued item : syncing) {
+            persist(item);
             done.add(item.write);
         }
-        forcing.clear();
-        world.trace().count(node, "durable", done.getLast().seq());
-        owner.diskChanged();
-        owner.durable(done);
+        syncing.clear();
+        context.trace().count(node, "durable", done.getLast().seq());
+        owner.onDiskChanged();
+        owner.onDurable(done);
         storeMore();
         if (!queued.isEmpty()) {
-            beginForce();
+            beginFsync();
         }
     }
 
-    private void keep(Queued item) {
+    private void persist(Queued item) {
         Persist write = item.write;
         if (write.hardState() != null) {
             hardState = write.hardState();
         }
-        restart(write.restart());
+        resetLog(write.snapshot());
         truncate(write.truncateFrom());
         write.entries().forEach(log::append);
         commitHint = Math.max(commitHint, item.commitIndex);
     }
 
-    private void restart(@Nullable Anchor anchor) {
-        if (anchor == null) {
+    private void resetLog(@Nullable SnapshotMetadata snapshot) {
+        if (snapshot == null) {
             return;
         }
-        baseDigest = owner.stateAt(anchor);
-        log = new LogImage(anchor);
-        storedIndex = anchor.id().index();
+        baseDigest = owner.installSnapshot(snapshot);
+        log = new LogImage(snapshot);
+        storedIndex = snapshot.id().index();
         checkpointIndex = storedIndex;
-        // What was being moved to segments is void.
+        // Cancel the in-flight segment write.
         storing = false;
         storeEpoch++;
     }
@@ -345,28 +342,29 @@ public final class SimDisk {
         if (fromIndex > 0) {
             if (fromIndex <= storedIndex) {
                 throw new InvariantViolation(
-                        "segments", "n" + node + " truncates from " + fromIndex + ", stored is " + storedIndex);
+                        "segments",
+                        "n" + node + " truncates from " + fromIndex + ", but the stored index is " + storedIndex);
             }
             if (log.lastIndex() >= fromIndex) {
-                world.reached(RareState.TRUNCATED_ON_DISK);
+                context.reached(RareState.TRUNCATED_ON_DISK);
             }
             log.truncateFrom(fromIndex);
         }
     }
 
-    private void keepSome(List<Queued> pending) {
+    private void persistRandomPrefix(List<Queued> pending) {
         if (pending.isEmpty()) {
             return;
         }
         int whole = random.between(0, pending.size());
         for (Queued item : pending.subList(0, whole)) {
-            keep(item);
+            persist(item);
         }
         if (whole < pending.size()) {
-            world.reached(RareState.CRASH_LOST_WRITES);
+            context.reached(RareState.CRASH_LOST_WRITES);
             tear(pending.get(whole).write);
         }
-        owner.diskChanged();
+        owner.onDiskChanged();
     }
 
     private void tear(Persist write) {
@@ -378,40 +376,40 @@ public final class SimDisk {
         if (newState != null && (keepsEntries || random.chance(0.5))) {
             hardState = newState;
             if (!keepsEntries && !write.entries().isEmpty()) {
-                world.reached(RareState.CRASH_KEPT_HARD_STATE_ONLY);
+                context.reached(RareState.CRASH_KEPT_HARD_STATE_ONLY);
             }
         }
         if (keepsEntries || random.chance(0.5)) {
-            restart(write.restart());
+            resetLog(write.snapshot());
             truncate(write.truncateFrom());
-        } else if (write.restart() != null) {
-            world.reached(RareState.CRASH_LOST_RESTART);
+        } else if (write.snapshot() != null) {
+            context.reached(RareState.CRASH_LOST_SNAPSHOT);
         }
         write.entries().subList(0, keptEntries).forEach(log::append);
         if (keepsEntries) {
-            world.reached(RareState.CRASH_TORE_WRITE);
+            context.reached(RareState.CRASH_TORE_WRITE);
         }
     }
 
     // ---- segments -----------------------------------------------------------------------------------------------
 
     /**
-     * The end of what is durable and will stay. Beyond a truncation that is under way the disk still holds entries of another
-     * leader, at indexes that may be committed with other entries by now.
+     * The last durable index that no in-flight write truncates. Beyond it the disk holds an old leader's entries, at
+     * indexes where different entries may have committed.
      */
-    private long settledIndex() {
-        long settled = log.lastIndex();
-        for (Queued item : forcing) {
-            settled = Math.min(settled, lastKept(item));
+    private long stableIndex() {
+        long stable = log.lastIndex();
+        for (Queued item : syncing) {
+            stable = Math.min(stable, lastKept(item));
         }
         for (Queued item : queued) {
-            settled = Math.min(settled, lastKept(item));
+            stable = Math.min(stable, lastKept(item));
         }
-        return settled;
+        return stable;
     }
 
     private long lastKept(Queued item) {
-        if (item.write.restart() != null) {
+        if (item.write.snapshot() != null) {
             return storedIndex;
         }
         long truncateFrom = item.write.truncateFrom();
@@ -419,15 +417,15 @@ public final class SimDisk {
     }
 
     private void storeMore() {
-        long target = Math.min(committedIndex, settledIndex());
+        long target = Math.min(committedIndex, stableIndex());
         if (storing || failed || target <= storedIndex) {
             return;
         }
         storing = true;
         long started = generation;
         long epoch = storeEpoch;
-        long latencyUs = random.between(traits.segmentMinUs(), traits.segmentMaxUs()) + slowerSegmentUs;
-        world.queue().in(latencyUs, () -> {
+        long latencyUs = random.between(config.segmentMinUs(), config.segmentMaxUs()) + extraSegmentUs;
+        context.queue().in(latencyUs, () -> {
             if (started == generation && epoch == storeEpoch) {
                 endStore(target);
             }
@@ -440,8 +438,8 @@ public final class SimDisk {
         if (random.chance(0.3)) {
             checkpointIndex = storedIndex;
         }
-        world.trace().count(node, "stored", storedIndex);
-        owner.stored(storedIndex);
+        context.trace().count(node, "stored", storedIndex);
+        owner.onStored(storedIndex);
         storeMore();
     }
 }

@@ -12,71 +12,74 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Carries messages between nodes, or does not. Two lanes between any two nodes: appends, and everything else. */
+/**
+ * A simulated unreliable network. Each pair of nodes has two connections: one for AppendEntries and one for all other
+ * messages.
+ */
 public final class SimNetwork {
-    private static final int LANES = 2;
-    /** How often a dead process's refusals reach one peer that keeps sending. */
-    private static final long REFUSAL_GAP_US = 200_000;
+    private static final int CONNECTIONS = 2;
+    /** Minimum interval between connection errors reported to one sender. */
+    private static final long RESET_INTERVAL_US = 200_000;
 
-    /** What is wrong with the network while a fault lasts. */
-    public record Noise(Kind kind, double strength) {
+    /** A network-wide fault. The meaning of {@code strength} depends on the kind. */
+    public record Impairment(Kind kind, double strength) {
         public enum Kind {
-            /** Strength: share of messages that vanish. */
+            /** Fraction of messages dropped. */
             LOSS,
-            /** Share of messages that arrive twice. */
+            /** Fraction of messages delivered twice. */
             DUPLICATION,
-            /** Share of messages that are accompanied by an earlier one of their kind on their way, however old. */
-            ECHO,
-            /** Microseconds by up to which messages are held back, each by its own amount. */
-            OVERTAKING
+            /** Fraction of messages that trigger the replay of an arbitrarily old one of the same type. */
+            REPLAY,
+            /** Maximum random delay per message, in microseconds. */
+            REORDERING
         }
     }
 
-    private final World world;
-    private final Environment.Network traits;
+    private final SimContext context;
+    private final Environment.Network config;
     private final Randomness random;
     private final List<SimNode> nodes;
     private final SortedMap<ReplicaId, SimNode> byId = new TreeMap<>();
-    private final List<Noise> noises = new ArrayList<>();
+    private final List<Impairment> impairments = new ArrayList<>();
 
-    /** How many faults cut the way from one node to another; several may overlap. */
+    /** The number of active faults that block each directed link. */
     private final int[][] cuts;
 
-    private final long[] slowerUs;
+    private final long[] extraLatencyUs;
     private final long[][][] lastArrivalUs;
-    private final long[][] lastRefusalUs;
-    private final Echoes echoes;
+    private final long[][] lastResetUs;
+    private final MessageSampler sampler;
 
-    SimNetwork(World world, List<SimNode> nodes) {
-        this.world = world;
-        this.traits = world.environment().network();
-        this.random = world.stream("network");
+    SimNetwork(SimContext context, List<SimNode> nodes) {
+        this.context = context;
+        this.config = context.environment().network();
+        this.random = context.stream("network");
         this.nodes = nodes;
         for (SimNode node : nodes) {
             byId.put(node.id(), node);
         }
         int size = nodes.size();
         cuts = new int[size][size];
-        slowerUs = new long[size];
-        lastArrivalUs = new long[size][size][LANES];
-        lastRefusalUs = new long[size][size];
-        echoes = new Echoes(random, size);
+        extraLatencyUs = new long[size];
+        lastArrivalUs = new long[size][size][CONNECTIONS];
+        lastResetUs = new long[size][size];
+        sampler = new MessageSampler(random, size);
     }
 
-    /** The node has become another replica; what is addressed to the old one finds nobody. */
-    void rename(SimNode node) {
+    /** Registers the node's new replica id. Messages to its old id are dropped. */
+    void onReplicaIdChanged(SimNode node) {
         byId.put(node.id(), node);
-        echoes.forget(node.number());
+        sampler.forget(node.number());
     }
 
     // ---- faults -------------------------------------------------------------------------------------------------
 
-    /** One way only. */
+    /** Blocks the link in one direction. */
     public void cut(int from, int to) {
         cuts[from][to]++;
     }
 
-    public void mend(int from, int to) {
+    public void heal(int from, int to) {
         cuts[from][to]--;
     }
 
@@ -84,27 +87,27 @@ public final class SimNetwork {
         return cuts[from][to] > 0;
     }
 
-    public void add(Noise noise) {
-        noises.add(noise);
+    public void add(Impairment impairment) {
+        impairments.add(impairment);
     }
 
-    public void remove(Noise noise) {
-        noises.remove(noise);
+    public void remove(Impairment impairment) {
+        impairments.remove(impairment);
     }
 
-    /** Everything to and from the node takes this much longer; negative takes back. */
+    /** Adds latency to and from the node. A negative value removes it. */
     public void slowDown(int node, long byUs) {
-        slowerUs[node] += byUs;
+        extraLatencyUs[node] += byUs;
     }
 
-    /** How long messages that leave now may have to wait for those before them, which were slowed down. */
+    /** The longest time a new message may queue after delayed ones. */
     public long backlogUs() {
         long newestUs = Arrays.stream(lastArrivalUs)
                 .flatMap(Arrays::stream)
                 .flatMapToLong(Arrays::stream)
                 .max()
                 .orElse(0);
-        return Math.max(0, newestUs - world.queue().nowUs());
+        return Math.max(0, newestUs - context.queue().nowUs());
     }
 
     // ---- traffic ------------------------------------------------------------------------------------------------
@@ -115,107 +118,107 @@ public final class SimNetwork {
             throw new InvariantViolation("addressing", "n" + from.number() + " sends to " + send.to());
         }
         if (!to.id().equals(send.to())) {
-            world.reached(RareState.MESSAGE_TO_LOST_REPLICA);
+            context.reached(RareState.MESSAGE_TO_LOST_REPLICA);
             return;
         }
         long digest = Digests.of(send.message());
-        world.trace().count(from.number(), "send", digest);
+        context.trace().count(from.number(), "send", digest);
         if (isCut(from.number(), to.number())) {
-            world.reached(RareState.MESSAGE_CUT);
+            context.reached(RareState.MESSAGE_PARTITIONED);
             maybeUnreachable(from, to);
             return;
         }
-        if (random.chance(strongest(Noise.Kind.LOSS))) {
-            world.reached(RareState.MESSAGE_LOST);
+        if (random.chance(strongest(Impairment.Kind.LOSS))) {
+            context.reached(RareState.MESSAGE_LOST);
             return;
         }
         if (to.state() == SimNode.State.DOWN) {
-            refuse(from, to);
+            reportConnectionRefused(from, to);
             return;
         }
         schedule(from, to, send.message());
-        if (random.chance(strongest(Noise.Kind.DUPLICATION))) {
-            world.reached(RareState.MESSAGE_DUPLICATED);
+        if (random.chance(strongest(Impairment.Kind.DUPLICATION))) {
+            context.reached(RareState.MESSAGE_DUPLICATED);
             long laterUs = latencyUs(from, to) + random.between(0, random.chance(0.8) ? 500_000 : 8_000_000);
             arriveIn(laterUs, from, to, send.message());
         }
-        RaftMessage earlier = echoes.of(from.number(), to.number(), send.message());
-        if (earlier != null && random.chance(strongest(Noise.Kind.ECHO))) {
-            world.reached(RareState.MESSAGE_ECHOED);
+        RaftMessage earlier = sampler.sampleEarlier(from.number(), to.number(), send.message());
+        if (earlier != null && random.chance(strongest(Impairment.Kind.REPLAY))) {
+            context.reached(RareState.MESSAGE_REPLAYED);
             arriveIn(latencyUs(from, to), from, to, earlier);
         }
     }
 
     /** Connections to this node are reset, as when its process has died. */
-    public void connectionsReset(SimNode dead) {
-        if (!traits.refusals()) {
+    public void resetConnections(SimNode dead) {
+        if (!config.reportsConnectionRefused()) {
             return;
         }
         for (SimNode peer : nodes) {
             if (peer != dead) {
-                refuse(peer, dead);
+                reportConnectionRefused(peer, dead);
             }
         }
     }
 
-    private void refuse(SimNode sender, SimNode dead) {
+    private void reportConnectionRefused(SimNode sender, SimNode dead) {
         int from = sender.number();
         int to = dead.number();
         boolean recently =
-                lastRefusalUs[from][to] != 0 && world.queue().nowUs() - lastRefusalUs[from][to] < REFUSAL_GAP_US;
-        if (!traits.refusals() || recently || isCut(to, from)) {
+                lastResetUs[from][to] != 0 && context.queue().nowUs() - lastResetUs[from][to] < RESET_INTERVAL_US;
+        if (!config.reportsConnectionRefused() || recently || isCut(to, from)) {
             return;
         }
-        lastRefusalUs[from][to] = world.queue().nowUs();
-        world.queue().in(latencyUs(sender, dead), () -> {
-            world.reached(RareState.PEER_REFUSED);
-            sender.offer(new Input.PeerRefused(dead.id()));
+        lastResetUs[from][to] = context.queue().nowUs();
+        context.queue().in(latencyUs(sender, dead), () -> {
+            context.reached(RareState.CONNECTION_REFUSED);
+            sender.offer(new Input.ConnectionRefused(dead.id()));
         });
     }
 
     private void maybeUnreachable(SimNode from, SimNode to) {
         if (random.chance(0.05)) {
-            world.queue().in(random.between(1_000, 300_000), () -> from.offer(new Input.PeerUnreachable(to.id())));
+            context.queue().in(random.between(1_000, 300_000), () -> from.offer(new Input.PeerUnreachable(to.id())));
         }
     }
 
     private void schedule(SimNode from, SimNode to, RaftMessage message) {
-        long atUs = world.queue().nowUs() + latencyUs(from, to);
-        int lane = message instanceof RaftMessage.AppendRequest ? 1 : 0;
+        long atUs = context.queue().nowUs() + latencyUs(from, to);
+        int connection = message instanceof RaftMessage.AppendEntries ? 1 : 0;
         long[] last = lastArrivalUs[from.number()][to.number()];
-        long overtakingUs = (long) strongest(Noise.Kind.OVERTAKING);
-        if (overtakingUs > 0) {
-            atUs += random.between(0, overtakingUs);
-        } else if (traits.keepsOrder()) {
-            atUs = Math.max(atUs, last[lane]);
+        long reorderingUs = (long) strongest(Impairment.Kind.REORDERING);
+        if (reorderingUs > 0) {
+            atUs += random.between(0, reorderingUs);
+        } else if (config.keepsOrder()) {
+            atUs = Math.max(atUs, last[connection]);
         }
-        if (atUs < last[lane]) {
-            world.reached(RareState.MESSAGE_OVERTAKEN);
+        if (atUs < last[connection]) {
+            context.reached(RareState.MESSAGE_REORDERED);
         }
-        last[lane] = Math.max(last[lane], atUs);
-        arriveIn(atUs - world.queue().nowUs(), from, to, message);
+        last[connection] = Math.max(last[connection], atUs);
+        arriveIn(atUs - context.queue().nowUs(), from, to, message);
     }
 
     private void arriveIn(long delayUs, SimNode from, SimNode to, RaftMessage message) {
         int process = to.process();
         ReplicaId sender = from.id();
         ReplicaId receiver = to.id();
-        world.queue().in(delayUs, () -> {
+        context.queue().in(delayUs, () -> {
             if (!to.id().equals(receiver)) {
-                world.reached(RareState.MESSAGE_TO_LOST_REPLICA);
+                context.reached(RareState.MESSAGE_TO_LOST_REPLICA);
                 return;
             }
             if (isCut(from.number(), to.number()) || !to.isUp()) {
-                world.reached(RareState.MESSAGE_CUT);
+                context.reached(RareState.MESSAGE_PARTITIONED);
                 return;
             }
             if (to.process() != process) {
-                if (!traits.outlivesCrash()) {
+                if (!config.outlivesCrash()) {
                     return;
                 }
-                world.reached(RareState.MESSAGE_OUTLIVED_CRASH);
+                context.reached(RareState.MESSAGE_OUTLIVED_CRASH);
             }
-            world.trace().note(to.number(), "receive", Digests.of(message), new Arrival(from.number(), message));
+            context.trace().record(to.number(), "receive", Digests.of(message), new Arrival(from.number(), message));
             to.offer(new Input.Received(sender, message));
         });
     }
@@ -228,16 +231,16 @@ public final class SimNetwork {
     }
 
     private long latencyUs(SimNode from, SimNode to) {
-        return random.between(traits.latencyMinUs(), traits.latencyMaxUs())
-                + slowerUs[from.number()]
-                + slowerUs[to.number()];
+        return random.between(config.latencyMinUs(), config.latencyMaxUs())
+                + extraLatencyUs[from.number()]
+                + extraLatencyUs[to.number()];
     }
 
-    private double strongest(Noise.Kind kind) {
+    private double strongest(Impairment.Kind kind) {
         double strongest = 0;
-        for (Noise noise : noises) {
-            if (noise.kind() == kind) {
-                strongest = Math.max(strongest, noise.strength());
+        for (Impairment impairment : impairments) {
+            if (impairment.kind() == kind) {
+                strongest = Math.max(strongest, impairment.strength());
             }
         }
         return strongest;

@@ -9,9 +9,9 @@ import dev.balsa.raft.core.RaftCore;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.core.Role;
-import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.RecoveredLog;
+import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
 import dev.balsa.simulation.engine.InvariantViolation;
 import dev.balsa.simulation.engine.Randomness;
@@ -20,8 +20,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One host and the process on it: takes inputs into turns, carries out the effects of a turn as the real runtime does,
- * and lets the process crash, freeze and come back.
+ * A simulated host and its process. Batches inputs into turns and executes their effects like the production runtime.
+ * The process can crash, pause and restart.
  */
 public final class SimNode implements SimDisk.Owner {
     /** Beyond this the host drops messages, as full socket buffers do. */
@@ -43,15 +43,15 @@ public final class SimNode implements SimDisk.Owner {
         record Durable(List<Persist> writes) implements Arrival {}
     }
 
-    private final World world;
+    private final SimContext context;
     private final int number;
     private ReplicaId id;
-    private final Environment.Host traits;
+    private final Environment.Host config;
     private final Randomness random;
     private final SimDisk disk;
-    private final Delivery delivery;
+    private final CommittedEntryReader entryReader;
     private final SimSnapshots snapshots;
-    private final StorageWork storage;
+    private final SimBackgroundIo storage;
     private final Effects effects = new Effects();
     private final ArrayDeque<Arrival> inbox = new ArrayDeque<>();
 
@@ -59,7 +59,7 @@ public final class SimNode implements SimDisk.Owner {
     private @Nullable RaftCore core;
     private @Nullable RaftStatus status;
     private State state = State.DOWN;
-    /** Counts processes of this host; outdates what belongs to earlier ones. */
+    /** Incremented on each start, to invalidate events of earlier processes. */
     private int process;
 
     private double clockRate;
@@ -70,25 +70,25 @@ public final class SimNode implements SimDisk.Owner {
     private long appliedIndex;
     private long stateDigest;
 
-    SimNode(World world, int number, ReplicaId id, Configuration initial) {
-        this.world = world;
+    SimNode(SimContext context, int number, ReplicaId id, Configuration initial) {
+        this.context = context;
         this.number = number;
         this.id = id;
-        this.traits = world.environment().host();
-        this.random = world.stream("host-" + number);
-        this.disk = new SimDisk(world, number, initial, this);
-        this.delivery = new Delivery(number, disk);
-        this.snapshots = new SimSnapshots(world, number);
-        this.storage = new StorageWork(world, this, disk, snapshots);
+        this.config = context.environment().host();
+        this.random = context.stream("host-" + number);
+        this.disk = new SimDisk(context, number, initial, this);
+        this.entryReader = new CommittedEntryReader(number, disk);
+        this.snapshots = new SimSnapshots(context, number);
+        this.storage = new SimBackgroundIo(context, this, disk, snapshots);
         this.log = disk.log().copy();
-        this.clockRate = world.environment().clockRates().get(number);
+        this.clockRate = context.environment().clockRates().get(number);
     }
 
-    void connect(SimNetwork carrier) {
-        this.network = carrier;
+    void connect(SimNetwork simNetwork) {
+        this.network = simNetwork;
     }
 
-    // ---- what observers may ask ---------------------------------------------------------------------------------
+    // ---- accessors for observers --------------------------------------------------------------------------------
 
     public int number() {
         return number;
@@ -102,7 +102,7 @@ public final class SimNode implements SimDisk.Owner {
         return state;
     }
 
-    /** The process exists, frozen or not. */
+    /** Whether the process is running or paused. */
     public boolean isUp() {
         return state == State.RUNNING || state == State.PAUSED;
     }
@@ -111,7 +111,7 @@ public final class SimNode implements SimDisk.Owner {
         return process;
     }
 
-    /** The core's, after its last turn. Only while {@link #isUp}. */
+    /** The core's status after its last turn. Valid only while {@link #isUp}. */
     public RaftStatus status() {
         if (status == null) {
             throw new IllegalStateException("n" + number + " has not been started");
@@ -127,7 +127,7 @@ public final class SimNode implements SimDisk.Owner {
         return disk;
     }
 
-    /** What the process believes its log to be: all writes it has handed to its disk, durable or not. */
+    /** The process's view of its log: all submitted writes, durable or not. */
     public LogImage log() {
         return log;
     }
@@ -152,16 +152,16 @@ public final class SimNode implements SimDisk.Owner {
         log = disk.log().copy();
         stateDigest = disk.digestAt(disk.storedIndex());
         if (process > 1 && log.lastIndex() == 0) {
-            world.reached(RareState.RESTART_WITH_EMPTY_DISK);
+            context.reached(RareState.RESTART_WITH_EMPTY_DISK);
         } else if (disk.storedIndex() > 0) {
-            world.reached(RareState.RESTART_WITH_SEGMENTS);
+            context.reached(RareState.RESTART_WITH_SEGMENTS);
         }
         appliedIndex = disk.storedIndex();
         core = newCore();
         status = core.status();
-        world.trace().note(number, "start", process, status);
-        for (ClusterObserver observer : world.observers()) {
-            observer.started(this);
+        context.trace().record(number, "start", process, status);
+        for (ClusterObserver observer : context.observers()) {
+            observer.onStarted(this);
         }
         apply();
         disk.committed(status.commitIndex());
@@ -169,58 +169,60 @@ public final class SimNode implements SimDisk.Owner {
     }
 
     private RaftCore newCore() {
-        RaftSettings settings = world.environment().settings();
+        RaftSettings settings = context.environment().settings();
         int early = number == 0 ? settings.firstElectionTicks() : 0;
-        Randomness own = world.stream("core-" + number + "-" + process);
+        Randomness scheduledBy = context.stream("core-" + number + "-" + process);
         RecoveredLog recovered = disk.recover();
         try {
-            return new RaftCore(settings.withFirstElectionTicks(early), id, recovered, new SimEntries(), own);
+            return new RaftCore(
+                    settings.withFirstElectionTicks(early), id, recovered, new SimEntryFactory(), scheduledBy);
         } catch (RuntimeException e) {
             throw new InvariantViolation("no-throw", "n" + number + " cannot start from " + recovered, e);
         }
     }
 
-    /** @param connectionsReset peers notice at once; false for a machine that just goes dark */
+    /** @param connectionsReset true if peers see a connection reset, false if the machine fails silently */
     public void crash(boolean connectionsReset) {
         if (isLeader() && status().commitIndex() < log.lastIndex()) {
-            world.reached(RareState.CRASH_OF_LEADER_WITH_UNCOMMITTED);
+            context.reached(RareState.CRASH_OF_LEADER_WITH_UNCOMMITTED);
         }
         state = State.DOWN;
         inbox.clear();
         core = null;
         disk.crash();
         snapshots.crash();
-        world.trace()
-                .note(
+        context.trace()
+                .record(
                         number,
                         "crash",
                         disk.log().lastIndex(),
                         "disk ends at " + disk.log().lastIndex() + "@"
                                 + disk.log().lastTerm() + " with " + disk.hardState());
-        for (ClusterObserver observer : world.observers()) {
-            observer.crashed(this);
+        for (ClusterObserver observer : context.observers()) {
+            observer.onCrashed(this);
         }
         if (connectionsReset && network != null) {
-            network.connectionsReset(this);
+            network.resetConnections(this);
         }
     }
 
-    /** Its disk is replaced by an empty one, and what starts here next is another replica. Only while the node is down. */
+    /** Wipes the disk and assigns a new replica id. The node must be down. */
     void loseDisk(ReplicaId successor) {
-        world.trace().note(number, "wiped", successor.incarnation().hashCode(), id + " is succeeded by " + successor);
+        context.trace()
+                .record(number, "wiped", successor.incarnation().hashCode(), id + " is succeeded by " + successor);
         id = successor;
-        disk.lose();
+        disk.wipe();
         log = disk.log().copy();
     }
 
     public void pause() {
         state = State.PAUSED;
-        world.trace().note(number, "pause", 0, "");
+        context.trace().record(number, "pause", 0, "");
     }
 
     public void resume() {
         state = State.RUNNING;
-        world.trace().note(number, "resume", 0, "");
+        context.trace().record(number, "resume", 0, "");
         for (int i = Math.min(missedTicks, random.between(0, MAX_TICKS_AFTER_PAUSE)); i > 0; i--) {
             offer(new Input.Tick());
         }
@@ -234,9 +236,9 @@ public final class SimNode implements SimDisk.Owner {
     }
 
     private void scheduleTick(long delayUs) {
-        int own = process;
-        world.queue().in(delayUs, () -> {
-            if (own != process || state == State.HALTED) {
+        int scheduledBy = process;
+        context.queue().in(delayUs, () -> {
+            if (scheduledBy != process || state == State.HALTED) {
                 return;
             }
             if (state == State.PAUSED) {
@@ -250,7 +252,7 @@ public final class SimNode implements SimDisk.Owner {
 
     // ---- inputs -------------------------------------------------------------------------------------------------
 
-    /** Hands an input to the process; lost if there is none. */
+    /** Queues an input, or drops it if the process is down or its inbox is full. */
     public void offer(Input input) {
         if (isUp() && inbox.size() < MAX_INBOX) {
             inbox.add(new Arrival.Step(input));
@@ -258,7 +260,7 @@ public final class SimNode implements SimDisk.Owner {
         }
     }
 
-    /** @return false if nothing listens, so that nothing can have happened */
+    /** @return false if the process is down, so the proposals definitely had no effect */
     public boolean propose(long token, List<? extends Proposal> proposals) {
         if (!isUp()) {
             return false;
@@ -268,14 +270,14 @@ public final class SimNode implements SimDisk.Owner {
     }
 
     @Override
-    public void diskChanged() {
-        for (ClusterObserver observer : world.observers()) {
-            observer.diskChanged(this);
+    public void onDiskChanged() {
+        for (ClusterObserver observer : context.observers()) {
+            observer.onDiskChanged(this);
         }
     }
 
     @Override
-    public void durable(List<Persist> writes) {
+    public void onDurable(List<Persist> writes) {
         if (isUp()) {
             inbox.add(new Arrival.Durable(writes));
             scheduleTurn();
@@ -283,9 +285,9 @@ public final class SimNode implements SimDisk.Owner {
     }
 
     @Override
-    public void failed(String cause) {
+    public void onFailed(String cause) {
         diskFailed = true;
-        world.trace().note(number, "diskfail", 0, cause);
+        context.trace().record(number, "diskfail", 0, cause);
         if (isUp()) {
             inbox.add(new Arrival.Step(new Input.PersistFailed(cause)));
             scheduleTurn();
@@ -293,14 +295,14 @@ public final class SimNode implements SimDisk.Owner {
     }
 
     @Override
-    public void stored(long index) {
+    public void onStored(long index) {
         if (isUp()) {
             inbox.add(new Arrival.Step(new Input.Stored(index, Long.MAX_VALUE)));
             scheduleTurn();
         }
     }
 
-    /** Retention: entries up to this one are removed, as far as nobody here needs them. */
+    /** Simulates retention: deletes entries up to this index that are applied and not pinned. */
     public void removeUpTo(long index) {
         RaftCore running = core;
         if (running != null && isUp()) {
@@ -309,16 +311,16 @@ public final class SimNode implements SimDisk.Owner {
     }
 
     @Override
-    public void logStarts(Anchor anchor) {
+    public void onLogStartAdvanced(SnapshotMetadata snapshot) {
         if (isUp()) {
-            inbox.add(new Arrival.Step(new Input.LogStarts(anchor)));
+            inbox.add(new Arrival.Step(new Input.LogStartAdvanced(snapshot)));
             scheduleTurn();
         }
     }
 
     @Override
-    public long stateAt(Anchor anchor) {
-        return snapshots.install(anchor);
+    public long installSnapshot(SnapshotMetadata snapshot) {
+        return snapshots.install(snapshot);
     }
 
     // ---- turns --------------------------------------------------------------------------------------------------
@@ -328,10 +330,10 @@ public final class SimNode implements SimDisk.Owner {
             return;
         }
         turnIsDue = true;
-        int own = process;
-        long delayUs = random.chance(0.5) ? 0 : random.between(0, traits.turnDelayMaxUs());
-        world.queue().in(delayUs, () -> {
-            if (own == process) {
+        int scheduledBy = process;
+        long delayUs = random.chance(0.5) ? 0 : random.between(0, config.turnDelayMaxUs());
+        context.queue().in(delayUs, () -> {
+            if (scheduledBy == process) {
                 turnIsDue = false;
                 turn();
             }
@@ -343,32 +345,32 @@ public final class SimNode implements SimDisk.Owner {
         if (state != State.RUNNING || running == null) {
             return;
         }
-        int inputs = Math.min(inbox.size(), random.between(1, traits.maxInputsPerTurn()));
+        int inputs = Math.min(inbox.size(), random.between(1, config.maxInputsPerTurn()));
         if (inputs > 1) {
-            world.reached(RareState.SEVERAL_INPUTS_IN_ONE_TURN);
+            context.reached(RareState.SEVERAL_INPUTS_IN_ONE_TURN);
         }
         RaftStatus before = status();
         for (int i = 0; i < inputs; i++) {
-            take(running, inbox.remove());
+            processArrival(running, inbox.remove());
         }
-        carryOut(before, running.status());
+        executeEffects(before, running.status());
         if (!inbox.isEmpty()) {
             scheduleTurn();
         }
     }
 
-    private void take(RaftCore running, Arrival arrival) {
+    private void processArrival(RaftCore running, Arrival arrival) {
         switch (arrival) {
             case Arrival.Step(Input input) -> {
                 step(running, input);
-                if (input instanceof Input.LogStarts starts
-                        && log.has(starts.anchor().id().index())) {
-                    log.startAfter(starts.anchor().id().index());
+                if (input instanceof Input.LogStartAdvanced advanced
+                        && log.has(advanced.snapshot().id().index())) {
+                    log.startAfter(advanced.snapshot().id().index());
                 }
             }
             case Arrival.Durable(List<Persist> writes) -> {
                 for (Persist write : writes) {
-                    write.thenSend().forEach(this::send);
+                    write.sendAfterPersist().forEach(this::send);
                 }
                 step(running, new Input.Persisted(writes.getLast().seq()));
             }
@@ -377,33 +379,33 @@ public final class SimNode implements SimDisk.Owner {
 
     private void step(RaftCore running, Input input) {
         try {
-            IdleTicks.step(running, input, effects);
+            IdleTickChecker.step(running, input, effects);
         } catch (RuntimeException e) {
             throw new InvariantViolation("no-throw", "n" + number + " threw " + e + " on " + input, e);
         }
     }
 
-    private void carryOut(RaftStatus before, RaftStatus after) {
+    private void executeEffects(RaftStatus before, RaftStatus after) {
         Persist write = effects.persist();
         if (write != null) {
-            hand(before, after, write);
+            submitWrite(before, after, write);
         }
         status = after;
         if (effects.isRoleChanged()) {
-            world.trace().note(number, "role", after.term(), after.role() + " in term " + after.term());
+            context.trace().record(number, "role", after.term(), after.role() + " in term " + after.term());
         }
         ClusterObserver.Turn turn = new ClusterObserver.Turn(this, before, after, write);
-        for (ClusterObserver observer : world.observers()) {
-            observer.turned(turn);
+        for (ClusterObserver observer : context.observers()) {
+            observer.onTurn(turn);
         }
         effects.sends().forEach(this::send);
         effects.reads().forEach(storage::read);
         effects.snapshotReads().forEach(storage::readSnapshot);
-        effects.stagings().forEach(storage::stage);
-        for (Effects.Answer answer : effects.answers()) {
-            answer(answer);
+        effects.snapshotWrites().forEach(storage::stage);
+        for (Effects.Result result : effects.results()) {
+            deliverResult(result);
         }
-        effects.marks().forEach(world.marks()::add);
+        effects.marks().forEach(context.marks()::add);
         String halted = effects.haltReason();
         effects.clear();
         if (halted != null) {
@@ -414,22 +416,22 @@ public final class SimNode implements SimDisk.Owner {
         apply();
     }
 
-    private void hand(RaftStatus before, RaftStatus after, Persist write) {
-        world.trace().note(number, "persist", Digests.of(write), new WriteText(write));
-        for (ClusterObserver observer : world.observers()) {
-            observer.writing(this, before, after, write);
+    private void submitWrite(RaftStatus before, RaftStatus after, Persist write) {
+        context.trace().record(number, "persist", Digests.of(write), new WriteText(write));
+        for (ClusterObserver observer : context.observers()) {
+            observer.onWrite(this, before, after, write);
         }
-        Anchor restart = write.restart();
-        if (restart != null) {
-            snapshots.use(restart);
-            log = new LogImage(restart);
+        SnapshotMetadata snapshot = write.snapshot();
+        if (snapshot != null) {
+            snapshots.onLogResetSubmitted(snapshot);
+            log = new LogImage(snapshot);
         }
         if (write.truncateFrom() > 0) {
             if (log.lastIndex() >= write.truncateFrom() && disk.log().lastIndex() < log.lastIndex()) {
-                world.reached(RareState.TRUNCATED_BEFORE_DURABLE);
+                context.reached(RareState.TRUNCATED_BEFORE_DURABLE);
             }
             if (log.lastConfigurationIndex() >= write.truncateFrom()) {
-                world.reached(RareState.CONFIGURATION_ROLLED_BACK);
+                context.reached(RareState.CONFIGURATION_ROLLED_BACK);
             }
             log.truncateFrom(write.truncateFrom());
         }
@@ -442,27 +444,27 @@ public final class SimNode implements SimDisk.Owner {
     }
 
     private void send(Effects.Send send) {
-        for (ClusterObserver observer : world.observers()) {
-            observer.sending(this, send);
+        for (ClusterObserver observer : context.observers()) {
+            observer.onSend(this, send);
         }
         if (network != null) {
             network.send(this, send);
         }
     }
 
-    private void answer(Effects.Answer answer) {
-        AnswerTally.count(world, number, answer);
-        for (ClusterObserver observer : world.observers()) {
-            observer.answered(this, answer);
+    private void deliverResult(Effects.Result result) {
+        ResultRecorder.record(context, number, result);
+        for (ClusterObserver observer : context.observers()) {
+            observer.onResult(this, result);
         }
     }
 
-    private void halt(Role was, String reason) {
-        world.trace().note(number, "halt", 0, reason);
+    private void halt(Role previousRole, String reason) {
+        context.trace().record(number, "halt", 0, reason);
         if (!diskFailed) {
             throw new InvariantViolation("no-halt", "n" + number + " halted: " + reason);
         }
-        world.reached(was == Role.LEADER ? RareState.DISK_FAILED_LEADER : RareState.DISK_FAILED_FOLLOWER);
+        context.reached(previousRole == Role.LEADER ? RareState.DISK_FAILED_LEADER : RareState.DISK_FAILED_FOLLOWER);
         state = State.HALTED;
         inbox.clear();
     }
@@ -472,27 +474,27 @@ public final class SimNode implements SimDisk.Owner {
         if (running == null) {
             return;
         }
-        Anchor base = running.base();
+        SnapshotMetadata base = running.base();
         if (base.id().index() > appliedIndex) {
             if (running.durableIndex() < base.id().index()) {
-                // The log begins anew once the disk says so; until then the state stays what it is.
+                // Install the snapshot only once the log reset is durable.
                 return;
             }
             appliedIndex = base.id().index();
             stateDigest = disk.digestAt(appliedIndex);
-            for (ClusterObserver observer : world.observers()) {
-                observer.installed(this, base);
+            for (ClusterObserver observer : context.observers()) {
+                observer.onSnapshotInstalled(this, base);
             }
         }
         long applicable = Math.min(running.commitIndex(), running.durableIndex());
         if (applicable > appliedIndex) {
-            List<Entry> entries = delivery.entries(running, appliedIndex + 1, applicable);
+            List<Entry> entries = entryReader.entries(running, appliedIndex + 1, applicable);
             appliedIndex = applicable;
-            if (world.environment().hasState()) {
+            if (context.environment().hasState()) {
                 entries.forEach(entry -> stateDigest = StateDigest.after(stateDigest, entry));
             }
-            for (ClusterObserver observer : world.observers()) {
-                observer.applied(this, entries);
+            for (ClusterObserver observer : context.observers()) {
+                observer.onApplied(this, entries);
             }
         }
     }

@@ -2,8 +2,8 @@ package dev.balsa.simulation.cluster;
 
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.Effects;
-import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.SnapshotChunk;
+import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.simulation.engine.InvariantViolation;
 import dev.balsa.simulation.engine.Randomness;
 import java.io.ByteArrayOutputStream;
@@ -14,51 +14,48 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The state above one node's log: its pieces are read for peers that have to begin anew, and those of a leader set aside. A
- * group without a state machine has no bytes, and its peers begin where its log does.
- */
+/** Reads and stages one node's snapshots. Without a state machine, a snapshot is just the metadata at the log start. */
 final class SimSnapshots {
-    /** A failure behind the first piece throws the whole transfer back, so it must not be what mostly happens. */
-    private static final double LATER_FAILURES = 0.05;
+    /** Keeps failures after the first chunk rare, since each restarts the whole transfer. */
+    private static final double LATER_CHUNK_FAILURE_FACTOR = 0.05;
 
-    private record Given(long session, Anchor anchor, byte[] state) {}
+    private record OpenSnapshot(long session, SnapshotMetadata snapshot, byte[] state) {}
 
-    private record Staged(Anchor anchor, byte[] state) {}
+    private record Staged(SnapshotMetadata snapshot, byte[] state) {}
 
-    private final World world;
+    private final SimContext context;
     private final int node;
     private final Randomness random;
-    private final SortedMap<ReplicaId, Given> given = new TreeMap<>();
+    private final SortedMap<ReplicaId, OpenSnapshot> openSnapshots = new TreeMap<>();
 
-    private @Nullable Anchor stagingAnchor;
+    private @Nullable SnapshotMetadata stagingSnapshot;
     private final ByteArrayOutputStream staging = new ByteArrayOutputStream();
     private @Nullable Staged staged;
-    /** Belongs to restarts that were handed to the disk; what is set aside from then on is another state. */
-    private final List<Staged> inUse = new ArrayList<>();
+    /** Snapshots whose log reset is in flight. Later staging does not affect them. */
+    private final List<Staged> pendingInstalls = new ArrayList<>();
 
-    SimSnapshots(World world, int node) {
-        this.world = world;
+    SimSnapshots(SimContext context, int node) {
+        this.context = context;
         this.node = node;
-        this.random = world.stream("snapshots-" + node);
+        this.random = context.stream("snapshots-" + node);
     }
 
     /**
-     * @param log what the process takes for its log
-     * @param appliedIndex where its state is
-     * @return null if there is nothing to give for a passing reason
+     * @param log the process's view of its log
+     * @param appliedIndex the index of its state machine
+     * @return null on a transient failure
      */
     @Nullable
     SnapshotChunk read(Effects.ReadSnapshot read, LogImage log, long appliedIndex, long digest) {
-        double failing = world.environment().disk().failedReads();
-        if (random.chance(read.position() == 0 ? failing : failing * LATER_FAILURES)) {
-            world.reached(RareState.SNAPSHOT_READ_FAILED);
+        double failing = context.environment().disk().failedReads();
+        if (random.chance(read.position() == 0 ? failing : failing * LATER_CHUNK_FAILURE_FACTOR)) {
+            context.reached(RareState.SNAPSHOT_READ_FAILED);
             return null;
         }
         if (read.position() == 0) {
-            given.put(read.forPeer(), begin(read.session(), log, appliedIndex, digest));
+            openSnapshots.put(read.forPeer(), begin(read.session(), log, appliedIndex, digest));
         }
-        Given from = given.get(read.forPeer());
+        OpenSnapshot from = openSnapshots.get(read.forPeer());
         if (from == null || from.session != read.session()) {
             return null;
         }
@@ -66,60 +63,62 @@ final class SimSnapshots {
         int end = Math.min(from.state.length, begin + read.maxBytes());
         boolean isLast = end == from.state.length;
         if (!isLast && begin == 0) {
-            world.reached(RareState.SNAPSHOT_IN_CHUNKS);
+            context.reached(RareState.SNAPSHOT_IN_CHUNKS);
         }
-        return new SnapshotChunk(from.anchor, begin, Arrays.copyOfRange(from.state, begin, end), isLast);
+        return new SnapshotChunk(from.snapshot, begin, Arrays.copyOfRange(from.state, begin, end), isLast);
     }
 
-    private Given begin(long session, LogImage log, long appliedIndex, long digest) {
-        if (!world.environment().hasState()) {
-            return new Given(session, log.anchor(), new byte[0]);
+    private OpenSnapshot begin(long session, LogImage log, long appliedIndex, long digest) {
+        if (!context.environment().hasState()) {
+            return new OpenSnapshot(session, log.snapshot(), new byte[0]);
         }
-        int maxAppendBytes = world.environment().settings().maxAppendBytes();
-        return new Given(session, log.anchorAt(appliedIndex), StateDigest.encode(digest, maxAppendBytes));
+        int maxAppendBytes = context.environment().settings().maxAppendBytes();
+        return new OpenSnapshot(session, log.snapshotAt(appliedIndex), StateDigest.encode(digest, maxAppendBytes));
     }
 
     void stage(SnapshotChunk chunk) {
         if (chunk.position() == 0) {
-            stagingAnchor = chunk.anchor();
+            stagingSnapshot = chunk.metadata();
             staging.reset();
             staged = null;
         }
-        if (!chunk.anchor().equals(stagingAnchor) || staging.size() != chunk.position()) {
+        if (!chunk.metadata().equals(stagingSnapshot) || staging.size() != chunk.position()) {
             throw new InvariantViolation(
                     "staging",
-                    "n" + node + " sets aside " + chunk + " behind " + staging.size() + " bytes at " + stagingAnchor);
+                    "n" + node + " stages " + chunk + " following " + staging.size() + " bytes at " + stagingSnapshot);
         }
         staging.writeBytes(chunk.bytes());
         if (chunk.isLast()) {
-            staged = new Staged(chunk.anchor(), staging.toByteArray());
+            staged = new Staged(chunk.metadata(), staging.toByteArray());
         }
     }
 
-    /** A restart is handed to the disk: the state that was set aside last belongs to it. */
-    void use(Anchor anchor) {
+    /** Reserves the last staged snapshot for this log reset. */
+    void onLogResetSubmitted(SnapshotMetadata snapshot) {
         Staged complete = staged;
-        if (complete == null || !complete.anchor.equals(anchor)) {
-            throw new InvariantViolation("staging", "n" + node + " begins anew " + anchor + " without the state there");
+        if (complete == null || !complete.snapshot.equals(snapshot)) {
+            throw new InvariantViolation(
+                    "staging", "n" + node + " resets its log to start " + snapshot + " without a staged snapshot");
         }
-        inUse.add(complete);
+        pendingInstalls.add(complete);
         staged = null;
     }
 
-    /** The state that belongs to the restart which has become durable. */
-    long install(Anchor anchor) {
-        Staged complete = inUse.removeFirst();
-        if (!complete.anchor.equals(anchor)) {
-            throw new IllegalStateException(anchor + " is durable, handed over was " + complete.anchor);
+    /** Returns the state digest of the snapshot whose log reset became durable. */
+    long install(SnapshotMetadata snapshot) {
+        Staged complete = pendingInstalls.removeFirst();
+        if (!complete.snapshot.equals(snapshot)) {
+            throw new IllegalStateException(
+                    snapshot + " is durable, but the submitted snapshot was " + complete.snapshot);
         }
-        world.reached(RareState.LOG_RESTARTED);
-        return world.environment().hasState() ? StateDigest.decode(complete.state) : StateDigest.INITIAL;
+        context.reached(RareState.SNAPSHOT_INSTALLED);
+        return context.environment().hasState() ? StateDigest.decode(complete.state) : StateDigest.INITIAL;
     }
 
     void crash() {
-        given.clear();
-        inUse.clear();
-        stagingAnchor = null;
+        openSnapshots.clear();
+        pendingInstalls.clear();
+        stagingSnapshot = null;
         staging.reset();
         staged = null;
     }

@@ -4,7 +4,7 @@ import dev.balsa.raft.log.Entry;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
-/** Stands for the state of a state machine: a number that depends on every entry applied so far and on their order. */
+/** The simulated state machine: an order-sensitive hash of all applied entries. */
 public final class StateDigest {
     /** Before the first entry. */
     public static final long INITIAL = 17;
@@ -18,7 +18,7 @@ public final class StateDigest {
         return next ^ (next >>> 31);
     }
 
-    /** The state as bytes, with something behind so that it takes several chunks. */
+    /** Encodes the digest, padded to span several chunks. */
     static byte[] encode(long digest, int maxAppendBytes) {
         int padding = (int) Long.remainderUnsigned(digest, Math.min(MAX_PADDING, 30L * maxAppendBytes));
         return ByteBuffer.allocate(Long.BYTES + padding).putLong(digest).array();

@@ -1,7 +1,6 @@
 /**
- * A cluster made of real cores on simulated hosts: processes that crash and pause, disks that forget what was not
- * forced, a network that delays, drops and repeats. Nothing here may judge whether the cores behave; that is for
- * whoever observes.
+ * Real Raft cores on simulated hosts: processes that crash and pause, disks that lose unsynced writes, and a network
+ * that delays, drops and duplicates. Correctness checks belong in observers.
  */
 @NullMarked
 package dev.balsa.simulation.cluster;

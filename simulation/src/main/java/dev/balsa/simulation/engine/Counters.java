@@ -4,7 +4,7 @@ import java.util.Collections;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** How often each rare state was reached. */
+/** Named coverage counters. */
 public final class Counters {
     private final SortedMap<String, Long> counts = new TreeMap<>();
 

@@ -2,7 +2,7 @@ package dev.balsa.simulation.engine;
 
 import java.util.PriorityQueue;
 
-/** Virtual time and what will happen in it. Events of one instant run in the order in which they were scheduled. */
+/** A discrete-event scheduler with virtual time. Simultaneous events run in scheduling order. */
 public final class EventQueue {
     private record Scheduled(long atUs, long order, Runnable action) implements Comparable<Scheduled> {
         @Override
@@ -17,7 +17,7 @@ public final class EventQueue {
     private long nextOrder;
     private long events;
 
-    /** @param maxEvents beyond this the run is taken for a livelock and ended as a violation */
+    /** @param maxEvents the number of events after which the run fails as a livelock */
     public EventQueue(long maxEvents) {
         this.maxEvents = maxEvents;
     }
@@ -26,7 +26,7 @@ public final class EventQueue {
         return nowUs;
     }
 
-    /** How many events have run. */
+    /** The number of events executed. */
     public long events() {
         return events;
     }
@@ -35,12 +35,12 @@ public final class EventQueue {
         at(nowUs + delayUs, action);
     }
 
-    /** A time that has passed means now. */
+    /** Schedules an action. A time in the past means now. */
     public void at(long atUs, Runnable action) {
         scheduled.add(new Scheduled(Math.max(atUs, nowUs), nextOrder++, action));
     }
 
-    /** Runs everything up to and including this time, then stands at it. */
+    /** Runs all events up to and including this time, and advances the clock to it. */
     public void runUntil(long untilUs) {
         while (true) {
             Scheduled next = scheduled.peek();
@@ -51,8 +51,7 @@ public final class EventQueue {
             scheduled.remove();
             nowUs = next.atUs;
             if (++events > maxEvents) {
-                throw new InvariantViolation(
-                        "bounded-work", "more than " + maxEvents + " events: something goes in circles");
+                throw new InvariantViolation("bounded-work", "more than " + maxEvents + " events: probable livelock");
             }
             next.action.run();
         }

@@ -1,10 +1,10 @@
 package dev.balsa.simulation.engine;
 
-/** Something happened that must never happen. Ends the run. */
+/** Fails a simulation run. */
 public final class InvariantViolation extends RuntimeException {
     private final String invariant;
 
-    /** @param invariant short name of the rule that was broken, such as {@code I4} */
+    /** @param invariant id of the violated invariant, such as {@code I4} */
     public InvariantViolation(String invariant, String message) {
         super(message);
         this.invariant = invariant;

@@ -4,8 +4,8 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * A seeded stream of numbers (SplitMix64; Steele, Lea, Flood, OOPSLA 2014). Every concern of a run draws from a stream
- * of its own, so that one more message does not change which faults come later.
+ * A seeded random stream (SplitMix64; Steele, Lea, Flood, OOPSLA 2014). Each component has its own stream, so that an
+ * extra message does not change later faults.
  */
 public final class Randomness implements RandomGenerator {
     private static final long GOLDEN_GAMMA = 0x9E3779B97F4A7C15L;
@@ -16,7 +16,7 @@ public final class Randomness implements RandomGenerator {
         this.state = seed;
     }
 
-    /** The stream of one purpose under one seed; the same two always give the same numbers. */
+    /** Derives a deterministic stream from a seed and a purpose. */
     public static Randomness stream(long seed, String purpose) {
         return new Randomness(mix(mix(seed) ^ purpose.hashCode()));
     }

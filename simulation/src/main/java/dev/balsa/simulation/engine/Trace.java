@@ -6,21 +6,18 @@ import java.util.Locale;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The record of a run: a hash over everything that happened, which two runs of one seed must share, and the last events
- * in readable form.
- */
+/** Records a run: a hash of all events, to verify determinism, and the most recent events as text. */
 public final class Trace {
-    /** Stands for the whole cluster in place of a node. */
-    public static final int NOBODY = -1;
+    /** The node number of cluster-wide events. */
+    public static final int NO_NODE = -1;
 
     private static final int TAIL_LINES = 400;
 
     private record Line(long atUs, int node, String verb, Object detail) {
         @Override
         public String toString() {
-            String who = node == NOBODY ? "--" : "n" + node;
-            return String.format(Locale.ROOT, "%11.6fs %s %-8s %s", atUs / 1e6, who, verb, detail);
+            String nodeName = node == NO_NODE ? "--" : "n" + node;
+            return String.format(Locale.ROOT, "%11.6fs %s %-8s %s", atUs / 1e6, nodeName, verb, detail);
         }
     }
 
@@ -30,17 +27,17 @@ public final class Trace {
     private int lines;
     private long hash;
 
-    /** @param sink given every line as it comes; null for none */
+    /** @param sink receives each line as it is recorded; may be null */
     public Trace(EventQueue queue, @Nullable Consumer<String> sink) {
         this.queue = queue;
         this.sink = sink;
     }
 
     /**
-     * @param digest stands for the detail in the hash; must not depend on the JVM (no identity or enum hash codes)
-     * @param detail immutable; turned into text only when somebody reads it
+     * @param digest represents the detail in the hash; must not depend on the JVM (no identity or enum hash codes)
+     * @param detail immutable; formatted lazily
      */
-    public void note(int node, String verb, long digest, Object detail) {
+    public void record(int node, String verb, long digest, Object detail) {
         count(node, verb, digest);
         Line line = new Line(queue.nowUs(), node, verb, detail);
         tail[lines++ % TAIL_LINES] = line;
@@ -49,7 +46,7 @@ public final class Trace {
         }
     }
 
-    /** For what happens too often to be worth a line: counts in the hash only. */
+    /** Adds a frequent event to the hash without recording a line. */
     public void count(int node, String verb, long digest) {
         hash = Randomness.mix(hash + queue.nowUs());
         hash = Randomness.mix(hash ^ verb.hashCode() ^ ((long) node << 32));

@@ -1,6 +1,6 @@
 /**
- * What makes a run a function of its seed: virtual time, random streams and the hashed record of events. Nothing here
- * may read a clock, start a thread or know Raft.
+ * The deterministic simulation engine: virtual time, random streams and a hashed event trace. Must not read a clock,
+ * start a thread or depend on Raft.
  */
 @NullMarked
 package dev.balsa.simulation.engine;

@@ -2,19 +2,19 @@ package dev.balsa.simulation.fault;
 
 import dev.balsa.raft.log.DiskState;
 
-/** One thing that goes wrong. Values only; {@link FaultInjector} does it and undoes it. */
+/** Describes a fault. {@link FaultInjector} injects and heals it. */
 public sealed interface Fault {
-    /** @param connectionsReset a killed process; otherwise a machine that goes dark */
+    /** @param connectionsReset true for a killed process, false for a machine that fails silently */
     record Crash(Target target, boolean connectionsReset) implements Fault {}
 
     /**
-     * Crashes whoever is the next to do a thing, shortly after it began to.
+     * Crashes the next node that reaches the trigger.
      *
-     * @param delayUs time from there to the crash
+     * @param delayUs time from the trigger to the crash
      * @param downUs time from the crash to the restart
      */
-    record Ambush(Trigger trigger, long delayUs, long downUs, boolean connectionsReset) implements Fault {
-        /** Moments that promises hang on. */
+    record TriggeredCrash(Trigger trigger, long delayUs, long downUs, boolean connectionsReset) implements Fault {
+        /** Protocol events that are critical for durability. */
         public enum Trigger {
             WRITES_HARD_STATE,
             WRITES_HARD_STATE_AND_ENTRIES,
@@ -28,34 +28,36 @@ public sealed interface Fault {
         }
     }
 
-    /** Every node at once. */
+    /** Crashes all nodes simultaneously. */
     record PowerCut() implements Fault {}
 
-    /** The process is frozen; its disk finishes what it was given. */
+    /** Pauses the process. Its submitted writes still complete. */
     record Pause(Target target) implements Fault {}
 
-    /** @param connectionsReset its peers see their connections break, as if its process had died; otherwise messages just vanish */
+    /**
+     * @param connectionsReset whether peers see a connection reset, as after a crash, rather than silent message loss
+     */
     record Isolate(Target target, boolean connectionsReset) implements Fault {}
 
-    /** @param inbound the target hears nobody; otherwise nobody hears it */
+    /** @param inbound true to drop messages to the target, false to drop messages from it */
     record OneWay(Target target, boolean inbound) implements Fault {}
 
-    /** @param side bit i says on which side node i is */
+    /** @param side bit i selects node i's side of the partition */
     record Split(int side) implements Fault {}
 
-    /** Two sides that only one node can reach. */
+    /** A partition in which only one node reaches both sides. */
     record Bridge(Target bridge, int side) implements Fault {}
 
     record CutLink(int from, int to, boolean bothWays) implements Fault {}
 
-    record Loss(double share) implements Fault {}
+    record Loss(double probability) implements Fault {}
 
-    record Duplication(double share) implements Fault {}
+    record Duplication(double probability) implements Fault {}
 
-    /** Messages are accompanied by much older ones of their kind. */
-    record Echo(double share) implements Fault {}
+    /** Redelivers old messages along with new ones of the same type. */
+    record Replay(double probability) implements Fault {}
 
-    record Overtaking(long heldBackUs) implements Fault {}
+    record Reordering(long maxDelayUs) implements Fault {}
 
     record SlowNetwork(Target target, long byUs) implements Fault {}
 
@@ -63,37 +65,34 @@ public sealed interface Fault {
 
     record DiskStall(Target target) implements Fault {}
 
-    /** The next force fails; the process comes back when the fault ends. */
+    /** Fails the next fsync. The process restarts when the fault ends. */
     record DiskFailure(Target target) implements Fault {}
 
-    /** The disk says so of itself; it goes on taking writes. */
-    record DiskTrouble(Target target, DiskState state) implements Fault {}
+    /** The disk reports this state but still accepts writes. */
+    record DegradedDisk(Target target, DiskState state) implements Fault {}
 
     /** @param factor ticks take this many times as long */
     record Clock(Target target, double factor) implements Fault {}
 
-    /** The target is asked to give up leadership. */
+    /** Asks the target to step down. */
     record Resign(Target target) implements Fault {}
 
-    /** The target's transport reports a peer as gone although it is not. */
-    record FalseSignal(Target target, int peer, boolean refused) implements Fault {}
+    /** The target's transport wrongly reports a peer as down. */
+    record SpuriousDisconnect(Target target, int peer, boolean refused) implements Fault {}
 
-    /**
-     * The disk is gone for good, with everything on it; the host comes back as another replica. Strikes only if a group that
-     * follows the protocol survives it.
-     */
+    /** Wipes the disk, so that the host returns as a new replica. Injected only if Raft must tolerate the loss. */
     record DiskLoss(Target target) implements Fault {}
 
-    /** Members are changed at random, one after the other. */
+    /** A series of random membership changes. */
     record Churn() implements Fault {}
 
-    /** The leader is asked to hand over to the target, or to whom it likes. */
-    record Transfer(int target, boolean toAnybody) implements Fault {}
+    /** Requests a leadership transfer to the target or to any voter. */
+    record Transfer(int target, boolean toAnyVoter) implements Fault {}
 
-    /** The target gets an order to take over that its leader did not send at this moment, as if it had been under way for long. */
-    record StrayOrder(Target target) implements Fault {}
+    /** Delivers a TimeoutNow from the target's leader, as if it had been delayed for a long time. */
+    record StaleTimeoutNow(Target target) implements Fault {}
 
-    /** Every node removes entries from the front of its log now and then, down to about so many. */
+    /** Periodically trims every node's log to about {@code keptEntries} entries. */
     record Retention(int keptEntries, long everyUs) implements Fault {}
 
     record SlowSegments(Target target, long byUs) implements Fault {}

@@ -17,14 +17,14 @@ import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Makes the faults of a plan happen and undoes each when its time is over. */
+/** Injects the faults of a plan and heals each when it expires. */
 public final class FaultInjector {
-    /** Undoes one fault, once: by its own time or by {@link #healAll}, whichever comes first. */
-    private static final class Healing {
+    /** An injected fault. Healed once, on expiry or by {@link #healAll}. */
+    private static final class ActiveFault {
         private final PlannedFault planned;
         private @Nullable Runnable undo;
 
-        Healing(PlannedFault planned, Runnable undo) {
+        ActiveFault(PlannedFault planned, Runnable undo) {
             this.planned = planned;
             this.undo = undo;
         }
@@ -39,74 +39,76 @@ public final class FaultInjector {
     }
 
     private final SimCluster cluster;
-    private final List<Healing> active = new ArrayList<>();
-    private final Ambushes ambushes;
-    private final DiskTroubles troubles;
+    private final List<ActiveFault> active = new ArrayList<>();
+    private final CrashTriggers crashTriggers;
+    private final DegradedDisks degradedDisks;
     private final Administrator administrator;
-    private int struck;
+    private int injectedCount;
     private long nextToken;
 
     public FaultInjector(SimCluster cluster, Administrator administrator) {
         this.cluster = cluster;
         this.administrator = administrator;
-        this.ambushes = new Ambushes(cluster);
-        this.troubles = new DiskTroubles(cluster);
+        this.crashTriggers = new CrashTriggers(cluster);
+        this.degradedDisks = new DegradedDisks(cluster);
     }
 
-    /** Have to stand among the observers. */
+    /** Observers that must be registered with the cluster. */
     public List<ClusterObserver> observers() {
-        return List.of(ambushes, troubles);
+        return List.of(crashTriggers, degradedDisks);
     }
 
-    /** From now on the node's disk has no room for data. */
+    /** Makes the node's disk permanently full. */
     public void fillDisk(SimNode node) {
-        troubles.begin(node, new DiskState(DiskState.Room.FULL, false, false));
+        degradedDisks.begin(node, new DiskState(DiskState.Capacity.FULL, false, false));
     }
 
     public void schedule(FaultPlan plan) {
         for (PlannedFault planned : plan.faults()) {
-            cluster.world().queue().at(planned.atUs(), () -> strike(planned));
+            cluster.context().queue().at(planned.atUs(), () -> inject(planned));
         }
     }
 
-    /** How many faults found something to hit. */
-    public int struck() {
-        return struck;
+    /** The number of planned faults that were actually injected. */
+    public int injectedCount() {
+        return injectedCount;
     }
 
-    /** Ends every fault that still lasts, then brings up every node that is not. */
+    /** Heals all active faults and restarts every node that is not running. */
     public void healAll() {
         List.copyOf(active).forEach(this::heal);
-        ambushes.end();
+        crashTriggers.disable();
         for (SimNode node : cluster.nodes()) {
             restart(node);
         }
     }
 
-    private void strike(PlannedFault planned) {
+    private void inject(PlannedFault planned) {
         Runnable undo = apply(planned.fault());
         if (undo == null) {
             return;
         }
-        struck++;
-        cluster.world().trace().note(Trace.NOBODY, "fault", planned.id(), planned);
-        Healing healing = new Healing(planned, undo);
-        active.add(healing);
-        cluster.world().queue().in(planned.lastsUs(), () -> heal(healing));
+        injectedCount++;
+        cluster.context().trace().record(Trace.NO_NODE, "fault", planned.id(), planned);
+        ActiveFault activeFault = new ActiveFault(planned, undo);
+        active.add(activeFault);
+        cluster.context().queue().in(planned.durationUs(), () -> heal(activeFault));
     }
 
-    private void heal(Healing healing) {
-        if (active.remove(healing)) {
-            cluster.world().trace().note(Trace.NOBODY, "heal", healing.planned.id(), "#" + healing.planned.id());
-            healing.run();
+    private void heal(ActiveFault activeFault) {
+        if (active.remove(activeFault)) {
+            cluster.context()
+                    .trace()
+                    .record(Trace.NO_NODE, "heal", activeFault.planned.id(), "#" + activeFault.planned.id());
+            activeFault.run();
         }
     }
 
-    /** @return how to undo it; null if there was nothing to hit */
+    /** @return an action that heals the fault, or null if it was not applicable */
     private @Nullable Runnable apply(Fault fault) {
         return switch (fault) {
             case Fault.Crash f -> crash(resolve(f.target()), f.connectionsReset());
-            case Fault.Ambush f -> ambushes.lay(f);
+            case Fault.TriggeredCrash f -> crashTriggers.arm(f);
             case Fault.PowerCut f -> powerCut();
             case Fault.Pause f -> pause(resolve(f.target()));
             case Fault.Isolate f -> isolate(resolve(f.target()), f.connectionsReset());
@@ -116,26 +118,28 @@ public final class FaultInjector {
             case Fault.CutLink f ->
                 cut((from, to) ->
                         (from == f.from() && to == f.to()) || (f.bothWays() && from == f.to() && to == f.from()));
-            case Fault.Loss f -> noise(SimNetwork.Noise.Kind.LOSS, f.share());
-            case Fault.Duplication f -> noise(SimNetwork.Noise.Kind.DUPLICATION, f.share());
-            case Fault.Echo f -> noise(SimNetwork.Noise.Kind.ECHO, f.share());
-            case Fault.Overtaking f -> noise(SimNetwork.Noise.Kind.OVERTAKING, (double) f.heldBackUs());
-            case Fault.SlowNetwork f -> shift(resolve(f.target()).number(), f.byUs(), cluster.network()::slowDown);
+            case Fault.Loss f -> impair(SimNetwork.Impairment.Kind.LOSS, f.probability());
+            case Fault.Duplication f -> impair(SimNetwork.Impairment.Kind.DUPLICATION, f.probability());
+            case Fault.Replay f -> impair(SimNetwork.Impairment.Kind.REPLAY, f.probability());
+            case Fault.Reordering f -> impair(SimNetwork.Impairment.Kind.REORDERING, (double) f.maxDelayUs());
+            case Fault.SlowNetwork f -> addLatency(resolve(f.target()).number(), f.byUs(), cluster.network()::slowDown);
             case Fault.SlowDisk f ->
-                shift(resolve(f.target()), f.byUs(), (node, by) -> node.disk().slowDown(by));
+                addLatency(
+                        resolve(f.target()), f.byUs(), (node, by) -> node.disk().slowDown(by));
             case Fault.DiskStall f -> stall(resolve(f.target()));
             case Fault.DiskFailure f -> failDisk(resolve(f.target()));
-            case Fault.DiskTrouble f -> troubles.begin(resolve(f.target()), f.state());
+            case Fault.DegradedDisk f -> degradedDisks.begin(resolve(f.target()), f.state());
             case Fault.Clock f -> clock(resolve(f.target()), f.factor());
             case Fault.Resign f -> signal(resolve(f.target()), node -> node.offer(new Input.Resign()));
-            case Fault.FalseSignal f -> falseSignal(resolve(f.target()), f.peer(), f.refused());
+            case Fault.SpuriousDisconnect f -> spuriousDisconnect(resolve(f.target()), f.peer(), f.refused());
             case Fault.DiskLoss f -> loseDisk(resolve(f.target()));
             case Fault.Churn f -> administrator.churn();
             case Fault.Transfer f -> transfer(f);
             case Fault.Retention f -> retention(f);
-            case Fault.StrayOrder f -> strayOrder(resolve(f.target()));
+            case Fault.StaleTimeoutNow f -> staleTimeoutNow(resolve(f.target()));
             case Fault.SlowSegments f ->
-                shift(resolve(f.target()), f.byUs(), (node, by) -> node.disk().slowDownSegments(by));
+                addLatency(
+                        resolve(f.target()), f.byUs(), (node, by) -> node.disk().slowDownSegments(by));
         };
     }
 
@@ -157,7 +161,7 @@ public final class FaultInjector {
             return null;
         }
         node.crash(connectionsReset);
-        return restartUnlessDone(node);
+        return restartAction(node);
     }
 
     private Runnable powerCut() {
@@ -168,12 +172,12 @@ public final class FaultInjector {
                 undo.add(restart);
             }
         }
-        cluster.world().reached(RareState.CRASH_OF_ALL);
+        cluster.context().reached(RareState.CRASH_OF_ALL);
         return () -> undo.forEach(Runnable::run);
     }
 
-    /** The end of a crash: starts the node unless that, or more, has happened to it since. */
-    static Runnable restartUnlessDone(SimNode node) {
+    /** Returns an action that restarts the node unless it has been restarted in the meantime. */
+    static Runnable restartAction(SimNode node) {
         int process = node.process();
         return () -> {
             if (node.process() == process) {
@@ -220,13 +224,13 @@ public final class FaultInjector {
         return () -> {};
     }
 
-    private @Nullable Runnable falseSignal(SimNode node, int peerNumber, boolean refused) {
+    private @Nullable Runnable spuriousDisconnect(SimNode node, int peerNumber, boolean refused) {
         SimNode peer = cluster.node(peerNumber);
         if (peer == node) {
             return null;
         }
-        Input input = refused ? new Input.PeerRefused(peer.id()) : new Input.PeerUnreachable(peer.id());
-        return signal(node, hit -> hit.offer(input));
+        Input input = refused ? new Input.ConnectionRefused(peer.id()) : new Input.PeerUnreachable(peer.id());
+        return signal(node, target -> target.offer(input));
     }
 
     // ---- disks --------------------------------------------------------------------------------------------------
@@ -236,7 +240,7 @@ public final class FaultInjector {
             return null;
         }
         if (node.isLeader()) {
-            cluster.world().reached(RareState.LEADER_STALLED_DISK);
+            cluster.context().reached(RareState.LEADER_STALLED_DISK);
         }
         node.disk().stall();
         return node.disk()::unstall;
@@ -248,7 +252,7 @@ public final class FaultInjector {
         }
         cluster.loseDisk(node);
         administrator.replace(node);
-        return restartUnlessDone(node);
+        return restartAction(node);
     }
 
     private @Nullable Runnable transfer(Fault.Transfer fault) {
@@ -257,18 +261,18 @@ public final class FaultInjector {
             return null;
         }
         ReplicaId target =
-                fault.toAnybody() ? null : cluster.node(fault.target()).id();
+                fault.toAnyVoter() ? null : cluster.node(fault.target()).id();
         return signal(leader, node -> node.offer(new Input.Transfer(nextToken++, target)));
     }
 
-    private @Nullable Runnable strayOrder(SimNode node) {
+    private @Nullable Runnable staleTimeoutNow(SimNode node) {
         ReplicaId leader = node.isUp() ? node.status().leader() : null;
         if (leader == null || leader.equals(node.id())) {
             return null;
         }
-        cluster.world().reached(RareState.STRAY_ORDER_TO_TAKE_OVER);
-        RaftMessage order = new RaftMessage.TimeoutNow(node.status().term());
-        return signal(node, hit -> hit.offer(new Input.Received(leader, order)));
+        cluster.context().reached(RareState.STALE_TIMEOUT_NOW);
+        RaftMessage timeoutNow = new RaftMessage.TimeoutNow(node.status().term());
+        return signal(node, target -> target.offer(new Input.Received(leader, timeoutNow)));
     }
 
     private Runnable retention(Fault.Retention fault) {
@@ -278,7 +282,7 @@ public final class FaultInjector {
     }
 
     private void retain(Fault.Retention fault, boolean[] isOver) {
-        cluster.world().queue().in(fault.everyUs(), () -> {
+        cluster.context().queue().in(fault.everyUs(), () -> {
             if (!isOver[0]) {
                 cluster.nodes().forEach(node -> node.removeUpTo(node.appliedIndex() - fault.keptEntries()));
                 retain(fault, isOver);
@@ -290,11 +294,11 @@ public final class FaultInjector {
         if (!node.isUp()) {
             return null;
         }
-        node.disk().failNextForce();
+        node.disk().failNextFsync();
         int process = node.process();
         return () -> {
-            boolean cameInTime = node.disk().failNoForce();
-            if (!cameInTime && node.process() == process && node.state() != SimNode.State.DOWN) {
+            boolean cancelled = node.disk().cancelFsyncFailure();
+            if (!cancelled && node.process() == process && node.state() != SimNode.State.DOWN) {
                 node.crash(true);
                 node.start();
             }
@@ -303,10 +307,10 @@ public final class FaultInjector {
 
     // ---- network ------------------------------------------------------------------------------------------------
 
-    /** Voters that see the connection to their leader break do not wait for it: another one leads while this one still believes it does. */
+    /** A connection reset triggers an early election, so a new leader can coexist with the isolated one. */
     private Runnable isolate(SimNode node, boolean connectionsReset) {
         if (connectionsReset) {
-            cluster.network().connectionsReset(node);
+            cluster.network().resetConnections(node);
         }
         return cut((from, to) -> from == node.number() || to == node.number());
     }
@@ -332,25 +336,25 @@ public final class FaultInjector {
                     int source = from;
                     int sink = to;
                     cluster.network().cut(source, sink);
-                    undo.add(() -> cluster.network().mend(source, sink));
+                    undo.add(() -> cluster.network().heal(source, sink));
                 }
             }
         }
         return () -> undo.forEach(Runnable::run);
     }
 
-    private Runnable noise(SimNetwork.Noise.Kind kind, double strength) {
-        SimNetwork.Noise noise = new SimNetwork.Noise(kind, strength);
-        cluster.network().add(noise);
-        return () -> cluster.network().remove(noise);
+    private Runnable impair(SimNetwork.Impairment.Kind kind, double strength) {
+        SimNetwork.Impairment impairment = new SimNetwork.Impairment(kind, strength);
+        cluster.network().add(impairment);
+        return () -> cluster.network().remove(impairment);
     }
 
     private interface Slowdown<T> {
-        void by(T what, long us);
+        void by(T target, long us);
     }
 
-    private static <T> Runnable shift(T what, long byUs, Slowdown<T> slowdown) {
-        slowdown.by(what, byUs);
-        return () -> slowdown.by(what, -byUs);
+    private static <T> Runnable addLatency(T target, long byUs, Slowdown<T> slowdown) {
+        slowdown.by(target, byUs);
+        return () -> slowdown.by(target, -byUs);
     }
 }

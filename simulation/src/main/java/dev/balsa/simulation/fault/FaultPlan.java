@@ -9,7 +9,7 @@ public record FaultPlan(List<PlannedFault> faults) {
         faults = List.copyOf(faults);
     }
 
-    /** The plan without every fault whose id is not among these. */
+    /** Returns a plan with only these faults. */
     public FaultPlan only(SortedSet<Integer> ids) {
         return new FaultPlan(
                 faults.stream().filter(fault -> ids.contains(fault.id())).toList());

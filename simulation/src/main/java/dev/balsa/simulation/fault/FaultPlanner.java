@@ -7,28 +7,28 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Draws the plan of a seed. Each seed leaves out a random half of the kinds (swarm testing; Groce et al., ISSTA 2012):
- * a fault that is everywhere hides what happens without it.
+ * Generates a seed's fault plan. Each seed disables a random half of the fault kinds, since an ever-present fault can
+ * mask bugs (swarm testing; Groce et al., ISSTA 2012).
  */
 public final class FaultPlanner {
     private static final int MIN_FAULTS = 12;
-    /** Of all faults of a plan that has ambushes: they hit what times miss. */
-    private static final double AMBUSH_SHARE = 0.3;
-    /** Nothing strikes before a cluster had a chance to elect. */
+    /** Extra weight for triggered crashes when enabled, since they hit windows that random timing misses. */
+    private static final double TRIGGERED_CRASH_SHARE = 0.3;
+    /** Fault-free time for the first election. */
     private static final long QUIET_START_US = 1_000_000;
 
-    private static final List<DiskState> TROUBLES = List.of(
-            new DiskState(DiskState.Room.FULL, false, false),
-            new DiskState(DiskState.Room.CONGESTED, false, false),
-            new DiskState(DiskState.Room.OPEN, true, false),
-            new DiskState(DiskState.Room.OPEN, false, true),
-            new DiskState(DiskState.Room.FULL, true, true));
+    private static final List<DiskState> DEGRADED_STATES = List.of(
+            new DiskState(DiskState.Capacity.FULL, false, false),
+            new DiskState(DiskState.Capacity.CONGESTED, false, false),
+            new DiskState(DiskState.Capacity.AVAILABLE, true, false),
+            new DiskState(DiskState.Capacity.AVAILABLE, false, true),
+            new DiskState(DiskState.Capacity.FULL, true, true));
 
     private final Randomness random;
     private final int nodes;
     private final long untilUs;
 
-    /** @param untilUs no fault strikes later */
+    /** @param untilUs the latest injection time */
     public FaultPlanner(Randomness random, int nodes, long untilUs) {
         this.random = random;
         this.nodes = nodes;
@@ -44,14 +44,14 @@ public final class FaultPlanner {
         List<Long> times = times(count);
         List<PlannedFault> faults = new ArrayList<>();
         for (int id = 0; id < count; id++) {
-            boolean ambushes = kinds.contains(FaultKind.AMBUSH) && random.chance(AMBUSH_SHARE);
-            FaultKind kind = ambushes ? FaultKind.AMBUSH : random.pick(kinds);
+            boolean isTriggered = kinds.contains(FaultKind.TRIGGERED_CRASH) && random.chance(TRIGGERED_CRASH_SHARE);
+            FaultKind kind = isTriggered ? FaultKind.TRIGGERED_CRASH : random.pick(kinds);
             faults.add(new PlannedFault(id, times.get(id), durationUs(kind), draw(kind)));
         }
         return new FaultPlan(faults);
     }
 
-    /** Some faults come alone, some on the heels of the one before. */
+    /** Generates injection times, some of them in bursts. */
     private List<Long> times(int count) {
         List<Long> times = new ArrayList<>();
         while (times.size() < count) {
@@ -68,9 +68,9 @@ public final class FaultPlanner {
 
     private long durationUs(FaultKind kind) {
         return switch (kind) {
-            case RESIGN, FALSE_SIGNAL, TRANSFER, STRAY_ORDER -> 0;
+            case RESIGN, SPURIOUS_DISCONNECT, TRANSFER, STALE_TIMEOUT_NOW -> 0;
             case POWER_CUT -> random.between(50_000, 2_000_000);
-            case AMBUSH -> random.between(1_000_000, 6_000_000);
+            case TRIGGERED_CRASH -> random.between(1_000_000, 6_000_000);
             case CRASH, DISK_FAILURE, DISK_LOSS, PAUSE ->
                 random.chance(0.5) ? random.between(10_000, 500_000) : random.between(500_000, 6_000_000);
             case ISOLATE,
@@ -80,12 +80,12 @@ public final class FaultPlanner {
                     CUT_LINK,
                     LOSS,
                     DUPLICATION,
-                    ECHO,
-                    OVERTAKING,
+                    REPLAY,
+                    REORDERING,
                     SLOW_NETWORK,
                     SLOW_DISK,
                     DISK_STALL,
-                    DISK_TROUBLE,
+                    DEGRADED_DISK,
                     CLOCK,
                     CHURN,
                     RETENTION,
@@ -96,9 +96,9 @@ public final class FaultPlanner {
     private Fault draw(FaultKind kind) {
         return switch (kind) {
             case CRASH -> new Fault.Crash(target(), random.chance(0.7));
-            case AMBUSH ->
-                new Fault.Ambush(
-                        random.pick(List.of(Fault.Ambush.Trigger.values())),
+            case TRIGGERED_CRASH ->
+                new Fault.TriggeredCrash(
+                        random.pick(List.of(Fault.TriggeredCrash.Trigger.values())),
                         random.chance(0.5) ? 0 : random.between(0, 3_000),
                         random.chance(0.5) ? random.between(1_000, 100_000) : random.between(100_000, 3_000_000),
                         random.chance(0.7));
@@ -111,23 +111,24 @@ public final class FaultPlanner {
             case CUT_LINK -> drawCutLink();
             case LOSS -> new Fault.Loss(random.pick(List.of(0.02, 0.1, 0.3)));
             case DUPLICATION -> new Fault.Duplication(random.pick(List.of(0.05, 0.2, 0.5)));
-            case ECHO -> new Fault.Echo(random.pick(List.of(0.02, 0.2)));
-            case OVERTAKING -> new Fault.Overtaking(random.pick(List.of(5_000L, 50_000L, 400_000L, 2_000_000L)));
+            case REPLAY -> new Fault.Replay(random.pick(List.of(0.02, 0.2)));
+            case REORDERING -> new Fault.Reordering(random.pick(List.of(5_000L, 50_000L, 400_000L, 2_000_000L)));
             case SLOW_NETWORK -> new Fault.SlowNetwork(target(), random.pick(List.of(10_000L, 100_000L, 800_000L)));
             case SLOW_DISK -> new Fault.SlowDisk(target(), random.pick(List.of(20_000L, 150_000L, 900_000L)));
             case DISK_STALL -> new Fault.DiskStall(target());
             case DISK_FAILURE -> new Fault.DiskFailure(target());
-            case DISK_TROUBLE -> new Fault.DiskTrouble(target(), random.pick(TROUBLES));
+            case DEGRADED_DISK -> new Fault.DegradedDisk(target(), random.pick(DEGRADED_STATES));
             case CLOCK -> new Fault.Clock(target(), random.pick(List.of(0.3, 0.6, 1.7, 4.0)));
             case RESIGN -> new Fault.Resign(new Target(Target.Choice.LEADER, random.between(0, nodes - 1)));
-            case FALSE_SIGNAL -> new Fault.FalseSignal(target(), random.between(0, nodes - 1), random.chance(0.5));
+            case SPURIOUS_DISCONNECT ->
+                new Fault.SpuriousDisconnect(target(), random.between(0, nodes - 1), random.chance(0.5));
             case DISK_LOSS -> new Fault.DiskLoss(target());
             case CHURN -> new Fault.Churn();
             case TRANSFER -> new Fault.Transfer(random.between(0, nodes - 1), random.chance(0.3));
             case RETENTION ->
                 new Fault.Retention(
                         random.pick(List.of(0, 5, 50)), random.pick(List.of(30_000L, 300_000L, 1_500_000L)));
-            case STRAY_ORDER -> new Fault.StrayOrder(target());
+            case STALE_TIMEOUT_NOW -> new Fault.StaleTimeoutNow(target());
             case SLOW_SEGMENTS -> new Fault.SlowSegments(target(), random.pick(List.of(300_000L, 3_000_000L)));
         };
     }

@@ -1,14 +1,13 @@
 package dev.balsa.simulation.fault;
 
 /**
- * Whom a fault hits. Chosen when it strikes, so that a fault on the leader still hits the leader when another fault was
- * left out of the plan.
+ * Selects a fault's node. Resolved at injection time, so that a leader fault still hits the leader in a minimized plan.
  *
- * @param pick tells apart those who qualify
+ * @param pick selects among the eligible nodes
  */
 public record Target(Choice choice, int pick) {
     public enum Choice {
-        /** Who leads at the moment; any node if nobody does. */
+        /** The current leader, or any node if there is none. */
         LEADER,
         FOLLOWER,
         ANY

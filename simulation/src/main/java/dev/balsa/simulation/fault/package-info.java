@@ -1,6 +1,6 @@
 /**
- * What goes wrong in a run: a plan drawn from the seed before the run starts, so that any part of it can be left out when
- * a failure is made small. Nothing here may draw randomness while the plan is carried out.
+ * Fault plans and their injection. A plan is generated before the run so that faults can be removed to minimize a
+ * failure. Executing a plan must not consume randomness.
  */
 @NullMarked
 package dev.balsa.simulation.fault;

@@ -19,7 +19,7 @@ import java.util.TreeMap;
  */
 final class CommitNeedsDurableMajority extends Invariant implements CommittedLog.Listener {
     private final SimCluster cluster;
-    /** By number of the node, what it went by before its turn: within one it may commit first and change members then. */
+    /** Each node's configuration before its turn, since a turn may commit first and then change membership. */
     private final SortedMap<Integer, Configuration> before = new TreeMap<>();
 
     CommitNeedsDurableMajority(SimCluster cluster) {
@@ -28,7 +28,7 @@ final class CommitNeedsDurableMajority extends Invariant implements CommittedLog
     }
 
     @Override
-    public void committed(SimNode by, Entry entry) {
+    public void onCommitted(SimNode by, Entry entry) {
         Configuration now = by.status().configuration();
         if (!isHeldByMajority(before.getOrDefault(by.number(), now), entry) && !isHeldByMajority(now, entry)) {
             throw violated("n" + by.number() + " commits " + entry + " which no majority of " + now + " has on disk");
@@ -48,12 +48,12 @@ final class CommitNeedsDurableMajority extends Invariant implements CommittedLog
     }
 
     @Override
-    public void started(SimNode node) {
+    public void onStarted(SimNode node) {
         before.put(node.number(), node.status().configuration());
     }
 
     @Override
-    public void turned(Turn turn) {
+    public void onTurn(Turn turn) {
         RaftStatus before = turn.before();
         RaftStatus after = turn.after();
         this.before.put(turn.node().number(), after.configuration());

@@ -2,13 +2,13 @@ package dev.balsa.simulation.invariant;
 
 import dev.balsa.raft.core.Persist;
 import dev.balsa.raft.core.RaftStatus;
-import dev.balsa.raft.log.Anchor;
+import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.simulation.cluster.SimNode;
 import dev.balsa.simulation.oracle.CommittedLog;
 
 /**
- * I9: nothing committed is truncated or left behind by a restart, not by who knows that it is committed and not by who
- * does not. Only who still follows a term before the one that committed may cut its copy: it was not counted.
+ * I9: no truncation or snapshot install discards a committed entry, whether or not the replica knows it is committed. A
+ * replica in a term before the committing one is exempt, since its copy was not part of the quorum.
  */
 final class CommittedNotTruncated extends Invariant {
     private final CommittedLog committed;
@@ -19,10 +19,10 @@ final class CommittedNotTruncated extends Invariant {
     }
 
     @Override
-    public void writing(SimNode node, RaftStatus before, RaftStatus after, Persist write) {
-        Anchor restart = write.restart();
-        if (restart != null) {
-            checkRestart(node, before, after.term(), restart.id().index());
+    public void onWrite(SimNode node, RaftStatus before, RaftStatus after, Persist write) {
+        SnapshotMetadata snapshot = write.snapshot();
+        if (snapshot != null) {
+            checkSnapshotInstall(node, before, after.term(), snapshot.id().index());
             return;
         }
         long from = write.truncateFrom();
@@ -38,16 +38,16 @@ final class CommittedNotTruncated extends Invariant {
         }
     }
 
-    /** The state at an anchor stands for everything up to it, so what is committed behind it must not have been here. */
-    private void checkRestart(SimNode node, RaftStatus before, int term, long anchorIndex) {
-        if (isCommitted(node, anchorIndex + 1, term) || before.commitIndex() > anchorIndex) {
-            throw violated("n" + node.number() + " begins anew after " + anchorIndex + " with commit index "
+    /** A snapshot replaces the whole log, so the log must have no committed entry after the snapshot index. */
+    private void checkSnapshotInstall(SimNode node, RaftStatus before, int term, long snapshotIndex) {
+        if (isCommitted(node, snapshotIndex + 1, term) || before.commitIndex() > snapshotIndex) {
+            throw violated("n" + node.number() + " installs a snapshot at " + snapshotIndex + " with commit index "
                     + before.commitIndex() + " and a log that ends at "
                     + node.log().lastIndex());
         }
     }
 
-    /** Whether the node has at that index what was committed in that term or before. */
+    /** Whether the node's entry at this index was committed in this term or earlier. */
     private boolean isCommitted(SimNode node, long index, int term) {
         return node.log().has(index)
                 && committed.has(index)

@@ -12,9 +12,9 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * I14: no log has two configurations beyond what is committed, a leader adds one only after an entry of its own term has
- * committed, every majority of one shares a voter with every majority of the
- * next, and each replica goes by the newest one in its log from the moment it is there (thesis, section 4.1).
+ * I14: a log has at most one uncommitted configuration, a leader appends one only after committing in its term,
+ * consecutive configurations have overlapping majorities, and each replica uses the latest one in its log (Raft thesis,
+ * section 4.1).
  */
 final class ConfigurationChanges extends Invariant {
     private final CommittedLog committed;
@@ -25,17 +25,17 @@ final class ConfigurationChanges extends Invariant {
     }
 
     @Override
-    public void started(SimNode node) {
-        checkInForce(node, node.status());
+    public void onStarted(SimNode node) {
+        checkActiveConfiguration(node, node.status());
     }
 
     @Override
-    public void turned(Turn turn) {
+    public void onTurn(Turn turn) {
         Persist write = turn.write();
         if (write == null) {
             return;
         }
-        checkInForce(turn.node(), turn.after());
+        checkActiveConfiguration(turn.node(), turn.after());
         for (Entry entry : write.entries()) {
             Configuration next = entry.configuration();
             if (next != null) {
@@ -44,11 +44,11 @@ final class ConfigurationChanges extends Invariant {
         }
     }
 
-    private void checkInForce(SimNode node, RaftStatus status) {
+    private void checkActiveConfiguration(SimNode node, RaftStatus status) {
         Configuration newest = node.log().configuration();
         if (!newest.equals(status.configuration())) {
-            throw violated("n" + node.number() + " goes by " + status.configuration() + ", the newest in its log is "
-                    + newest);
+            throw violated(
+                    "n" + node.number() + " uses " + status.configuration() + ", the newest in its log is " + newest);
         }
     }
 
@@ -57,7 +57,7 @@ final class ConfigurationChanges extends Invariant {
         Entry before = log.configurationBefore(entry.index());
         if (before != null && before.index() > committed.lastIndex()) {
             throw violated("n" + node.number() + " has " + entry + " after " + before
-                    + ", nobody has committed more than " + committed.lastIndex());
+                    + ", but the highest commit index is " + committed.lastIndex());
         }
         long firstOfTerm = entry.index();
         while (log.termAt(firstOfTerm - 1) == entry.term()) {
@@ -66,7 +66,7 @@ final class ConfigurationChanges extends Invariant {
         if (firstOfTerm == entry.index() || firstOfTerm > committed.lastIndex()) {
             throw violated("n" + node.number() + " has " + entry + " before an entry of its term has committed");
         }
-        Configuration previous = before == null ? log.anchor().configuration() : before.configuration();
+        Configuration previous = before == null ? log.snapshot().configuration() : before.configuration();
         if (previous != null && !previous.voters().isEmpty() && !overlap(previous, next)) {
             throw violated("n" + node.number() + " goes from " + previous + " to " + next
                     + ", whose majorities need not share a voter");
@@ -79,7 +79,7 @@ final class ConfigurationChanges extends Invariant {
         return majority(one) + majority(other) > all.size();
     }
 
-    /** Not by the arithmetic of the core, which is on trial here. */
+    /** Deliberately independent of the core's quorum arithmetic, which is under test. */
     private static int majority(Configuration configuration) {
         int voters = configuration.voters().size();
         int majority = 0;

@@ -8,9 +8,9 @@ import dev.balsa.simulation.cluster.SimNode;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** I1: at most one leader per term (Raft paper, section 5.2), and who comes to lead is a voter of its own configuration. */
+/** I1: at most one leader per term (Raft paper, section 5.2), and a new leader is a voter in its own configuration. */
 final class ElectionSafety extends Invariant {
-    /** Which process of which node; a process that comes back has lost its leadership. */
+    /** Includes the process number, because a restart ends leadership. */
     private record Leader(int node, int process) {}
 
     private final SortedMap<Integer, Leader> byTerm = new TreeMap<>();
@@ -20,7 +20,7 @@ final class ElectionSafety extends Invariant {
     }
 
     @Override
-    public void turned(Turn turn) {
+    public void onTurn(Turn turn) {
         if (turn.after().role() != Role.LEADER) {
             return;
         }
@@ -28,8 +28,8 @@ final class ElectionSafety extends Invariant {
         boolean isNew = turn.before().role() != Role.LEADER
                 || turn.before().term() != turn.after().term();
         if (isNew && !isEligible(node, turn.before(), turn.after())) {
-            throw violated("n" + node.number() + " comes to lead term "
-                    + turn.after().term() + " and is no voter of "
+            throw violated("n" + node.number() + " becomes leader of term "
+                    + turn.after().term() + " but is not a voter in "
                     + turn.after().configuration());
         }
         Leader now = new Leader(node.number(), node.process());
@@ -39,12 +39,12 @@ final class ElectionSafety extends Invariant {
         }
     }
 
-    /** A voter; or one that was, until an entry it does not know to be committed: nobody else may have that (thesis, 4.2.2). */
+    /** A voter, or a former voter whose removal is not known to be committed (Raft thesis, section 4.2.2). */
     private static boolean isEligible(SimNode node, RaftStatus before, RaftStatus after) {
         long changedAt = node.log().lastConfigurationIndex();
         Entry earlier = node.log().configurationBefore(changedAt);
         Configuration held = earlier == null ? null : earlier.configuration();
-        Configuration previous = held == null ? node.log().anchor().configuration() : held;
+        Configuration previous = held == null ? node.log().snapshot().configuration() : held;
         return after.configuration().isVoter(node.id())
                 || (changedAt > before.commitIndex() && previous.isVoter(node.id()));
     }

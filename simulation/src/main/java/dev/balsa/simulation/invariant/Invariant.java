@@ -3,7 +3,7 @@ package dev.balsa.simulation.invariant;
 import dev.balsa.simulation.cluster.ClusterObserver;
 import dev.balsa.simulation.engine.InvariantViolation;
 
-/** A rule, its name and its check. */
+/** Base class of the invariant checkers. */
 abstract class Invariant implements ClusterObserver {
     private final String id;
 

@@ -5,11 +5,14 @@ import dev.balsa.simulation.cluster.SimCluster;
 import dev.balsa.simulation.oracle.CommittedLog;
 import java.util.List;
 
-/** All rules. */
+/** Creates all invariant checkers. */
 public final class Invariants {
     private Invariants() {}
 
-    /** To stand among the observers behind {@code committed}. The rules about clients are kept by their history. */
+    /**
+     * Register the result as observers after {@code committed}. The client histories check the client-facing
+     * invariants.
+     */
     public static List<ClusterObserver> of(SimCluster cluster, CommittedLog committed) {
         LeaderCompleteness completeness = new LeaderCompleteness(cluster, committed);
         CommitNeedsDurableMajority majority = new CommitNeedsDurableMajority(cluster);
@@ -27,9 +30,9 @@ public final class Invariants {
                 new CommitMonotonic(committed),
                 majority,
                 new CommittedNotTruncated(committed),
-                new PromiseNeedsDisk(cluster),
+                new PersistBeforeSend(cluster),
                 offsets,
-                new LogStart(cluster.world(), committed),
+                new LogStart(cluster.context(), committed),
                 new ConfigurationChanges(committed),
                 new IndexOrder());
     }

@@ -12,7 +12,7 @@ final class LeaderAppendOnly extends Invariant {
     }
 
     @Override
-    public void writing(SimNode node, RaftStatus before, RaftStatus after, Persist write) {
+    public void onWrite(SimNode node, RaftStatus before, RaftStatus after, Persist write) {
         boolean ledThroughout =
                 before.role() == Role.LEADER && after.role() == Role.LEADER && before.term() == after.term();
         if (ledThroughout && write.truncateFrom() > 0) {

@@ -9,8 +9,8 @@ import dev.balsa.simulation.cluster.SimNode;
 import dev.balsa.simulation.oracle.CommittedLog;
 
 /**
- * I5: whatever is committed in a term is in the log of every leader of a later term (Raft paper, section 5.4). Checked when
- * a leader appears and when something commits while later leaders exist; by Log Matching the last entry speaks for all.
+ * I5: an entry committed in a term is in the log of every leader of a higher term (Raft paper, section 5.4). Checked on
+ * each election and commit. By Log Matching, checking the last entry suffices.
  */
 final class LeaderCompleteness extends Invariant implements CommittedLog.Listener {
     private final SimCluster cluster;
@@ -23,7 +23,7 @@ final class LeaderCompleteness extends Invariant implements CommittedLog.Listene
     }
 
     @Override
-    public void turned(Turn turn) {
+    public void onTurn(Turn turn) {
         RaftStatus before = turn.before();
         RaftStatus after = turn.after();
         boolean isNew = after.role() == Role.LEADER && (before.role() != Role.LEADER || before.term() != after.term());
@@ -32,7 +32,7 @@ final class LeaderCompleteness extends Invariant implements CommittedLog.Listene
         }
         for (SimNode other : cluster.nodes()) {
             if (other != turn.node() && other.isLeader()) {
-                cluster.world().reached(RareState.TWO_LEADERS_OF_DIFFERENT_TERMS);
+                cluster.context().reached(RareState.TWO_LEADERS_OF_DIFFERENT_TERMS);
             }
         }
         long index = committed.lastIndex();
@@ -45,7 +45,7 @@ final class LeaderCompleteness extends Invariant implements CommittedLog.Listene
     }
 
     @Override
-    public void committed(SimNode by, Entry entry) {
+    public void onCommitted(SimNode by, Entry entry) {
         int commitTerm = by.status().term();
         for (SimNode node : cluster.nodes()) {
             if (node != by && node.isLeader() && node.status().term() > commitTerm) {

@@ -12,9 +12,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * I4: two logs that have an entry of the same index and term are equal up to it (Raft paper, section 5.3). Kept by
- * induction: an (index, term) always has the same bytes and always follows the same term. Also holds each core to what
- * it wrote: its last entry is the one its disk was given last.
+ * I4: two logs with an entry of the same index and term are identical up to it (Raft paper, section 5.3). Checked
+ * inductively: an (index, term) always has the same bytes and previous term. Also checks that each core's last entry is
+ * the last one it wrote.
  */
 final class LogMatching extends Invariant {
     private record Known(Entry entry, int previousTerm) {}
@@ -27,7 +27,7 @@ final class LogMatching extends Invariant {
     }
 
     @Override
-    public void turned(Turn turn) {
+    public void onTurn(Turn turn) {
         LogImage log = turn.node().log();
         if (turn.write() != null) {
             for (Entry entry : turn.write().entries()) {
@@ -36,7 +36,7 @@ final class LogMatching extends Invariant {
         }
         RaftStatus after = turn.after();
         if (after.lastIndex() != log.lastIndex() || after.lastTerm() != log.lastTerm()) {
-            throw violated("n" + turn.node().number() + " says its log ends at "
+            throw violated("n" + turn.node().number() + " reports that its log ends at "
                     + new EntryId(after.lastIndex(), after.lastTerm()) + " but it wrote "
                     + new EntryId(log.lastIndex(), log.lastTerm()));
         }
@@ -55,7 +55,7 @@ final class LogMatching extends Invariant {
                     + ", elsewhere it follows term " + first.previousTerm);
         }
         if (!Arrays.equals(first.entry.frame(), entry.frame())) {
-            throw violated("n" + node.number() + " has other bytes in " + entry + " than those written first");
+            throw violated("n" + node.number() + " has different bytes in " + entry + " than those written first");
         }
     }
 }

@@ -1,101 +1,102 @@
 package dev.balsa.simulation.invariant;
 
 import dev.balsa.raft.ReplicaId;
-import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.Entry;
+import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
-import dev.balsa.simulation.cluster.SimEntries;
+import dev.balsa.simulation.cluster.SimContext;
+import dev.balsa.simulation.cluster.SimEntryFactory;
 import dev.balsa.simulation.cluster.SimNode;
-import dev.balsa.simulation.cluster.World;
 import dev.balsa.simulation.oracle.CommittedLog;
 import java.util.Arrays;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * I13: a log begins at or before the next entry to commit, never earlier than it did, and what its anchor says of what is gone
- * (term, offset, members, state) is what was committed there.
+ * I13: the log base never decreases or exceeds the commit index, and its snapshot (term, offset, configuration, state)
+ * matches the committed log.
  */
 final class LogStart extends Invariant {
-    private final World world;
+    private final SimContext context;
     private final CommittedLog committed;
-    /** By replica, whose disk keeps it through crashes. */
+    /** The log base of each replica, which must survive crashes. */
     private final SortedMap<ReplicaId, Long> starts = new TreeMap<>();
 
-    LogStart(World world, CommittedLog committed) {
+    LogStart(SimContext context, CommittedLog committed) {
         super("I13");
-        this.world = world;
+        this.context = context;
         this.committed = committed;
     }
 
     @Override
-    public void started(SimNode node) {
+    public void onStarted(SimNode node) {
         check(node);
     }
 
     @Override
-    public void turned(Turn turn) {
+    public void onTurn(Turn turn) {
         check(turn.node());
         if (turn.after().baseIndex() > turn.after().commitIndex()) {
             throw violated(
-                    "n" + turn.node().number() + " begins after " + turn.after().baseIndex()
+                    "n" + turn.node().number() + " has log base " + turn.after().baseIndex()
                             + " and has committed up to " + turn.after().commitIndex());
         }
     }
 
     @Override
-    public void diskChanged(SimNode node) {
+    public void onDiskChanged(SimNode node) {
         check(node);
     }
 
     private void check(SimNode node) {
-        Anchor anchor = node.disk().log().anchor();
-        long index = anchor.id().index();
+        SnapshotMetadata snapshot = node.disk().log().snapshot();
+        long index = snapshot.id().index();
         Long before = starts.put(node.id(), index);
         if (before != null && before == index) {
             return;
         }
         if (before != null && index < before) {
-            throw violated("n" + node.number() + " begins after " + index + ", it began after " + before);
+            throw violated("n" + node.number() + " has log base " + index + ", down from " + before);
         }
         if (index > 0) {
-            checkAnchor(node, anchor);
+            checkSnapshot(node, snapshot);
         }
     }
 
-    private void checkAnchor(SimNode node, Anchor anchor) {
-        long index = anchor.id().index();
+    private void checkSnapshot(SimNode node, SnapshotMetadata snapshot) {
+        long index = snapshot.id().index();
         if (!committed.has(index)) {
-            throw violated("n" + node.number() + " begins " + anchor + ", nobody has committed that");
+            throw violated("n" + node.number() + " starts its log " + snapshot + ", which is not committed");
         }
         Entry entry = committed.get(index);
-        boolean isSame = entry.term() == anchor.id().term()
-                && Arrays.equals(anchor.detail(), SimEntries.anchorDetail(entry))
-                && isInForce(anchor);
+        boolean isSame = entry.term() == snapshot.id().term()
+                && Arrays.equals(snapshot.context(), SimEntryFactory.contextAfter(entry))
+                && hasCommittedConfiguration(snapshot);
         if (!isSame) {
-            throw violated("n" + node.number() + " begins " + anchor + " with " + anchor.configuration() + " of entry "
-                    + anchor.configurationIndex() + ", committed is " + entry);
+            throw violated("n" + node.number() + " starts its log " + snapshot + " with " + snapshot.configuration()
+                    + " of entry " + snapshot.configurationIndex() + ", but the committed entry is " + entry);
         }
     }
 
-    private boolean isInForce(Anchor anchor) {
-        for (long index = anchor.id().index(); index > anchor.configurationIndex(); index--) {
+    private boolean hasCommittedConfiguration(SnapshotMetadata snapshot) {
+        for (long index = snapshot.id().index(); index > snapshot.configurationIndex(); index--) {
             if (committed.get(index).configuration() != null) {
                 return false;
             }
         }
-        if (anchor.configurationIndex() == 0) {
+        if (snapshot.configurationIndex() == 0) {
             return true;
         }
-        Configuration held = committed.get(anchor.configurationIndex()).configuration();
-        return anchor.configuration().equals(held);
+        Configuration expected = committed.get(snapshot.configurationIndex()).configuration();
+        return snapshot.configuration().equals(expected);
     }
 
     @Override
-    public void installed(SimNode node, Anchor anchor) {
-        long index = anchor.id().index();
-        if (world.environment().hasState() && node.stateDigest() != committed.digest(index)) {
-            throw violated("n" + node.number() + " takes over a state at " + index + " that nobody had there");
+    public void onSnapshotInstalled(SimNode node, SnapshotMetadata snapshot) {
+        long index = snapshot.id().index();
+        if (context.environment().hasState() && node.stateDigest() != committed.digest(index)) {
+            throw violated("n" + node.number() + " installs a snapshot at " + index
+                    + " that differs from the committed state");
         }
     }
 }

@@ -12,8 +12,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * I2: a replica votes once in a term, whatever crashes lie between, and a leader has the votes of a majority in its term. A
- * vote is one that left, counted, or is on disk.
+ * I2: a replica votes at most once per term, even across crashes, and a leader has the votes of a majority. Covers
+ * votes that were sent, counted or persisted.
  */
 final class OneVotePerTerm extends Invariant {
     /** By voter, then by term. A host whose disk was lost is another voter. */
@@ -24,39 +24,39 @@ final class OneVotePerTerm extends Invariant {
     }
 
     @Override
-    public void sending(SimNode node, Effects.Send send) {
+    public void onSend(SimNode node, Effects.Send send) {
         if (send.message() instanceof RaftMessage.VoteResponse response && response.granted()) {
-            voted(node, response.term(), send.to());
+            recordVote(node, response.term(), send.to());
         }
     }
 
     @Override
-    public void turned(Turn turn) {
+    public void onTurn(Turn turn) {
         if (turn.after().role() == Role.LEADER && turn.before().role() != Role.LEADER) {
-            voted(turn.node(), turn.after().term(), turn.node().id());
+            recordVote(turn.node(), turn.after().term(), turn.node().id());
             checkElected(turn.node(), turn.after());
         }
     }
 
     private void checkElected(SimNode leader, RaftStatus status) {
         List<ReplicaId> voters = status.configuration().voters();
-        int given = 0;
+        int granted = 0;
         for (ReplicaId voter : voters) {
             if (leader.id().equals(votesOf(voter).get(status.term()))) {
-                given++;
+                granted++;
             }
         }
-        if (given <= voters.size() / 2) {
-            throw violated("n" + leader.number() + " leads term " + status.term() + " with the votes of " + given
+        if (granted <= voters.size() / 2) {
+            throw violated("n" + leader.number() + " leads term " + status.term() + " with the votes of " + granted
                     + " of " + voters.size() + " voters");
         }
     }
 
     @Override
-    public void diskChanged(SimNode node) {
+    public void onDiskChanged(SimNode node) {
         HardState state = node.disk().hardState();
         if (state.votedFor() != null) {
-            voted(node, state.term(), state.votedFor());
+            recordVote(node, state.term(), state.votedFor());
         }
     }
 
@@ -64,7 +64,7 @@ final class OneVotePerTerm extends Invariant {
         return votes.computeIfAbsent(voter, id -> new TreeMap<>());
     }
 
-    private void voted(SimNode node, int term, ReplicaId candidate) {
+    private void recordVote(SimNode node, int term, ReplicaId candidate) {
         ReplicaId first = votesOf(node.id()).putIfAbsent(term, candidate);
         if (first != null && !first.equals(candidate)) {
             throw violated("n" + node.number() + " votes for " + candidate + " and for " + first + " in term " + term);

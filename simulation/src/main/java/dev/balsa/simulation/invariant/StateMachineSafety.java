@@ -16,10 +16,10 @@ final class StateMachineSafety extends Invariant {
     }
 
     @Override
-    public void applied(SimNode node, List<Entry> entries) {
+    public void onApplied(SimNode node, List<Entry> entries) {
         for (Entry entry : entries) {
             if (!committed.has(entry.index())) {
-                throw violated("n" + node.number() + " applies " + entry + " which nobody has committed");
+                throw violated("n" + node.number() + " applies " + entry + ", which is not committed");
             }
             Entry agreed = committed.get(entry.index());
             if (!isSame(agreed, entry)) {

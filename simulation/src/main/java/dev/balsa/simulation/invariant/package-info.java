@@ -1,7 +1,4 @@
-/**
- * What must hold in every state of every run, one class a rule, each looking only at what changed. Nothing here may
- * change the cluster.
- */
+/** Safety invariants, one per class, checked incrementally in every state. Checkers must not modify the cluster. */
 @NullMarked
 package dev.balsa.simulation.invariant;
 

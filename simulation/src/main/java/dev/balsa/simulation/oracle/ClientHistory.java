@@ -3,19 +3,19 @@ package dev.balsa.simulation.oracle;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryKind;
 import dev.balsa.simulation.cluster.RareState;
-import dev.balsa.simulation.cluster.SimEntries;
+import dev.balsa.simulation.cluster.SimContext;
+import dev.balsa.simulation.cluster.SimEntryFactory;
 import dev.balsa.simulation.cluster.SimNode;
-import dev.balsa.simulation.cluster.World;
 import dev.balsa.simulation.engine.InvariantViolation;
 import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What clients tried and what they were told. An attempt is proposed once; a value whose attempt ended as unknown may be
- * tried again.
+ * I11: checks client write attempts and their responses against the committed log. Each attempt is proposed once; a
+ * value may be retried after an unknown outcome.
  */
 public final class ClientHistory implements CommittedLog.Listener {
-    private static final long NOWHERE = -1;
+    private static final long NOT_COMMITTED = -1;
 
     private enum Outcome {
         PENDING,
@@ -28,10 +28,10 @@ public final class ClientHistory implements CommittedLog.Listener {
         private final long value;
         private final long nextOffsetBefore;
         private Outcome outcome = Outcome.PENDING;
-        /** A node said that nothing was written, whether or not the client still listened. */
-        private boolean denied;
+        /** A node rejected the attempt, possibly after the client timed out. */
+        private boolean wasRejected;
 
-        private long committedIndex = NOWHERE;
+        private long committedIndex = NOT_COMMITTED;
 
         Attempt(long value, long nextOffsetBefore) {
             this.value = value;
@@ -45,43 +45,43 @@ public final class ClientHistory implements CommittedLog.Listener {
         private int unknown;
     }
 
-    private final World world;
+    private final SimContext context;
     private final List<Attempt> attempts = new ArrayList<>();
     private final List<Value> values = new ArrayList<>();
-    /** The offset after the last one that any client was told. */
+    /** The offset after the highest acknowledged one. */
     private long nextAckedOffset;
 
     private long lastAckedIndex;
 
     private long acked;
 
-    public ClientHistory(World world) {
-        this.world = world;
+    public ClientHistory(SimContext context) {
+        this.context = context;
     }
 
-    /** @return a value nobody has tried yet */
+    /** @return a new unique value */
     public long newValue() {
         values.add(new Value());
         return values.size() - 1L;
     }
 
-    /** A client begins to try a value. */
+    /** Starts an attempt to write a value and returns its id. */
     public long invoke(long value) {
         attempts.add(new Attempt(value, nextAckedOffset));
         return attempts.size() - 1L;
     }
 
-    /** The furthest entry that any client was told of. */
+    /** The highest index acknowledged to any client. */
     public long lastAckedIndex() {
         return lastAckedIndex;
     }
 
-    /** How many attempts have been made; ids go up from 0. */
+    /** The number of attempts. Their ids count from 0. */
     public long attempts() {
         return attempts.size();
     }
 
-    /** How many of the attempts from this one on were acknowledged. */
+    /** The number of acknowledged attempts with at least this id. */
     public long ackedFrom(long firstAttempt) {
         long count = 0;
         for (int id = (int) firstAttempt; id < attempts.size(); id++) {
@@ -90,23 +90,19 @@ public final class ClientHistory implements CommittedLog.Listener {
         return count;
     }
 
-    /** How many attempts were acknowledged. */
+    /** The number of acknowledged attempts. */
     public long acked() {
         return acked;
     }
 
-    /**
-     * A client is told where its records are.
-     *
-     * @param committed the one committed log
-     */
+    /** Records an acknowledgement and checks it against the committed log. */
     public void ack(long attemptId, CommittedLog committed, long index, long baseOffset) {
         Attempt attempt = attempt(attemptId);
-        boolean isThere = committed.has(index)
+        boolean isCommitted = committed.has(index)
                 && committed.get(index).kind() == EntryKind.DATA
-                && SimEntries.attempt(committed.get(index)) == attemptId
-                && SimEntries.baseOffset(committed.get(index)) == baseOffset;
-        if (!isThere || attempt.committedIndex != index) {
+                && SimEntryFactory.attempt(committed.get(index)) == attemptId
+                && SimEntryFactory.baseOffset(committed.get(index)) == baseOffset;
+        if (!isCommitted || attempt.committedIndex != index) {
             throw violated("attempt " + attemptId + " was acknowledged at index " + index + " offset " + baseOffset
                     + " but is committed at index " + attempt.committedIndex);
         }
@@ -119,24 +115,24 @@ public final class ClientHistory implements CommittedLog.Listener {
             acked++;
         }
         lastAckedIndex = Math.max(lastAckedIndex, index);
-        nextAckedOffset = Math.max(nextAckedOffset, baseOffset + SimEntries.records(committed.get(index)));
+        nextAckedOffset = Math.max(nextAckedOffset, baseOffset + SimEntryFactory.records(committed.get(index)));
     }
 
-    /** A client is told that nothing was written. */
+    /** Records a rejection, which guarantees that nothing was written. */
     public void reject(long attemptId) {
         Attempt attempt = attempt(attemptId);
-        if (attempt.committedIndex != NOWHERE) {
+        if (attempt.committedIndex != NOT_COMMITTED) {
             throw violated("attempt " + attemptId + " was rejected as not written but is committed at index "
                     + attempt.committedIndex);
         }
-        attempt.denied = true;
+        attempt.wasRejected = true;
         if (attempt.outcome == Outcome.PENDING) {
             attempt.outcome = Outcome.REJECTED;
         }
     }
 
-    /** A client gave up waiting, or was told that nobody knows. */
-    public void giveUp(long attemptId) {
+    /** Records a timeout or an unknown outcome. */
+    public void markUnknown(long attemptId) {
         Attempt attempt = attempt(attemptId);
         if (attempt.outcome == Outcome.PENDING) {
             attempt.outcome = Outcome.UNKNOWN;
@@ -145,15 +141,15 @@ public final class ClientHistory implements CommittedLog.Listener {
     }
 
     @Override
-    public void committed(SimNode by, Entry entry) {
+    public void onCommitted(SimNode by, Entry entry) {
         if (entry.kind() != EntryKind.DATA) {
             return;
         }
-        Attempt attempt = attempt(SimEntries.attempt(entry));
-        if (attempt.denied) {
-            throw violated(entry + " is committed although its client was told that nothing was written");
+        Attempt attempt = attempt(SimEntryFactory.attempt(entry));
+        if (attempt.wasRejected) {
+            throw violated(entry + " is committed although it was rejected");
         }
-        if (attempt.committedIndex != NOWHERE) {
+        if (attempt.committedIndex != NOT_COMMITTED) {
             throw violated(entry + " commits an attempt that is committed at index " + attempt.committedIndex);
         }
         attempt.committedIndex = entry.index();
@@ -164,16 +160,16 @@ public final class ClientHistory implements CommittedLog.Listener {
                     + " of its attempts ended as unknown");
         }
         if (value.committed > 1) {
-            world.reached(RareState.RETRY_COMMITTED_TWICE);
+            context.reached(RareState.RETRY_COMMITTED_TWICE);
         }
     }
 
-    /** Called when nothing more can commit: sorts what stayed unknown by what came of it. */
+    /** Counts the actual results of unknown outcomes. Call when nothing more can commit. */
     public void close() {
         for (Attempt attempt : attempts) {
             if (attempt.outcome == Outcome.UNKNOWN) {
-                world.reached(
-                        attempt.committedIndex == NOWHERE
+                context.reached(
+                        attempt.committedIndex == NOT_COMMITTED
                                 ? RareState.UNKNOWN_OUTCOME_NEVER_COMMITTED
                                 : RareState.UNKNOWN_OUTCOME_COMMITTED);
             }

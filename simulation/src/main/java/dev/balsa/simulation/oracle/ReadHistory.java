@@ -5,49 +5,46 @@ import dev.balsa.simulation.engine.InvariantViolation;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * I16: a linearizable read sees every write that was acknowledged before it began, whoever acknowledged it, and nothing that is
- * not committed.
- */
+/** I16: a linearizable read sees every write acknowledged by any node before it began, and no uncommitted one. */
 public final class ReadHistory {
     private final ClientHistory writes;
     private final CommittedLog committed;
-    /** For every read the entry it must see at least. */
-    private final List<Long> mustSee = new ArrayList<>();
+    /** The minimum index that each read must observe. */
+    private final List<Long> minIndexes = new ArrayList<>();
 
-    private long answered;
+    private long completed;
 
     public ReadHistory(ClientHistory writes, CommittedLog committed) {
         this.writes = writes;
         this.committed = committed;
     }
 
-    /** A client begins to read. */
+    /** Starts a read and returns its id. */
     public long invoke() {
-        mustSee.add(writes.lastAckedIndex());
-        return mustSee.size() - 1L;
+        minIndexes.add(writes.lastAckedIndex());
+        return minIndexes.size() - 1L;
     }
 
-    /** The read is answered with the state up to this entry, whether or not its client still listens. */
-    public void answered(SimNode by, long read, long index) {
-        if (read < 0 || read >= mustSee.size()) {
+    /** Checks a read served at this index, even if its client has timed out. */
+    public void completed(SimNode by, long read, long index) {
+        if (read < 0 || read >= minIndexes.size()) {
             throw violated("read " + read + " was never made");
         }
-        long acknowledged = mustSee.get((int) read);
+        long acknowledged = minIndexes.get((int) read);
         if (index < acknowledged) {
-            throw violated("n" + by.number() + " answers read " + read + " with index " + index + " although index "
+            throw violated("n" + by.number() + " serves read " + read + " with index " + index + " although index "
                     + acknowledged + " had been acknowledged before it began");
         }
         if (index > by.status().commitIndex() || index > committed.lastIndex()) {
-            throw violated("n" + by.number() + " answers read " + read + " with index " + index + ", committed is "
-                    + committed.lastIndex());
+            throw violated("n" + by.number() + " serves read " + read + " with index " + index
+                    + ", but the commit index is " + committed.lastIndex());
         }
-        answered++;
+        completed++;
     }
 
-    /** How many reads were answered with a state. */
-    public long answered() {
-        return answered;
+    /** The number of successful reads. */
+    public long completed() {
+        return completed;
     }
 
     private static InvariantViolation violated(String message) {

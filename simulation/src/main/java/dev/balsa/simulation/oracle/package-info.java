@@ -1,7 +1,4 @@
-/**
- * What is true of a run as a whole, known only from outside: the one committed log and what clients were told. Nothing
- * here may be seen by the simulated cluster.
- */
+/** Test oracles: the global committed log and the client histories. The simulated cluster must not access them. */
 @NullMarked
 package dev.balsa.simulation.oracle;
 

@@ -11,16 +11,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes who is a member, through whoever leads: at random while churn lasts, and whenever a disk was lost, until the host's new
- * replica is a voter and the old one is gone. Asks again and again without waiting for an answer; refusing is the leader's
- * business. What it must not ask for is what no group survives: fewer living voters than a majority.
+ * Submits membership changes to the current leader: randomly during churn, and to replace a replica after a disk loss.
+ * It does not wait for results and relies on the leader to reject invalid requests, but never requests a configuration
+ * without a live majority.
  */
 public final class Administrator {
-    private static final long GAP_MIN_US = 30_000;
-    private static final long GAP_MAX_US = 400_000;
+    private static final long INTERVAL_MIN_US = 30_000;
+    private static final long INTERVAL_MAX_US = 400_000;
     private static final int MIN_VOTERS = 2;
     private static final int MAX_VOTERS = 7;
-    /** Share of requests that a leader has to refuse. */
+    /** Fraction of requests that the leader must reject. */
     private static final double ILLEGAL_SHARE = 0.1;
 
     private final SimCluster cluster;
@@ -35,28 +35,28 @@ public final class Administrator {
 
     public Administrator(SimCluster cluster) {
         this.cluster = cluster;
-        this.random = Randomness.stream(cluster.world().seed(), "administrator");
+        this.random = Randomness.stream(cluster.context().seed(), "administrator");
     }
 
-    /** @return ends it */
+    /** @return an action that stops the churn */
     public Runnable churn() {
         churning++;
-        lookAgain();
+        scheduleCheck();
         return () -> churning--;
     }
 
-    /** The host's disk was lost: its new replica takes the old one's place in time. */
+    /** Starts replacing the host's lost replica with its new one. */
     public void replace(SimNode host) {
         wiped.add(host.number());
-        lookAgain();
+        scheduleCheck();
     }
 
-    /** Whether members can be others than at the beginning. */
+    /** Whether membership may have changed during the run. */
     public boolean wasUsed() {
         return wasUsed;
     }
 
-    /** Whether under this leader no lost replica is a member any more and every host that lost its disk votes again. */
+    /** Whether this leader's configuration has no lost replica and every wiped host is a voter again. */
     public boolean isDone(SimNode leader) {
         Configuration configuration = leader.status().configuration();
         return churning == 0
@@ -67,14 +67,14 @@ public final class Administrator {
     }
 
     /**
-     * Looks again. It rests once all is done under the leader of the moment, whose newest configuration may still be undone by
-     * the next one.
+     * Schedules a check. Checks stop once the current leader's configuration is complete, although the next leader may
+     * roll it back.
      */
-    public void lookAgain() {
+    public void scheduleCheck() {
         wasUsed = true;
         if (!isDue) {
             isDue = true;
-            cluster.world().queue().in(random.between(GAP_MIN_US, GAP_MAX_US), this::act);
+            cluster.context().queue().in(random.between(INTERVAL_MIN_US, INTERVAL_MAX_US), this::act);
         }
     }
 
@@ -82,74 +82,75 @@ public final class Administrator {
         isDue = false;
         SimNode leader = cluster.leader();
         if (leader == null || !isDone(leader)) {
-            lookAgain();
+            scheduleCheck();
         }
         if (leader == null) {
             return;
         }
-        Configuration now = leader.status().configuration();
-        List<Configuration> choices = churning > 0 && random.chance(0.5) ? churned(now) : repaired(now);
+        Configuration current = leader.status().configuration();
+        List<Configuration> choices =
+                churning > 0 && random.chance(0.5) ? randomChanges(current) : repairChanges(current);
         if (!choices.isEmpty()) {
             leader.offer(new Input.ChangeMembership(nextToken++, random.pick(choices)));
         }
     }
 
-    private List<Configuration> repaired(Configuration now) {
+    private List<Configuration> repairChanges(Configuration current) {
         List<Configuration> choices = new ArrayList<>();
-        for (ReplicaId member : membersOf(now)) {
+        for (ReplicaId member : membersOf(current)) {
             if (cluster.isLost(member)) {
-                choices.add(without(now, member));
+                choices.add(without(current, member));
             }
         }
         for (int number : wiped) {
             ReplicaId successor = cluster.node(number).id();
-            if (!now.isMember(successor)) {
-                choices.add(withLearner(now, successor));
-            } else if (!now.isVoter(successor)) {
-                choices.add(withVoter(without(now, successor), successor));
+            if (!current.isMember(successor)) {
+                choices.add(withLearner(current, successor));
+            } else if (!current.isVoter(successor)) {
+                choices.add(withVoter(without(current, successor), successor));
             }
         }
         return choices;
     }
 
-    private List<Configuration> churned(Configuration now) {
-        boolean maySpareVoters =
-                now.voters().size() > MIN_VOTERS && now.voters().stream().noneMatch(cluster::isLost);
-        if (maySpareVoters && random.chance(ILLEGAL_SHARE)) {
-            return twoAtOnce(now);
+    private List<Configuration> randomChanges(Configuration current) {
+        boolean mayRemoveVoter = current.voters().size() > MIN_VOTERS
+                && current.voters().stream().noneMatch(cluster::isLost);
+        if (mayRemoveVoter && random.chance(ILLEGAL_SHARE)) {
+            return illegalChanges(current);
         }
         List<Configuration> choices = new ArrayList<>();
         for (SimNode node : cluster.nodes()) {
             ReplicaId id = node.id();
-            if (!now.isMember(id)) {
-                choices.add(withLearner(now, id));
-            } else if (!now.isVoter(id)) {
-                choices.add(without(now, id));
-                if (now.voters().size() < MAX_VOTERS) {
-                    choices.add(withVoter(without(now, id), id));
+            if (!current.isMember(id)) {
+                choices.add(withLearner(current, id));
+            } else if (!current.isVoter(id)) {
+                choices.add(without(current, id));
+                if (current.voters().size() < MAX_VOTERS) {
+                    choices.add(withVoter(without(current, id), id));
                 }
-            } else if (maySpareVoters) {
-                choices.add(without(now, id));
-                choices.add(withLearner(without(now, id), id));
+            } else if (mayRemoveVoter) {
+                choices.add(without(current, id));
+                choices.add(withLearner(without(current, id), id));
             }
         }
         return choices;
     }
 
-    /** One voter goes and another comes in a single step, or a stranger votes at once. */
-    private List<Configuration> twoAtOnce(Configuration now) {
+    /** Changes that swap a voter in one step or add a voter directly. */
+    private List<Configuration> illegalChanges(Configuration current) {
         List<Configuration> choices = new ArrayList<>();
-        ReplicaId stranger = stranger(now);
-        if (stranger != null) {
-            choices.add(withVoter(now, stranger));
-            choices.add(withVoter(without(now, now.voters().getLast()), stranger));
+        ReplicaId nonMember = nonMember(current);
+        if (nonMember != null) {
+            choices.add(withVoter(current, nonMember));
+            choices.add(withVoter(without(current, current.voters().getLast()), nonMember));
         }
         return choices;
     }
 
-    private @Nullable ReplicaId stranger(Configuration now) {
+    private @Nullable ReplicaId nonMember(Configuration current) {
         for (SimNode node : cluster.nodes()) {
-            if (!now.isMember(node.id())) {
+            if (!current.isMember(node.id())) {
                 return node.id();
             }
         }
@@ -162,23 +163,23 @@ public final class Administrator {
         return members;
     }
 
-    private static Configuration without(Configuration now, ReplicaId member) {
-        List<ReplicaId> voters = new ArrayList<>(now.voters());
-        List<ReplicaId> learners = new ArrayList<>(now.learners());
+    private static Configuration without(Configuration current, ReplicaId member) {
+        List<ReplicaId> voters = new ArrayList<>(current.voters());
+        List<ReplicaId> learners = new ArrayList<>(current.learners());
         voters.remove(member);
         learners.remove(member);
         return new Configuration(voters, learners);
     }
 
-    private static Configuration withVoter(Configuration now, ReplicaId voter) {
-        List<ReplicaId> voters = new ArrayList<>(now.voters());
+    private static Configuration withVoter(Configuration current, ReplicaId voter) {
+        List<ReplicaId> voters = new ArrayList<>(current.voters());
         voters.add(voter);
-        return new Configuration(voters, now.learners());
+        return new Configuration(voters, current.learners());
     }
 
-    private static Configuration withLearner(Configuration now, ReplicaId learner) {
-        List<ReplicaId> learners = new ArrayList<>(now.learners());
+    private static Configuration withLearner(Configuration current, ReplicaId learner) {
+        List<ReplicaId> learners = new ArrayList<>(current.learners());
         learners.add(learner);
-        return new Configuration(now.voters(), learners);
+        return new Configuration(current.voters(), learners);
     }
 }

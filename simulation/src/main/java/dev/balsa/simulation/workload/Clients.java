@@ -5,7 +5,7 @@ import dev.balsa.raft.log.Entry;
 import dev.balsa.simulation.cluster.ClusterObserver;
 import dev.balsa.simulation.cluster.Environment;
 import dev.balsa.simulation.cluster.SimCluster;
-import dev.balsa.simulation.cluster.SimEntries;
+import dev.balsa.simulation.cluster.SimEntryFactory;
 import dev.balsa.simulation.cluster.SimNode;
 import dev.balsa.simulation.engine.Randomness;
 import dev.balsa.simulation.oracle.ClientHistory;
@@ -16,36 +16,36 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * A few clients, each with one request under way: propose some values, wait for the answer or the timeout, think, go on.
- * What ended as unknown is sometimes tried again, what was rejected mostly.
+ * Closed-loop write clients, each with one request in flight and a think time between requests. Rejected and unknown
+ * outcomes are retried at random.
  */
-public final class Clients implements ProduceDesk.Answers {
-    private static final double STRAY_SHARE = 0.1;
+public final class Clients implements PendingProduces.Listener {
+    private static final double RANDOM_NODE_SHARE = 0.1;
     private static final double RETRY_SHARE = 0.7;
     private static final int MAX_RECORDS = 5;
-    private static final long NOTHING = -1;
+    private static final long NONE = -1;
 
     private static final class Client {
-        /** Of the request under way. */
-        private long token = NOTHING;
+        /** Token of the in-flight request. */
+        private long token = NONE;
 
         private List<Long> retry = List.of();
     }
 
     /** @param attempts ids in the order of the proposals */
     private record Request(Client client, long token, List<Long> values, List<Long> attempts, List<Long> waiting) {
-        boolean isUnderWay() {
+        boolean isInFlight() {
             return client.token == token;
         }
     }
 
     private final SimCluster cluster;
-    private final Environment.Clients traits;
+    private final Environment.Clients config;
     private final Randomness random;
     private final ClientHistory history;
     private final CommittedLog committed;
-    private final ProduceDesk desk;
-    /** Every request by token; the desk may ask for any. */
+    private final PendingProduces pendingProduces;
+    /** All requests by token, retained because results may arrive late. */
     private final SortedMap<Long, Request> requests = new TreeMap<>();
 
     private boolean stopped;
@@ -55,20 +55,20 @@ public final class Clients implements ProduceDesk.Answers {
 
     public Clients(SimCluster cluster, ClientHistory history, CommittedLog committed) {
         this.cluster = cluster;
-        this.traits = cluster.world().environment().clients();
-        this.random = Randomness.stream(cluster.world().seed(), "clients");
+        this.config = cluster.context().environment().clients();
+        this.random = Randomness.stream(cluster.context().seed(), "clients");
         this.history = history;
         this.committed = committed;
-        this.desk = new ProduceDesk(cluster.nodes().size(), this::entriesOf, this);
+        this.pendingProduces = new PendingProduces(cluster.nodes().size(), this::entriesOf, this);
     }
 
-    /** Has to stand among the observers behind the committed log. */
+    /** Must be registered after the committed log. */
     public ClusterObserver observer() {
-        return desk;
+        return pendingProduces;
     }
 
     public void start() {
-        for (int i = 0; i < traits.count(); i++) {
+        for (int i = 0; i < config.count(); i++) {
             think(new Client());
         }
     }
@@ -78,22 +78,22 @@ public final class Clients implements ProduceDesk.Answers {
         return request == null ? 0 : request.attempts.size();
     }
 
-    /** No new requests until {@link #goOn}. */
+    /** Suspends new requests until {@link #resume}. */
     public void pause() {
         paused = true;
     }
 
-    public void goOn() {
+    public void resume() {
         paused = false;
     }
 
-    /** No new requests; those under way end in their own way. */
+    /** Stops new requests. Those in flight complete normally. */
     public void stop() {
         stopped = true;
     }
 
     private void think(Client client) {
-        cluster.world().queue().in(random.between(traits.thinkMinUs(), traits.thinkMaxUs()), () -> {
+        cluster.context().queue().in(random.between(config.thinkMinUs(), config.thinkMaxUs()), () -> {
             if (paused) {
                 think(client);
             } else if (!stopped) {
@@ -107,51 +107,51 @@ public final class Clients implements ProduceDesk.Answers {
         client.retry = List.of();
         if (values.isEmpty()) {
             values = new ArrayList<>();
-            for (int i = random.between(1, traits.maxBatch()); i > 0; i--) {
+            for (int i = random.between(1, config.maxBatch()); i > 0; i--) {
                 values.add(history.newValue());
             }
         }
         List<Long> attempts = new ArrayList<>();
-        List<SimEntries.Records> proposals = new ArrayList<>();
+        List<SimEntryFactory.Records> proposals = new ArrayList<>();
         for (long value : values) {
             long attempt = history.invoke(value);
             attempts.add(attempt);
-            int sizeBytes = random.between(SimEntries.HEADER_BYTES, traits.maxEntryBytes());
-            proposals.add(new SimEntries.Records(attempt, random.between(1, MAX_RECORDS), sizeBytes));
+            int sizeBytes = random.between(SimEntryFactory.HEADER_BYTES, config.maxEntryBytes());
+            proposals.add(new SimEntryFactory.Records(attempt, random.between(1, MAX_RECORDS), sizeBytes));
         }
         Request request = new Request(client, nextToken++, values, attempts, new ArrayList<>(attempts));
         requests.put(request.token, request);
         client.token = request.token;
-        // Now and then somebody asks elsewhere, and so finds a new leader while the old one still believes to lead.
-        SimNode node = cluster.node(random.chance(STRAY_SHARE) ? anybody() : presumedLeader);
-        cluster.world().queue().in(random.between(50, 1_000), () -> {
+        // Occasionally try a random node, to reach a new leader while the old one has not yet stepped down.
+        SimNode node = cluster.node(random.chance(RANDOM_NODE_SHARE) ? randomNode() : presumedLeader);
+        cluster.context().queue().in(random.between(50, 1_000), () -> {
             if (!node.propose(request.token, proposals)) {
-                presumeAnother();
+                guessLeader();
                 rejectAll(request);
             }
         });
-        cluster.world().queue().in(traits.timeoutUs(), () -> giveUp(request));
+        cluster.context().queue().in(config.timeoutUs(), () -> abandon(request));
     }
 
-    private void presumeAnother() {
-        presumedLeader = anybody();
+    private void guessLeader() {
+        presumedLeader = randomNode();
     }
 
-    private int anybody() {
+    private int randomNode() {
         return random.between(0, cluster.nodes().size() - 1);
     }
 
-    // ---- answers ------------------------------------------------------------------------------------------------
+    // ---- results ------------------------------------------------------------------------------------------------
 
     @Override
-    public void rejected(SimNode by, Effects.Answer.Rejected answer) {
-        SimNode leader = answer.leader() == null ? null : cluster.node(answer.leader());
+    public void onRejected(SimNode by, Effects.Result.Rejected result) {
+        SimNode leader = result.leader() == null ? null : cluster.node(result.leader());
         if (leader != null) {
             presumedLeader = leader.number();
         } else if (by.number() == presumedLeader) {
-            presumeAnother();
+            guessLeader();
         }
-        Request request = requests.get(answer.token());
+        Request request = requests.get(result.token());
         if (request != null) {
             rejectAll(request);
         }
@@ -159,20 +159,20 @@ public final class Clients implements ProduceDesk.Answers {
 
     private void rejectAll(Request request) {
         request.attempts.forEach(history::reject);
-        if (request.isUnderWay()) {
+        if (request.isInFlight()) {
             request.client.retry = random.chance(RETRY_SHARE) ? request.values : List.of();
             end(request);
         }
     }
 
     @Override
-    public void committed(SimNode by, long token, Entry entry) {
+    public void onCommitted(SimNode by, long token, Entry entry) {
         Request request = requests.get(token);
         if (request == null) {
             return;
         }
-        long attempt = SimEntries.attempt(entry);
-        history.ack(attempt, committed, entry.index(), SimEntries.baseOffset(entry));
+        long attempt = SimEntryFactory.attempt(entry);
+        history.ack(attempt, committed, entry.index(), SimEntryFactory.baseOffset(entry));
         request.waiting.remove(attempt);
         if (request.waiting.isEmpty()) {
             end(request);
@@ -180,22 +180,22 @@ public final class Clients implements ProduceDesk.Answers {
     }
 
     @Override
-    public void unknown(SimNode by, long token) {
+    public void onUnknownOutcome(SimNode by, long token) {
         Request request = requests.get(token);
         if (request != null) {
-            giveUp(request);
+            abandon(request);
         }
     }
 
-    private void giveUp(Request request) {
-        if (request.waiting.isEmpty() || !request.isUnderWay()) {
+    private void abandon(Request request) {
+        if (request.waiting.isEmpty() || !request.isInFlight()) {
             return;
         }
-        request.waiting.forEach(history::giveUp);
+        request.waiting.forEach(history::markUnknown);
         if (random.chance(RETRY_SHARE)) {
             request.client.retry = valuesOf(request);
         }
-        presumeAnother();
+        guessLeader();
         end(request);
     }
 
@@ -210,8 +210,8 @@ public final class Clients implements ProduceDesk.Answers {
     }
 
     private void end(Request request) {
-        if (request.isUnderWay()) {
-            request.client.token = NOTHING;
+        if (request.isInFlight()) {
+            request.client.token = NONE;
             think(request.client);
         }
     }

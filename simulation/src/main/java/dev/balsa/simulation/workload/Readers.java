@@ -12,31 +12,34 @@ import dev.balsa.simulation.engine.Randomness;
 import dev.balsa.simulation.oracle.ReadHistory;
 import org.jspecify.annotations.Nullable;
 
-/** Clients that read, each with one read under way, of whoever they take for the leader: a deposed one has to notice by itself. */
+/**
+ * Read clients, each with one ReadIndex request in flight to its presumed leader. A deposed leader must detect by
+ * itself that it cannot serve.
+ */
 public final class Readers implements ClusterObserver {
-    private static final long NOTHING = -1;
+    private static final long NONE = -1;
     private static final long THINK_MIN_US = 20_000;
     private static final long THINK_MAX_US = 300_000;
-    /** Share of reads that ask anybody at all. */
-    private static final double LOST_SHARE = 0.1;
+    /** Fraction of reads sent to a random node. */
+    private static final double RANDOM_NODE_SHARE = 0.1;
 
     private static final class Reader {
-        private long read = NOTHING;
+        private long read = NONE;
         private int presumedLeader;
     }
 
     private final SimCluster cluster;
-    private final Environment.Clients traits;
+    private final Environment.Clients config;
     private final Randomness random;
     private final ReadHistory history;
     private final Reader[] readers;
     private boolean stopped;
 
-    /** Has to stand among the observers behind the committed log. */
+    /** Must be registered as an observer after the committed log. */
     public Readers(SimCluster cluster, ReadHistory history) {
         this.cluster = cluster;
-        this.traits = cluster.world().environment().clients();
-        this.random = Randomness.stream(cluster.world().seed(), "readers");
+        this.config = cluster.context().environment().clients();
+        this.random = Randomness.stream(cluster.context().seed(), "readers");
         this.history = history;
         this.readers = new Reader[random.between(1, 3)];
         for (int i = 0; i < readers.length; i++) {
@@ -56,43 +59,43 @@ public final class Readers implements ClusterObserver {
     }
 
     private void think(Reader reader) {
-        cluster.world().queue().in(random.between(THINK_MIN_US, THINK_MAX_US), () -> {
+        cluster.context().queue().in(random.between(THINK_MIN_US, THINK_MAX_US), () -> {
             if (!stopped) {
-                ask(reader);
+                sendRead(reader);
             }
         });
     }
 
-    private void ask(Reader reader) {
+    private void sendRead(Reader reader) {
         long read = history.invoke();
         reader.read = read;
-        if (random.chance(LOST_SHARE)) {
-            reader.presumedLeader = anybody();
+        if (random.chance(RANDOM_NODE_SHARE)) {
+            reader.presumedLeader = randomNode();
         }
         SimNode deposed = deposedLeader();
         SimNode node = deposed == null ? cluster.node(reader.presumedLeader) : deposed;
-        cluster.world().queue().in(random.between(50, 1_000), () -> node.offer(new Input.ReadIndex(read)));
-        cluster.world().queue().in(traits.timeoutUs(), () -> end(reader, read, null));
+        cluster.context().queue().in(random.between(50, 1_000), () -> node.offer(new Input.ReadIndex(read)));
+        cluster.context().queue().in(config.timeoutUs(), () -> end(reader, read, null));
     }
 
     @Override
-    public void answered(SimNode node, Effects.Answer answer) {
-        switch (answer) {
-            case Effects.Answer.ReadReady r -> {
-                history.answered(node, r.token(), r.index());
-                ended(r.token(), node.id());
+    public void onResult(SimNode node, Effects.Result result) {
+        switch (result) {
+            case Effects.Result.ReadReady r -> {
+                history.completed(node, r.token(), r.index());
+                onReadCompleted(r.token(), node.id());
             }
-            case Effects.Answer.ReadFailed r -> ended(r.token(), r.leader());
-            case Effects.Answer.Proposed _,
-                    Effects.Answer.Rejected _,
-                    Effects.Answer.Transferred _,
-                    Effects.Answer.TransferFailed _,
-                    Effects.Answer.ChangeAppended _,
-                    Effects.Answer.ChangeRefused _ -> {}
+            case Effects.Result.ReadFailed r -> onReadCompleted(r.token(), r.leader());
+            case Effects.Result.Proposed _,
+                    Effects.Result.Rejected _,
+                    Effects.Result.Transferred _,
+                    Effects.Result.TransferFailed _,
+                    Effects.Result.ChangeAppended _,
+                    Effects.Result.ChangeRejected _ -> {}
         }
     }
 
-    private void ended(long read, @Nullable ReplicaId leader) {
+    private void onReadCompleted(long read, @Nullable ReplicaId leader) {
         for (Reader reader : readers) {
             end(reader, read, leader);
         }
@@ -102,27 +105,27 @@ public final class Readers implements ClusterObserver {
         if (reader.read != read) {
             return;
         }
-        reader.read = NOTHING;
+        reader.read = NONE;
         SimNode node = leader == null ? null : cluster.node(leader);
-        // In turn: one that is dead for good costs its timeout once, not again and again.
+        // Round-robin, so that a permanently failed node does not cause consecutive timeouts.
         reader.presumedLeader =
                 node == null ? (reader.presumedLeader + 1) % cluster.nodes().size() : node.number();
         think(reader);
     }
 
-    /** Somebody who does not know yet that another leads; who asks right there is the one to be told something old. */
+    /** A leader that is unaware of its successor, and so the most likely to serve a stale read. */
     private @Nullable SimNode deposedLeader() {
         SimNode leader = cluster.leader();
         for (SimNode node : cluster.nodes()) {
             if (node.isLeader() && node != leader) {
-                cluster.world().reached(RareState.READ_OF_DEPOSED_LEADER);
+                cluster.context().reached(RareState.READ_OF_DEPOSED_LEADER);
                 return node;
             }
         }
         return null;
     }
 
-    private int anybody() {
+    private int randomNode() {
         return random.between(0, cluster.nodes().size() - 1);
     }
 }

@@ -1,7 +1,4 @@
-/**
- * Clients of the simulated cluster, and the part of a broker that stands between them and the core: whom to answer when
- * what commits. Nothing here may decide what is correct.
- */
+/** Simulated clients and the broker logic that turns commits into responses. Contains no correctness checks. */
 @NullMarked
 package dev.balsa.simulation.workload;
 

@@ -4,12 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.raft.core.Persist;
-import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.HardState;
 import dev.balsa.raft.log.Predecessor;
 import dev.balsa.raft.log.RecoveredLog;
+import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,20 +18,19 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class SimDiskTest {
-    private static final long FORCE_US = 2_000;
+    private static final long FSYNC_US = 2_000;
     private static final long SEGMENT_US = 10_000;
 
-    /** A process that only listens. */
-    private static final class Listening implements SimDisk.Owner {
+    private static final class RecordingOwner implements SimDisk.Owner {
         private long durableSeq;
         private long storedIndex;
         private boolean hasFailed;
 
         @Override
-        public void diskChanged() {}
+        public void onDiskChanged() {}
 
         @Override
-        public void durable(List<Persist> writes) {
+        public void onDurable(List<Persist> writes) {
             for (Persist write : writes) {
                 assertEquals(durableSeq + 1, write.seq());
                 durableSeq = write.seq();
@@ -39,56 +38,56 @@ class SimDiskTest {
         }
 
         @Override
-        public void failed(String cause) {
+        public void onFailed(String cause) {
             hasFailed = true;
         }
 
         @Override
-        public void logStarts(Anchor anchor) {}
+        public void onLogStartAdvanced(SnapshotMetadata snapshot) {}
 
         @Override
-        public long stateAt(Anchor anchor) {
+        public long installSnapshot(SnapshotMetadata snapshot) {
             return StateDigest.INITIAL;
         }
 
         @Override
-        public void stored(long index) {
+        public void onStored(long index) {
             storedIndex = index;
         }
     }
 
-    private final Listening owner = new Listening();
-    private World world = TestWorlds.calm(1, 3);
-    private SimDisk disk = new SimDisk(world, 0, Configuration.EMPTY, owner);
+    private final RecordingOwner owner = new RecordingOwner();
+    private SimContext context = TestContexts.faultFree(1, 3);
+    private SimDisk disk = new SimDisk(context, 0, Configuration.EMPTY, owner);
     private long nextSeq = 1;
 
     @Test
-    void whatIsForcedIsDurableAndToldInOrder() {
+    void reportsSyncedWritesInOrder() {
         write(0, 1, 1, 2, 3);
         assertEquals(0, disk.log().lastIndex());
-        run(FORCE_US);
+        run(FSYNC_US);
         assertEquals(1, owner.durableSeq);
         assertEquals(3, disk.log().lastIndex());
         assertEquals(1, disk.hardState().term());
     }
 
     @Test
-    void aStalledDiskForcesNothingUntilItRecovers() {
+    void stalledDiskSyncsNothing() {
         write(0, 1, 1);
         disk.stall();
         run(1_000_000);
         assertEquals(0, owner.durableSeq);
         assertEquals(0, disk.log().lastIndex());
         disk.unstall();
-        run(FORCE_US);
+        run(FSYNC_US);
         assertEquals(1, owner.durableSeq);
     }
 
     @Test
-    void afterAFailedForceNothingBecomesDurableUntilRestart() {
-        disk.failNextForce();
+    void failedFsyncBlocksWritesUntilRestart() {
+        disk.failNextFsync();
         write(0, 1, 1);
-        run(FORCE_US);
+        run(FSYNC_US);
         assertTrue(owner.hasFailed);
         long before = disk.log().lastIndex();
         write(0, 1, 2);
@@ -100,7 +99,7 @@ class SimDiskTest {
         disk.recover();
         owner.durableSeq = nextSeq - 1;
         write(0, 2, disk.log().lastIndex() + 1);
-        run(FORCE_US);
+        run(FSYNC_US);
         assertEquals(nextSeq - 1, owner.durableSeq);
     }
 
@@ -111,16 +110,16 @@ class SimDiskTest {
         for (long seed = 0; seed < 400; seed++) {
             begin(seed);
             write(0, 1, 1, 2, 3);
-            run(FORCE_US);
+            run(FSYNC_US);
             write(0, 2, 4, 5, 6);
-            run(FORCE_US / 2);
+            run(FSYNC_US / 2);
             write(5, 3, 5, 6, 7);
             long durable = owner.durableSeq;
             disk.crash();
             assertEquals(durable, owner.durableSeq);
             long last = disk.log().lastIndex();
             ends.add(last);
-            assertTrue(last >= 3, "what was durable is gone: " + last);
+            assertTrue(last >= 3, "durable entries were lost; last index " + last);
             int lastTerm = disk.log().lastTerm();
             assertTrue(disk.hardState().term() >= lastTerm, "entries of term " + lastTerm + ", " + disk.hardState());
             hardStateOnly += disk.hardState().term() > lastTerm ? 1 : 0;
@@ -132,18 +131,18 @@ class SimDiskTest {
         assertTrue(hardStateOnly > 20, "hard state without entries: " + hardStateOnly);
     }
 
-    /** A commit index can speak of entries that the disk is about to replace. */
+    /** The commit index may cover indexes whose on-disk entries are about to be replaced. */
     @Test
-    void nothingGoesToSegmentsThatATruncationUnderWayWillTake() {
+    void doesNotStoreEntriesPendingTruncation() {
         write(0, 1, 1, 2, 3);
-        run(FORCE_US);
+        run(FSYNC_US);
         disk.stall();
         write(2, 2, 2, 3);
         disk.committed(3);
         run(1_000_000);
         assertEquals(1, owner.storedIndex);
         disk.unstall();
-        run(FORCE_US + SEGMENT_US);
+        run(FSYNC_US + SEGMENT_US);
         assertEquals(3, owner.storedIndex);
         assertEquals(
                 List.of(2, 2), disk.read(2, 1_000).stream().map(Entry::term).toList());
@@ -152,10 +151,10 @@ class SimDiskTest {
     @Test
     void segmentsAreReadWithinTheLimitButAlwaysOneEntry() {
         write(0, 1, 1, 2, 3, 4);
-        run(FORCE_US);
+        run(FSYNC_US);
         disk.committed(3);
         run(SEGMENT_US);
-        int size = SimEntries.HEADER_BYTES;
+        int size = SimEntryFactory.HEADER_BYTES;
         assertEquals(List.of(1L, 2L), indexes(disk.read(1, 2 * size)));
         assertEquals(List.of(2L), indexes(disk.read(2, 1)));
         assertEquals(List.of(3L), indexes(disk.read(3, 100 * size)));
@@ -163,12 +162,12 @@ class SimDiskTest {
     }
 
     @Test
-    void recoveryFindsWhatACoreNeeds() {
+    void recoveryReturnsConsistentLog() {
         for (long seed = 0; seed < 50; seed++) {
             begin(seed);
             write(0, 1, 1, 2, 3);
             write(0, 4, 4, 5);
-            run(FORCE_US);
+            run(FSYNC_US);
             disk.committed(3);
             run(SEGMENT_US);
             disk.crash();
@@ -185,16 +184,16 @@ class SimDiskTest {
     }
 
     private void begin(long seed) {
-        world = TestWorlds.calm(seed, 3);
-        disk = new SimDisk(world, 0, Configuration.EMPTY, owner);
+        context = TestContexts.faultFree(seed, 3);
+        disk = new SimDisk(context, 0, Configuration.EMPTY, owner);
         owner.durableSeq = 0;
         nextSeq = 1;
     }
 
     private void write(long truncateFrom, int term, long... indexes) {
         List<Entry> entries = new ArrayList<>();
-        SimEntries factory = new SimEntries();
-        Predecessor previous = Anchor.beginning(Configuration.EMPTY);
+        SimEntryFactory factory = new SimEntryFactory();
+        Predecessor previous = SnapshotMetadata.initial(Configuration.EMPTY);
         for (long index : indexes) {
             Entry entry = factory.noop(previous, index, term);
             entries.add(entry);
@@ -204,7 +203,7 @@ class SimDiskTest {
     }
 
     private void run(long us) {
-        world.queue().runUntil(world.queue().nowUs() + us);
+        context.queue().runUntil(context.queue().nowUs() + us);
     }
 
     private static List<Long> indexes(List<Entry> entries) {

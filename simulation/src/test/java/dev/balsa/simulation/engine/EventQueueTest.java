@@ -25,7 +25,7 @@ class EventQueueTest {
     }
 
     @Test
-    void timeThatHasPassedMeansNow() {
+    void pastEventsRunImmediately() {
         queue.runUntil(100);
         queue.at(5, () -> ran.add("at " + queue.nowUs()));
         queue.in(0, () -> queue.in(7, () -> ran.add("at " + queue.nowUs())));
@@ -34,7 +34,7 @@ class EventQueueTest {
     }
 
     @Test
-    void endsWhatGoesInCircles() {
+    void detectsLivelock() {
         queue.in(0, this::again);
         InvariantViolation violation = assertThrows(InvariantViolation.class, () -> queue.runUntil(1));
         assertEquals("bounded-work", violation.invariant());

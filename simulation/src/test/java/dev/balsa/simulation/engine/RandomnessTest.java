@@ -20,7 +20,7 @@ class RandomnessTest {
     }
 
     @Test
-    void streamsAreApartAndRepeatable() {
+    void streamsAreIndependentAndRepeatable() {
         assertEquals(
                 Randomness.stream(7, "disk").nextLong(),
                 Randomness.stream(7, "disk").nextLong());
@@ -45,7 +45,7 @@ class RandomnessTest {
     }
 
     @Test
-    void chancesAreWhatTheySay() {
+    void chanceMatchesProbability() {
         Randomness random = new Randomness(1);
         long hits = IntStream.range(0, 10_000).filter(i -> random.chance(0.3)).count();
         assertTrue(hits > 2_800 && hits < 3_200, "hits: " + hits);

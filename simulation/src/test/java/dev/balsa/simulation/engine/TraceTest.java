@@ -11,17 +11,17 @@ import org.junit.jupiter.api.Test;
 
 class TraceTest {
     @Test
-    void everythingButTheTextCounts() {
-        long hash = hashOf(trace -> trace.note(1, "send", 5, "text"));
-        assertEquals(hash, hashOf(trace -> trace.note(1, "send", 5, "other text")));
+    void hashCoversAllButDetailText() {
+        long hash = hashOf(trace -> trace.record(1, "send", 5, "text"));
+        assertEquals(hash, hashOf(trace -> trace.record(1, "send", 5, "other text")));
         assertEquals(hash, hashOf(trace -> trace.count(1, "send", 5)));
-        assertNotEquals(hash, hashOf(trace -> trace.note(2, "send", 5, "text")));
-        assertNotEquals(hash, hashOf(trace -> trace.note(1, "crash", 5, "text")));
-        assertNotEquals(hash, hashOf(trace -> trace.note(1, "send", 6, "text")));
+        assertNotEquals(hash, hashOf(trace -> trace.record(2, "send", 5, "text")));
+        assertNotEquals(hash, hashOf(trace -> trace.record(1, "crash", 5, "text")));
+        assertNotEquals(hash, hashOf(trace -> trace.record(1, "send", 6, "text")));
     }
 
     @Test
-    void timeAndOrderCount() {
+    void hashCoversTimeAndOrder() {
         EventQueue queue = new EventQueue(10);
         Trace late = new Trace(queue, null);
         queue.runUntil(3);
@@ -43,7 +43,7 @@ class TraceTest {
         List<String> all = new ArrayList<>();
         Trace trace = new Trace(new EventQueue(1), all::add);
         for (int i = 0; i < 1_000; i++) {
-            trace.note(Trace.NOBODY, "line", i, "number " + i);
+            trace.record(Trace.NO_NODE, "line", i, "number " + i);
         }
         List<String> tail = trace.tail();
         assertEquals(1_000, all.size());

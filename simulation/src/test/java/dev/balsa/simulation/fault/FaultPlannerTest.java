@@ -26,14 +26,14 @@ class FaultPlannerTest {
             assertTrue(faults.size() >= 12, faults::toString);
             for (int i = 0; i < faults.size(); i++) {
                 assertEquals(i, faults.get(i).id());
-                assertTrue(faults.get(i).atUs() <= UNTIL_US && faults.get(i).lastsUs() >= 0, faults::toString);
+                assertTrue(faults.get(i).atUs() <= UNTIL_US && faults.get(i).durationUs() >= 0, faults::toString);
                 assertTrue(i == 0 || faults.get(i - 1).atUs() <= faults.get(i).atUs(), faults::toString);
             }
         }
     }
 
     @Test
-    void eachSeedLeavesOutHalfOfTheKindsAndAllSeedsTogetherNone() {
+    void eachSeedUsesHalfTheKindsAndAllAreCovered() {
         Set<String> all = new TreeSet<>();
         for (long seed = 0; seed < 200; seed++) {
             Set<String> kinds = plan(seed, 3).faults().stream()
@@ -46,7 +46,7 @@ class FaultPlannerTest {
     }
 
     @Test
-    void whatIsLeftOutLeavesTheRestAlone() {
+    void filteringPreservesRemainingFaults() {
         FaultPlan full = plan(9, 3);
         FaultPlan some = full.only(new TreeSet<>(List.of(2, 5, 7)));
         assertEquals(IntStream.of(2, 5, 7).mapToObj(full.faults()::get).toList(), some.faults());

@@ -10,16 +10,16 @@ import dev.balsa.raft.core.Input;
 import dev.balsa.raft.core.Persist;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.core.Role;
-import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.Entry;
+import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.message.RaftMessage;
 import dev.balsa.simulation.cluster.ClusterObserver.Turn;
 import dev.balsa.simulation.cluster.SimCluster;
-import dev.balsa.simulation.cluster.SimEntries;
+import dev.balsa.simulation.cluster.SimContext;
+import dev.balsa.simulation.cluster.SimEntryFactory;
 import dev.balsa.simulation.cluster.SimNode;
-import dev.balsa.simulation.cluster.TestWorlds;
-import dev.balsa.simulation.cluster.World;
+import dev.balsa.simulation.cluster.TestContexts;
 import dev.balsa.simulation.engine.InvariantViolation;
 import dev.balsa.simulation.oracle.ClientHistory;
 import dev.balsa.simulation.oracle.CommittedLog;
@@ -31,255 +31,266 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Each rule is shown something that breaks it, and mostly its innocent neighbour. The stage is a real cluster in which two
- * of three nodes have committed a few entries and the third was cut off from the beginning.
+ * Tests that each checker detects a violation and, in most cases, accepts a similar valid event. Uses a cluster in
+ * which two nodes have committed a few entries and the third has been isolated from the start.
  */
 class InvariantsCanFailTest {
-    private static final Anchor BEGINNING = Anchor.beginning(Configuration.EMPTY);
+    private static final SnapshotMetadata BEGINNING = SnapshotMetadata.initial(Configuration.EMPTY);
 
-    private final World world = TestWorlds.calm(1, 3);
-    private final SimCluster cluster = new SimCluster(world);
-    private final CommittedLog committed = new CommittedLog(world);
-    private final SimEntries entries = new SimEntries();
-    private final SimNode blank = cluster.node(2);
+    private final SimContext context = TestContexts.faultFree(1, 3);
+    private final SimCluster cluster = new SimCluster(context);
+    private final CommittedLog committed = new CommittedLog(context);
+    private final SimEntryFactory entries = new SimEntryFactory();
+    private final SimNode isolated = cluster.node(2);
     private SimNode leader = cluster.node(0);
     private SimNode follower = cluster.node(1);
 
     @BeforeEach
     void commitSomething() {
-        world.observers().add(committed);
-        world.observers().addAll(Invariants.of(cluster, committed));
+        context.observers().add(committed);
+        context.observers().addAll(Invariants.of(cluster, committed));
         for (int other = 0; other < 2; other++) {
             cluster.network().cut(other, 2);
             cluster.network().cut(2, other);
         }
         cluster.nodes().forEach(SimNode::start);
-        world.queue().runUntil(5_000_000);
+        context.queue().runUntil(5_000_000);
         leader = Objects.requireNonNull(cluster.leader());
         follower = cluster.node(1 - leader.number());
         for (int i = 0; i < 5; i++) {
-            leader.propose(i, List.of(new SimEntries.Records(i, 2, SimEntries.HEADER_BYTES)));
+            leader.propose(i, List.of(new SimEntryFactory.Records(i, 2, SimEntryFactory.HEADER_BYTES)));
         }
-        world.queue().runUntil(6_000_000);
+        context.queue().runUntil(6_000_000);
         assertEquals(6, committed.lastIndex());
         assertEquals(6, follower.status().commitIndex());
-        assertEquals(0, blank.log().lastIndex());
+        assertEquals(0, isolated.log().lastIndex());
     }
 
     @Test
     void i1TwoLeadersInOneTerm() {
-        ElectionSafety rule = new ElectionSafety();
-        rule.turned(turn(leader, leading(leader, 7), null));
-        rule.turned(turn(leader, leading(leader, 7), null));
-        rule.turned(turn(follower, leading(follower, 8), null));
-        violates("I1", () -> rule.turned(turn(follower, leading(follower, 7), null)));
+        ElectionSafety checker = new ElectionSafety();
+        checker.onTurn(turn(leader, leading(leader, 7), null));
+        checker.onTurn(turn(leader, leading(leader, 7), null));
+        checker.onTurn(turn(follower, leading(follower, 8), null));
+        assertViolates("I1", () -> checker.onTurn(turn(follower, leading(follower, 7), null)));
     }
 
     @Test
-    void i1LeaderThatIsNoVoter() {
-        ElectionSafety rule = new ElectionSafety();
-        RaftStatus stranger = going(leading(leader, 9), Configuration.ofVoters(List.of(follower.id(), blank.id())));
-        violates("I1", () -> rule.turned(new Turn(leader, following(stranger), stranger, null)));
+    void i1NonVoterLeader() {
+        ElectionSafety checker = new ElectionSafety();
+        RaftStatus nonVoter =
+                withConfiguration(leading(leader, 9), Configuration.ofVoters(List.of(follower.id(), isolated.id())));
+        assertViolates("I1", () -> checker.onTurn(new Turn(leader, following(nonVoter), nonVoter, null)));
     }
 
     @Test
     void i2TwoVotesInOneTerm() {
-        OneVotePerTerm rule = new OneVotePerTerm();
-        rule.sending(follower, vote(leader, 9));
-        rule.sending(follower, vote(leader, 9));
-        rule.sending(follower, vote(blank, 10));
-        violates("I2", () -> rule.sending(follower, vote(blank, 9)));
+        OneVotePerTerm checker = new OneVotePerTerm();
+        checker.onSend(follower, vote(leader, 9));
+        checker.onSend(follower, vote(leader, 9));
+        checker.onSend(follower, vote(isolated, 10));
+        assertViolates("I2", () -> checker.onSend(follower, vote(isolated, 9)));
     }
 
     @Test
     void i2LeaderWithoutAMajority() {
-        OneVotePerTerm rule = new OneVotePerTerm();
+        OneVotePerTerm checker = new OneVotePerTerm();
         RaftStatus before = leader.status();
-        violates("I2", () -> rule.turned(new Turn(follower, following(before), leading(follower, 9), null)));
-        rule.sending(leader, vote(follower, 9));
-        rule.turned(new Turn(follower, following(before), leading(follower, 9), null));
+        assertViolates("I2", () -> checker.onTurn(new Turn(follower, following(before), leading(follower, 9), null)));
+        checker.onSend(leader, vote(follower, 9));
+        checker.onTurn(new Turn(follower, following(before), leading(follower, 9), null));
     }
 
     @Test
     void i3LeaderTruncates() {
-        LeaderAppendOnly rule = new LeaderAppendOnly();
+        LeaderAppendOnly checker = new LeaderAppendOnly();
         Persist truncation = write(6);
-        rule.writing(leader, following(leader.status()), leading(leader, 7), truncation);
-        violates("I3", () -> rule.writing(leader, leading(leader, 7), leading(leader, 7), truncation));
+        checker.onWrite(leader, following(leader.status()), leading(leader, 7), truncation);
+        assertViolates("I3", () -> checker.onWrite(leader, leading(leader, 7), leading(leader, 7), truncation));
     }
 
     @Test
     void i4OneIdentityTwoEntries() {
-        LogMatching rule = new LogMatching();
+        LogMatching checker = new LogMatching();
         Entry known = leader.log().get(3);
-        rule.turned(turn(leader, leader.status(), write(0, known)));
-        rule.turned(turn(follower, follower.status(), write(0, known)));
-        Entry other = entries.stamp(
-                leader.log().get(2), 3, known.term(), new SimEntries.Records(77, 2, SimEntries.HEADER_BYTES));
-        violates("I4", () -> rule.turned(turn(follower, follower.status(), write(0, other))));
+        checker.onTurn(turn(leader, leader.status(), write(0, known)));
+        checker.onTurn(turn(follower, follower.status(), write(0, known)));
+        Entry other = entries.create(
+                leader.log().get(2), 3, known.term(), new SimEntryFactory.Records(77, 2, SimEntryFactory.HEADER_BYTES));
+        assertViolates("I4", () -> checker.onTurn(turn(follower, follower.status(), write(0, other))));
     }
 
     @Test
     void i4OneIdentityTwoHistories() {
-        LogMatching rule = new LogMatching();
+        LogMatching checker = new LogMatching();
         Entry known = leader.log().get(3);
-        rule.turned(turn(leader, leader.status(), write(0, known)));
-        violates("I4", () -> rule.turned(turn(blank, blank.status(), write(0, known))));
+        checker.onTurn(turn(leader, leader.status(), write(0, known)));
+        assertViolates("I4", () -> checker.onTurn(turn(isolated, isolated.status(), write(0, known))));
     }
 
     @Test
-    void i4CoreThatDoesNotKnowItsLog() {
+    void i4StatusDisagreesWithLog() {
         RaftStatus wrong = with(leader.status(), leader.status().lastIndex() + 1, 0);
-        violates("I4", () -> new LogMatching().turned(turn(leader, wrong, null)));
+        assertViolates("I4", () -> new LogMatching().onTurn(turn(leader, wrong, null)));
     }
 
     @Test
-    void i5LeaderWithoutWhatIsCommitted() {
-        LeaderCompleteness rule = new LeaderCompleteness(cluster, committed);
+    void i5LeaderLacksCommittedEntry() {
+        LeaderCompleteness checker = new LeaderCompleteness(cluster, committed);
         int term = leader.status().term();
-        rule.turned(new Turn(follower, following(follower.status()), leading(follower, term + 1), null));
-        rule.turned(new Turn(blank, following(blank.status()), leading(blank, term), null));
-        violates("I5", () -> rule.turned(new Turn(blank, following(blank.status()), leading(blank, term + 1), null)));
+        checker.onTurn(new Turn(follower, following(follower.status()), leading(follower, term + 1), null));
+        checker.onTurn(new Turn(isolated, following(isolated.status()), leading(isolated, term), null));
+        assertViolates(
+                "I5",
+                () -> checker.onTurn(
+                        new Turn(isolated, following(isolated.status()), leading(isolated, term + 1), null)));
     }
 
     @Test
     void i6AnotherEntryIsApplied() {
-        StateMachineSafety rule = new StateMachineSafety(committed);
-        rule.applied(follower, List.of(committed.get(3)));
-        Entry other = entries.stamp(
-                BEGINNING, 3, committed.get(3).term(), new SimEntries.Records(9, 1, SimEntries.HEADER_BYTES));
-        violates("I6", () -> rule.applied(follower, List.of(other)));
-        violates("I6", () -> rule.applied(follower, List.of(entries.noop(BEGINNING, 7, 1))));
+        StateMachineSafety checker = new StateMachineSafety(committed);
+        checker.onApplied(follower, List.of(committed.get(3)));
+        Entry other = entries.create(
+                BEGINNING, 3, committed.get(3).term(), new SimEntryFactory.Records(9, 1, SimEntryFactory.HEADER_BYTES));
+        assertViolates("I6", () -> checker.onApplied(follower, List.of(other)));
+        assertViolates("I6", () -> checker.onApplied(follower, List.of(entries.noop(BEGINNING, 7, 1))));
     }
 
     @Test
-    void i7CommitGoesBackOrElsewhere() {
-        CommitMonotonic rule = new CommitMonotonic(committed);
+    void i7CommitDecreasesOrDiverges() {
+        CommitMonotonic checker = new CommitMonotonic(committed);
         RaftStatus now = follower.status();
-        rule.turned(new Turn(follower, with(now, 6, 2), with(now, 6, 6), null));
-        violates("I7", () -> rule.turned(new Turn(follower, with(now, 6, 6), with(now, 6, 5), null)));
-        violates("I7", () -> rule.turned(new Turn(blank, with(now, 6, 0), with(now, 6, 1), null)));
+        checker.onTurn(new Turn(follower, with(now, 6, 2), with(now, 6, 6), null));
+        assertViolates("I7", () -> checker.onTurn(new Turn(follower, with(now, 6, 6), with(now, 6, 5), null)));
+        assertViolates("I7", () -> checker.onTurn(new Turn(isolated, with(now, 6, 0), with(now, 6, 1), null)));
     }
 
     @Test
     void i8CommitWithoutADurableMajority() {
-        CommitNeedsDurableMajority rule = new CommitNeedsDurableMajority(cluster);
-        rule.committed(leader, committed.get(6));
-        violates("I8", () -> rule.committed(leader, entries.noop(committed.get(6), 7, 1)));
+        CommitNeedsDurableMajority checker = new CommitNeedsDurableMajority(cluster);
+        checker.onCommitted(leader, committed.get(6));
+        assertViolates("I8", () -> checker.onCommitted(leader, entries.noop(committed.get(6), 7, 1)));
     }
 
     @Test
     void i8LeaderCommitsAnEarlierTerm() {
-        CommitNeedsDurableMajority rule = new CommitNeedsDurableMajority(cluster);
+        CommitNeedsDurableMajority checker = new CommitNeedsDurableMajority(cluster);
         int term = leader.status().term();
         RaftStatus own = leading(leader, term);
-        rule.turned(new Turn(leader, with(own, 6, 2), with(own, 6, 6), null));
+        checker.onTurn(new Turn(leader, with(own, 6, 2), with(own, 6, 6), null));
         RaftStatus next = leading(leader, term + 1);
-        violates("I8", () -> rule.turned(new Turn(leader, with(next, 6, 2), with(next, 6, 6), null)));
+        assertViolates("I8", () -> checker.onTurn(new Turn(leader, with(next, 6, 2), with(next, 6, 6), null)));
     }
 
     @Test
-    void i9CommittedEntriesAreCut() {
-        CommittedNotTruncated rule = new CommittedNotTruncated(committed);
+    void i9CommittedEntriesAreTruncated() {
+        CommittedNotTruncated checker = new CommittedNotTruncated(committed);
         RaftStatus aware = follower.status();
         RaftStatus unaware = with(aware, 6, 0);
-        rule.writing(follower, aware, aware, write(7));
-        violates("I9", () -> rule.writing(follower, aware, aware, write(6)));
-        violates("I9", () -> rule.writing(follower, unaware, unaware, write(6)));
+        checker.onWrite(follower, aware, aware, write(7));
+        assertViolates("I9", () -> checker.onWrite(follower, aware, aware, write(6)));
+        assertViolates("I9", () -> checker.onWrite(follower, unaware, unaware, write(6)));
         RaftStatus left = following(with(leading(follower, committed.commitTerm(6) - 1), 6, 0));
-        rule.writing(follower, left, left, write(6));
+        checker.onWrite(follower, left, left, write(6));
     }
 
     @Test
-    void i10PromisesWithoutADisk() {
-        PromiseNeedsDisk rule = new PromiseNeedsDisk(cluster);
+    void i10SendBeforePersist() {
+        PersistBeforeSend checker = new PersistBeforeSend(cluster);
         int term = leader.status().term();
-        rule.sending(follower, send(leader, new RaftMessage.AppendAccepted(term, 1, 6)));
-        violates("I10", () -> rule.sending(follower, send(leader, new RaftMessage.AppendAccepted(term, 1, 7))));
-        violates("I10", () -> rule.sending(blank, send(leader, new RaftMessage.HeartbeatResponse(term, 1, 1))));
-        rule.sending(follower, vote(leader, term));
-        violates("I10", () -> rule.sending(follower, vote(blank, term)));
-        violates("I10", () -> rule.sending(follower, vote(leader, term + 1)));
-        violates("I10", () -> rule.sending(blank, vote(leader, term)));
-        violates("I10", () -> rule.sending(blank, send(leader, new RaftMessage.VoteRequest(term, 6, term, false))));
-        violates("I10", () -> rule.turned(new Turn(blank, following(blank.status()), leading(blank, term + 1), null)));
+        checker.onSend(follower, send(leader, new RaftMessage.AppendAccepted(term, 1, 6)));
+        assertViolates("I10", () -> checker.onSend(follower, send(leader, new RaftMessage.AppendAccepted(term, 1, 7))));
+        assertViolates(
+                "I10", () -> checker.onSend(isolated, send(leader, new RaftMessage.HeartbeatResponse(term, 1, 1))));
+        checker.onSend(follower, vote(leader, term));
+        assertViolates("I10", () -> checker.onSend(follower, vote(isolated, term)));
+        assertViolates("I10", () -> checker.onSend(follower, vote(leader, term + 1)));
+        assertViolates("I10", () -> checker.onSend(isolated, vote(leader, term)));
+        assertViolates(
+                "I10", () -> checker.onSend(isolated, send(leader, new RaftMessage.RequestVote(term, 6, term, false))));
+        assertViolates(
+                "I10",
+                () -> checker.onTurn(
+                        new Turn(isolated, following(isolated.status()), leading(isolated, term + 1), null)));
     }
 
     @Test
     void i12OffsetsWithAGap() {
-        DenseOffsets rule = new DenseOffsets(committed);
-        rule.turned(turn(leader, leader.status(), write(0, leader.log().get(3))));
-        Entry gap = entries.stamp(leader.log().get(1), 3, 1, new SimEntries.Records(9, 1, SimEntries.HEADER_BYTES));
-        violates("I12", () -> rule.turned(turn(leader, leader.status(), write(0, gap))));
-        violates("I12", () -> rule.committed(leader, gap));
+        DenseOffsets checker = new DenseOffsets(committed);
+        checker.onTurn(turn(leader, leader.status(), write(0, leader.log().get(3))));
+        Entry gap = entries.create(
+                leader.log().get(1), 3, 1, new SimEntryFactory.Records(9, 1, SimEntryFactory.HEADER_BYTES));
+        assertViolates("I12", () -> checker.onTurn(turn(leader, leader.status(), write(0, gap))));
+        assertViolates("I12", () -> checker.onCommitted(leader, gap));
     }
 
     @Test
     void i14ConfigurationsTooFarApart() {
-        ConfigurationChanges rule = new ConfigurationChanges(committed);
+        ConfigurationChanges checker = new ConfigurationChanges(committed);
         RaftStatus now = leader.status();
         Configuration smaller = Configuration.ofVoters(List.of(leader.id(), follower.id()));
-        Configuration alone = Configuration.ofVoters(List.of(blank.id()));
-        rule.turned(turn(leader, now, write(0, configuration(7, now.term(), smaller))));
-        violates("I14", () -> rule.turned(turn(leader, now, write(0, configuration(7, now.term(), alone)))));
-        violates("I14", () -> rule.turned(turn(leader, now, write(0, configuration(7, now.term() + 1, smaller)))));
-        violates("I14", () -> rule.turned(turn(leader, going(now, smaller), write(0))));
+        Configuration alone = Configuration.ofVoters(List.of(isolated.id()));
+        checker.onTurn(turn(leader, now, write(0, configuration(7, now.term(), smaller))));
+        assertViolates("I14", () -> checker.onTurn(turn(leader, now, write(0, configuration(7, now.term(), alone)))));
+        assertViolates(
+                "I14", () -> checker.onTurn(turn(leader, now, write(0, configuration(7, now.term() + 1, smaller)))));
+        assertViolates("I14", () -> checker.onTurn(turn(leader, withConfiguration(now, smaller), write(0))));
     }
 
     @Test
-    void i14TwoConfigurationsNobodyHasCommitted() {
+    void i14TwoUncommittedConfigurations() {
         cluster.network().cut(leader.number(), follower.number());
         Configuration smaller = Configuration.ofVoters(List.of(leader.id(), follower.id()));
         leader.offer(new Input.ChangeMembership(1, smaller));
-        world.queue().runUntil(6_100_000);
+        context.queue().runUntil(6_100_000);
         assertEquals(7, leader.log().lastConfigurationIndex());
         Entry next = configuration(8, leader.status().term(), Configuration.ofVoters(List.of(leader.id())));
-        ConfigurationChanges rule = new ConfigurationChanges(committed);
-        violates("I14", () -> rule.turned(turn(leader, leader.status(), write(0, next))));
+        ConfigurationChanges checker = new ConfigurationChanges(committed);
+        assertViolates("I14", () -> checker.onTurn(turn(leader, leader.status(), write(0, next))));
     }
 
     @Test
     void i16ReadThatMissesAWriteOrSeesTooMuch() {
-        ClientHistory writes = new ClientHistory(world);
+        ClientHistory writes = new ClientHistory(context);
         for (int value = 0; value < 5; value++) {
             assertEquals(value, writes.invoke(writes.newValue()));
         }
         for (long index = 2; index <= 6; index++) {
-            writes.committed(leader, committed.get(index));
+            writes.onCommitted(leader, committed.get(index));
         }
-        ReadHistory rule = new ReadHistory(writes, committed);
-        long early = rule.invoke();
-        writes.ack(3, committed, 5, SimEntries.baseOffset(committed.get(5)));
-        long late = rule.invoke();
-        rule.answered(leader, early, 0);
-        rule.answered(leader, late, 5);
-        violates("I16", () -> rule.answered(leader, late, 4));
-        violates("I16", () -> rule.answered(leader, early, 7));
-        violates("I16", () -> rule.answered(blank, late, 5));
+        ReadHistory checker = new ReadHistory(writes, committed);
+        long early = checker.invoke();
+        writes.ack(3, committed, 5, SimEntryFactory.baseOffset(committed.get(5)));
+        long late = checker.invoke();
+        checker.completed(leader, early, 0);
+        checker.completed(leader, late, 5);
+        assertViolates("I16", () -> checker.completed(leader, late, 4));
+        assertViolates("I16", () -> checker.completed(leader, early, 7));
+        assertViolates("I16", () -> checker.completed(isolated, late, 5));
     }
 
     @Test
     void i15IndexesOutOfOrder() {
-        IndexOrder rule = new IndexOrder();
+        IndexOrder checker = new IndexOrder();
         RaftStatus now = follower.status();
-        rule.turned(turn(follower, now, null));
-        violates("I15", () -> rule.turned(turn(follower, with(now, 6, 5), null)));
-        violates("I15", () -> rule.turned(turn(follower, with(now, 5, 6), null)));
-        violates("I15", () -> rule.turned(turn(blank, now, null)));
+        checker.onTurn(turn(follower, now, null));
+        assertViolates("I15", () -> checker.onTurn(turn(follower, with(now, 6, 5), null)));
+        assertViolates("I15", () -> checker.onTurn(turn(follower, with(now, 5, 6), null)));
+        assertViolates("I15", () -> checker.onTurn(turn(isolated, now, null)));
     }
 
-    /** Otherwise the rules above could all be wired to nothing. */
+    /** Guards against checkers that work but are never called. */
     @Test
-    void everyRuleIsAmongTheObservers() {
-        List<String> wired = world.observers().stream()
+    void allCheckersAreRegistered() {
+        List<String> wired = context.observers().stream()
                 .filter(Invariant.class::isInstance)
-                .map(rule -> rule.getClass().getSimpleName())
+                .map(checker -> checker.getClass().getSimpleName())
                 .toList();
         assertEquals(14, wired.size(), wired::toString);
         assertTrue(wired.contains("LogMatching") && wired.contains("DenseOffsets"), wired::toString);
     }
 
-    // ---- made-up facts ------------------------------------------------------------------------------------------
+    // ---- synthetic events ---------------------------------------------------------------------------------------
 
     private static Turn turn(SimNode node, RaftStatus after, @Nullable Persist write) {
         return new Turn(node, after, after, write);
@@ -319,7 +330,7 @@ class InvariantsCanFailTest {
         return entries.configuration(leader.log().get(6), index, term, members);
     }
 
-    private static RaftStatus going(RaftStatus of, Configuration by) {
+    private static RaftStatus withConfiguration(RaftStatus of, Configuration by) {
         return new RaftStatus(
                 of.self(),
                 of.role(),
@@ -356,7 +367,7 @@ class InvariantsCanFailTest {
                 of.configuration());
     }
 
-    private static void violates(String id, Runnable action) {
+    private static void assertViolates(String id, Runnable action) {
         InvariantViolation violation = assertThrows(InvariantViolation.class, action::run);
         assertEquals(id, violation.invariant(), violation::getMessage);
     }

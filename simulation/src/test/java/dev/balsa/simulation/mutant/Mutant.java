@@ -8,15 +8,15 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A bug of one line.
+ * A deliberate bug, defined as a source replacement.
  *
- * @param name for people and reports
- * @param meaning what the bug does, and who had it
- * @param sourceFile under the source root of {@code raft}
- * @param original text that occurs exactly once in it
- * @param replacement what stands there instead
+ * @param name shown in reports
+ * @param description the bug's effect and the projects that had it
+ * @param sourceFile path under the source root of {@code raft}
+ * @param original text that occurs exactly once in the file
+ * @param replacement the mutated text
  */
-record Mutant(String name, String meaning, String sourceFile, String original, String replacement) {
+record Mutant(String name, String description, String sourceFile, String original, String replacement) {
     Map<String, byte[]> compile() throws IOException {
         return MutantCompiler.compile(
                 name, Path.of("../raft/src/main/java", sourceFile), List.of(new Edit(original, replacement)));

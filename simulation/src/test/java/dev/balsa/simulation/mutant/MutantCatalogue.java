@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Reads the bugs of {@code src/mutants}, a file each: lines that begin with {@code #} say what it does, {@code file:} names a
- * source of {@code raft}, {@code -} lines are replaced by {@code +} lines. The directory is no source root and no resource of
- * the build, so nothing of it can get into a jar.
+ * Reads the mutants in {@code src/mutants}, one per file: {@code #} lines describe it, {@code file:} names a {@code
+ * raft} source, and {@code +} lines replace {@code -} lines. The directory is not a source or resource root, so it
+ * cannot end up in a jar.
  */
 final class MutantCatalogue {
     static final String SUFFIX = ".mutant";
@@ -36,14 +36,14 @@ final class MutantCatalogue {
     }
 
     private static Mutant read(Path file) {
-        List<String> meaning = new ArrayList<>();
+        List<String> description = new ArrayList<>();
         List<String> original = new ArrayList<>();
         List<String> replacement = new ArrayList<>();
         String sourceFile = "";
         try {
             for (String line : Files.readAllLines(file)) {
                 if (line.startsWith("#")) {
-                    meaning.add(line.substring(1).strip());
+                    description.add(line.substring(1).strip());
                 } else if (line.startsWith("file:")) {
                     sourceFile = line.substring("file:".length()).strip();
                 } else if (line.startsWith("-")) {
@@ -61,13 +61,13 @@ final class MutantCatalogue {
         String name = String.valueOf(file.getFileName());
         return new Mutant(
                 name.substring(0, name.length() - SUFFIX.length()),
-                String.join(" ", meaning),
+                String.join(" ", description),
                 sourceFile,
                 String.join("\n", original),
                 String.join("\n", replacement));
     }
 
-    /** Behind the sign and one blank; what follows is the source's own indentation. */
+    /** Strips the sign and one space, preserving the source's indentation. */
     private static String content(String line) {
         return line.length() < 2 ? "" : line.substring(2);
     }

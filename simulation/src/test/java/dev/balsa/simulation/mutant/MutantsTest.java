@@ -31,31 +31,30 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The simulator finds every bug of the catalogue within a few seeds. Each day begins elsewhere in the catalogue and goes as far as
- * the time allows; {@code simulation/mutants} hunts all of them. {@code -Dbalsa.mutants.rotation=<number>} stands for another
- * day.
+ * Tests that the simulator detects mutants within a few seeds. Runs a time-limited subset that rotates daily; {@code
+ * -Dbalsa.mutants.rotation=<number>} overrides the rotation and {@code simulation/mutants} runs them all.
  */
 class MutantsTest {
     private static final List<Mutant> ALL = new MutantCatalogue(Path.of("")).mutants();
-    private static final int AT_LEAST = 3;
+    private static final int MIN_MUTANTS = 3;
     private static final Duration BUDGET = Duration.ofSeconds(20);
 
     @TestFactory
-    Stream<DynamicTest> areFound() {
+    Stream<DynamicTest> mutantsAreDetected() {
         long rotation = Long.getLong(
-                "balsa.mutants.rotation", LocalDate.now(ZoneOffset.UTC).toEpochDay() * AT_LEAST);
+                "balsa.mutants.rotation", LocalDate.now(ZoneOffset.UTC).toEpochDay() * MIN_MUTANTS);
         List<Mutant> rotated = new ArrayList<>(ALL);
         Collections.rotate(rotated, -Math.floorMod(rotation, ALL.size()));
         long startedNanos = System.nanoTime();
         return rotated.stream()
                 .takeWhile(mutant ->
-                        rotated.indexOf(mutant) < AT_LEAST || System.nanoTime() - startedNanos < BUDGET.toNanos())
+                        rotated.indexOf(mutant) < MIN_MUTANTS || System.nanoTime() - startedNanos < BUDGET.toNanos())
                 .map(mutant -> DynamicTest.dynamicTest(mutant.name(), () -> find(mutant)));
     }
 
     private static void find(Mutant mutant) throws Exception {
-        MutantHunt.Catch found = MutantHunt.of(mutant).run(MutantHunt.SEED_BUDGET);
-        assertNotNull(found, () -> "no seed of " + MutantHunt.SEED_BUDGET + " finds the mutant " + mutant);
+        MutantRunner.Detection found = MutantRunner.of(mutant).run(MutantRunner.SEED_BUDGET);
+        assertNotNull(found, () -> "no seed of " + MutantRunner.SEED_BUDGET + " finds the mutant " + mutant);
         System.out.printf(
                 Locale.ROOT,
                 "mutant %-44s seed %3d %6.2f s  %s%n",
@@ -66,38 +65,38 @@ class MutantsTest {
     }
 
     @Test
-    void thereAreEnough() {
+    void catalogueHasEnoughMutants() {
         assertTrue(ALL.size() >= 15, () -> "only " + ALL);
     }
 
-    /** Compiled as well: only some are hunted on any one day, and the source changes on all of them. */
+    /** Only a subset runs each day, but a source change can break any mutant. */
     @Test
-    void everyOneFitsTheSourceOfToday() throws Exception {
+    void allMutantsApplyAndCompile() throws Exception {
         MutantCatalogue catalogue = new MutantCatalogue(Path.of(""));
         for (Mutant mutant : ALL) {
-            assertFalse(mutant.meaning().isEmpty(), () -> mutant + " does not say what it is");
+            assertFalse(mutant.description().isEmpty(), () -> mutant + " has no description");
             assertFalse(mutant.original().equals(mutant.replacement()), () -> mutant + " changes nothing");
             assertFalse(mutant.compile().isEmpty());
         }
     }
 
-    /** Otherwise a mutant could be found by what the loading itself breaks. */
+    /** Rules out failures caused by the class loading itself. */
     @Test
-    void theUnchangedCoreIsNotFound() throws Exception {
-        assertNull(MutantHunt.ofNothing().run(10));
+    void unmutatedCorePasses() throws Exception {
+        assertNull(MutantRunner.unmutated().run(10));
     }
 
-    /** A failure is worth something only if everybody can see it again. */
+    /** Failures must be reproducible. */
     @Test
     void aFailureIsTheSameInAnotherJvm(@TempDir Path mutated) throws Exception {
         Mutant mutant = ALL.stream()
                 .filter(each -> each.name().equals("half-is-a-majority"))
                 .findFirst()
                 .orElseThrow();
-        MutantHunt hunt = MutantHunt.of(mutant);
-        MutantHunt.Catch found = hunt.run(MutantHunt.SEED_BUDGET);
+        MutantRunner runner = MutantRunner.of(mutant);
+        MutantRunner.Detection found = runner.run(MutantRunner.SEED_BUDGET);
         assertNotNull(found);
-        for (Map.Entry<String, byte[]> type : hunt.classes().entrySet()) {
+        for (Map.Entry<String, byte[]> type : runner.classes().entrySet()) {
             Path file = mutated.resolve(type.getKey().replace('.', '/') + ".class");
             Files.createDirectories(file.getParent());
             Files.write(file, type.getValue());
@@ -117,7 +116,7 @@ class MutantsTest {
     }
 
     @Test
-    void nothingOfThemIsShipped() throws IOException {
+    void mutantsAreNotShipped() throws IOException {
         for (Class<?> shipped : List.of(Simulation.class, RaftCore.class)) {
             List<String> names = names(Path.of(URI.create(
                     shipped.getProtectionDomain().getCodeSource().getLocation().toString())));
@@ -133,7 +132,7 @@ class MutantsTest {
         }
     }
 
-    /** What is in a jar, or in the directory one is made of. */
+    /** Lists the entries of a jar or class directory. */
     private static List<String> names(Path jarOrDirectory) throws IOException {
         if (Files.isRegularFile(jarOrDirectory)) {
             try (ZipFile jar = new ZipFile(jarOrDirectory.toFile())) {

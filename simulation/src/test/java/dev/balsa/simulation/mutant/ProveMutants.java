@@ -15,8 +15,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code simulation/mutants [--table FILE] [NAME...]}: hunts all bugs of the catalogue, or those whose names contain one of
- * these, and prints a Markdown table; with a file, the table there between the two marks is replaced.
+ * {@code simulation/mutants [--table FILE] [NAME...]}: runs all mutants, or those whose names contain a NAME, and
+ * prints a Markdown table. With {@code --table}, also replaces the table between the markers in FILE.
  */
 public final class ProveMutants {
     private static final Pattern TABLE =
@@ -45,7 +45,7 @@ public final class ProveMutants {
             write(table, text);
         }
         if (!missed.isEmpty()) {
-            throw new IllegalStateException("not found within " + MutantHunt.SEED_BUDGET + " seeds: " + missed);
+            throw new IllegalStateException("not found within " + MutantRunner.SEED_BUDGET + " seeds: " + missed);
         }
     }
 
@@ -55,12 +55,12 @@ public final class ProveMutants {
         text.append("| mutant | what it does | first seed | CPU s | rule |\n|---|---|---|---|---|\n");
         try (ExecutorService workers =
                 Executors.newFixedThreadPool(Runtime.getRuntime().availableProcessors())) {
-            List<Future<MutantHunt.@Nullable Catch>> hunts = new ArrayList<>();
+            List<Future<MutantRunner.@Nullable Detection>> runs = new ArrayList<>();
             mutants.forEach(mutant ->
-                    hunts.add(workers.submit(() -> MutantHunt.of(mutant).run(MutantHunt.SEED_BUDGET))));
+                    runs.add(workers.submit(() -> MutantRunner.of(mutant).run(MutantRunner.SEED_BUDGET))));
             for (int i = 0; i < mutants.size(); i++) {
                 Mutant mutant = mutants.get(i);
-                MutantHunt.Catch found = hunts.get(i).get();
+                MutantRunner.Detection found = runs.get(i).get();
                 if (found == null) {
                     missed.add(mutant.name());
                 }
@@ -71,14 +71,14 @@ public final class ProveMutants {
         return text.toString();
     }
 
-    private static String row(Mutant mutant, MutantHunt.@Nullable Catch found) {
+    private static String row(Mutant mutant, MutantRunner.@Nullable Detection found) {
         return found == null
-                ? "| " + mutant.name() + " | " + mutant.meaning() + " | none | | |\n"
+                ? "| " + mutant.name() + " | " + mutant.description() + " | none | | |\n"
                 : String.format(
                         Locale.ROOT,
                         "| %s | %s | %d | %.1f | %s |%n",
                         mutant.name(),
-                        mutant.meaning(),
+                        mutant.description(),
                         found.seed(),
                         found.seconds(),
                         found.invariant());
@@ -88,7 +88,7 @@ public final class ProveMutants {
         String before = Files.exists(file) ? Files.readString(file) : "";
         if (!TABLE.matcher(before).find()) {
             throw new IllegalStateException(
-                    file + " has no table between two marks to replace; docs/raft-testing.md has");
+                    file + " has no mutant table markers; see docs/raft-testing.md for an example");
         }
         Files.writeString(
                 file,

@@ -5,9 +5,9 @@ import dev.balsa.simulation.Simulation;
 import dev.balsa.simulation.SimulationOptions;
 import java.util.function.LongFunction;
 
-/** Runs one seed. Loaded together with a mutant, so it talks to the test through types of the platform only. */
+/** Runs one seed inside the mutant's class loader, so its signature uses only platform types. */
 public final class SeedProbe implements LongFunction<String> {
-    /** Shorter than usual: a bug that is found is found early, and most of the time goes into code that is still cold. */
+    /** A short fault phase: mutants are detected early, and JIT warm-up dominates the run time. */
     private static final SimulationOptions OPTIONS = SimulationOptions.DEFAULT.withSafetyMs(20_000);
 
     /** @return the result with its violation, empty if there was none */
@@ -17,7 +17,7 @@ public final class SeedProbe implements LongFunction<String> {
         return result.passed() ? "" : result.toString();
     }
 
-    /** The same in a JVM whose class path has the mutant in front. */
+    /** Entry point for a JVM with the mutant first on its class path. */
     public static void main(String[] arguments) {
         System.out.println(new SeedProbe().apply(Long.parseLong(arguments[0])));
     }

@@ -1,4 +1,4 @@
-/** Deliberate bugs in the core, to see that the simulator finds them. None of it is ever shipped. */
+/** Mutation tests, which verify that the simulator detects deliberate bugs in the core. Never shipped. */
 @NullMarked
 package dev.balsa.simulation.mutant;
 

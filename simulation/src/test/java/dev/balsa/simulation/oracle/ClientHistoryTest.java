@@ -3,26 +3,26 @@ package dev.balsa.simulation.oracle;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.Predecessor;
+import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
 import dev.balsa.simulation.cluster.SimCluster;
-import dev.balsa.simulation.cluster.SimEntries;
+import dev.balsa.simulation.cluster.SimContext;
+import dev.balsa.simulation.cluster.SimEntryFactory;
 import dev.balsa.simulation.cluster.SimNode;
-import dev.balsa.simulation.cluster.TestWorlds;
-import dev.balsa.simulation.cluster.World;
+import dev.balsa.simulation.cluster.TestContexts;
 import dev.balsa.simulation.engine.InvariantViolation;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** I11: each anomaly a client can suffer is told apart from its innocent neighbour. */
+/** Tests that I11 detects each client-visible anomaly and accepts similar valid histories. */
 class ClientHistoryTest {
-    private final World world = TestWorlds.calm(1, 3);
-    private final SimNode node = new SimCluster(world).node(0);
-    private final CommittedLog committed = new CommittedLog(world);
-    private final ClientHistory history = new ClientHistory(world);
+    private final SimContext context = TestContexts.faultFree(1, 3);
+    private final SimNode node = new SimCluster(context).node(0);
+    private final CommittedLog committed = new CommittedLog(context);
+    private final ClientHistory history = new ClientHistory(context);
     private final List<Entry> log = new ArrayList<>();
 
     ClientHistoryTest() {
@@ -30,7 +30,7 @@ class ClientHistoryTest {
     }
 
     @Test
-    void aWriteThatIsWhereItWasSaidToBe() {
+    void acceptsCorrectAck() {
         long attempt = history.invoke(history.newValue());
         commit(attempt);
         ack(attempt, 1, 0);
@@ -40,67 +40,67 @@ class ClientHistoryTest {
     }
 
     @Test
-    void anAcknowledgedWriteThatIsNotThere() {
+    void detectsLostWrite() {
         long attempt = history.invoke(history.newValue());
-        violates(() -> ack(attempt, 1, 0));
+        assertViolation(() -> ack(attempt, 1, 0));
     }
 
     @Test
-    void anAcknowledgedWriteAtAnotherOffset() {
+    void detectsWrongOffset() {
         long attempt = history.invoke(history.newValue());
         commit(attempt);
-        violates(() -> ack(attempt, 1, 1));
+        assertViolation(() -> ack(attempt, 1, 1));
     }
 
     @Test
-    void anAcknowledgedWriteWhereAnotherOneIs() {
+    void detectsWrongIndex() {
         long first = history.invoke(history.newValue());
         long second = history.invoke(history.newValue());
         commit(first);
         commit(second);
-        violates(() -> ack(second, 1, 0));
+        assertViolation(() -> ack(second, 1, 0));
     }
 
     @Test
-    void aRejectedWriteThatIsCommittedAllTheSame() {
+    void detectsCommitAfterRejection() {
         long attempt = history.invoke(history.newValue());
         history.reject(attempt);
-        violates(() -> commit(attempt));
+        assertViolation(() -> commit(attempt));
     }
 
     @Test
-    void aCommittedWriteThatIsRejected() {
+    void detectsRejectionAfterCommit() {
         long attempt = history.invoke(history.newValue());
         commit(attempt);
-        violates(() -> history.reject(attempt));
+        assertViolation(() -> history.reject(attempt));
     }
 
     @Test
-    void aRejectionThatCameAfterTheClientGaveUpStillHolds() {
+    void detectsCommitAfterLateRejection() {
         long attempt = history.invoke(history.newValue());
-        history.giveUp(attempt);
+        history.markUnknown(attempt);
         history.reject(attempt);
-        violates(() -> commit(attempt));
+        assertViolation(() -> commit(attempt));
     }
 
     @Test
-    void aWriteNobodyTried() {
-        violates(() -> commit(7));
+    void detectsPhantomWrite() {
+        assertViolation(() -> commit(7));
     }
 
     @Test
-    void oneAttemptTwice() {
+    void detectsAttemptCommittedTwice() {
         long attempt = history.invoke(history.newValue());
-        history.giveUp(attempt);
+        history.markUnknown(attempt);
         commit(attempt);
-        violates(() -> commit(attempt));
+        assertViolation(() -> commit(attempt));
     }
 
     @Test
-    void aRetryAfterAnUnknownOutcomeMayDouble() {
+    void allowsDuplicateAfterUnknownOutcome() {
         long value = history.newValue();
         long first = history.invoke(value);
-        history.giveUp(first);
+        history.markUnknown(first);
         long second = history.invoke(value);
         commit(second);
         commit(first);
@@ -108,22 +108,22 @@ class ClientHistoryTest {
     }
 
     @Test
-    void aRetryAfterARejectionMustNotDouble() {
+    void detectsDuplicateAfterRejection() {
         long value = history.newValue();
         history.reject(history.invoke(value));
         commit(history.invoke(value));
         long third = history.invoke(value);
-        violates(() -> commit(third));
+        assertViolation(() -> commit(third));
     }
 
     @Test
-    void aWriteThatBeganAfterAnAcknowledgementComesAfterIt() {
+    void acceptsRealTimeOrder() {
         long early = history.invoke(history.newValue());
         long first = history.invoke(history.newValue());
         commit(early);
         commit(first);
         ack(first, 2, 1);
-        // Began before that acknowledgement, so it may stand before it.
+        // Invoked before that acknowledgement, so it may have a lower offset.
         ack(early, 1, 0);
 
         long late = history.invoke(history.newValue());
@@ -132,7 +132,7 @@ class ClientHistoryTest {
     }
 
     @Test
-    void aWriteThatBeganAfterAnAcknowledgementButStandsBeforeIt() {
+    void detectsRealTimeOrderViolation() {
         long early = history.invoke(history.newValue());
         commit(early);
         long second = history.invoke(history.newValue());
@@ -140,20 +140,24 @@ class ClientHistoryTest {
         ack(second, 2, 1);
         long late = history.invoke(history.newValue());
         commit(late, 0);
-        violates(() -> ack(late, 3, 0));
+        assertViolation(() -> ack(late, 3, 0));
     }
 
     private void commit(long attempt) {
-        commit(attempt, log.isEmpty() ? 0 : SimEntries.nextOffset(log.getLast()));
+        commit(attempt, log.isEmpty() ? 0 : SimEntryFactory.nextOffset(log.getLast()));
     }
 
     private void commit(long attempt, long baseOffset) {
-        Predecessor previous = log.isEmpty() ? Anchor.beginning(Configuration.EMPTY) : log.getLast();
-        if (SimEntries.nextOffset(previous) != baseOffset) {
-            previous = Anchor.beginning(Configuration.EMPTY);
+        Predecessor previous = log.isEmpty() ? SnapshotMetadata.initial(Configuration.EMPTY) : log.getLast();
+        if (SimEntryFactory.nextOffset(previous) != baseOffset) {
+            previous = SnapshotMetadata.initial(Configuration.EMPTY);
         }
-        Entry entry = new SimEntries()
-                .stamp(previous, log.size() + 1L, 1, new SimEntries.Records(attempt, 1, SimEntries.HEADER_BYTES));
+        Entry entry = new SimEntryFactory()
+                .create(
+                        previous,
+                        log.size() + 1L,
+                        1,
+                        new SimEntryFactory.Records(attempt, 1, SimEntryFactory.HEADER_BYTES));
         log.add(entry);
         committed.append(node, entry, 1);
     }
@@ -162,7 +166,7 @@ class ClientHistoryTest {
         history.ack(attempt, committed, index, baseOffset);
     }
 
-    private static void violates(Runnable action) {
+    private static void assertViolation(Runnable action) {
         InvariantViolation violation = assertThrows(InvariantViolation.class, action::run);
         assertEquals("I11", violation.invariant());
     }

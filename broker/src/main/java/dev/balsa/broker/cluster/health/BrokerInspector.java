@@ -3,7 +3,7 @@ package dev.balsa.broker.cluster.health;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;
-import dev.balsa.broker.session.BrokerVitals;
+import dev.balsa.broker.session.BrokerStats;
 import dev.balsa.log.JournaledLogStore;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.raft.GroupId;
@@ -47,7 +47,7 @@ public final class BrokerInspector {
             MultiRaftHost host,
             Replicas replicas,
             LogDirectories logs,
-            Supplier<BrokerVitals> vitals,
+            Supplier<BrokerStats> stats,
             BooleanSupplier ready,
             Supplier<List<String>> divergences,
             long tickMs) {}
@@ -139,13 +139,13 @@ public final class BrokerInspector {
         }
 
         private BrokerReport report(Map<GroupId, BrokerReport.Replica> replicas) {
-            BrokerVitals vitals = sources.vitals().get();
+            BrokerStats stats = sources.stats().get();
             boolean stalled = !syncs.stream().allMatch(Future::isDone);
             return new BrokerReport(
                     sources.self(),
                     sources.ready().getAsBoolean(),
                     metadataVersion,
-                    new BrokerReport.Disk(vitals.disk(), stalled, vitals.damagedRanges(), vitals.repairedRanges()),
+                    new BrokerReport.Disk(stats.disk(), stalled, stats.corruptRanges(), stats.repairedRanges()),
                     pings.keySet().stream().filter(this::isUnreachable).toList(),
                     sources.divergences().get(),
                     replicas);

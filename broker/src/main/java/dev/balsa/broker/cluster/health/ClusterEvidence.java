@@ -48,7 +48,7 @@ record ClusterEvidence(
                 ? List.of()
                 : topic.partitions().stream()
                         .map(partition -> new PartitionEvidence(
-                                        partition.group(), image.wantedReplicas(partition), reports)
+                                        partition.group(), image.targetReplicas(partition), reports)
                                 .health(new PartitionId(name, partition.partition())))
                         .toList();
     }

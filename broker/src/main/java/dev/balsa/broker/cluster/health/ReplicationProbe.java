@@ -52,7 +52,7 @@ final class ReplicationProbe {
             }
             progress.add(new BrokerReport.Progress(
                     peer.replica(),
-                    peer.standing() == PeerStatus.Standing.VOTER,
+                    peer.memberType() == PeerStatus.MemberType.VOTER,
                     responding,
                     caughtUp.contains(peer.replica()),
                     peer.matchIndex(),

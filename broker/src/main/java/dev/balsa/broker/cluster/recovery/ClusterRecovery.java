@@ -158,7 +158,7 @@ public final class ClusterRecovery {
                     forced.computeIfAbsent(force.replica(), _ -> new ArrayList<>())
                             .add(force);
                 case RecoveryStep.Reassign reassign ->
-                    calls.add(submit(new ControllerCommand.MovePartition(
+                    calls.add(submit(new ControllerCommand.ReassignPartition(
                             group.partition().topic(), group.partition().partition(), reassign.brokers(), false)));
                 case RecoveryStep.AwaitReplicas _, RecoveryStep.Blocked _ -> {}
             }

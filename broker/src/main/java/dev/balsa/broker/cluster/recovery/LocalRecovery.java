@@ -2,11 +2,11 @@ package dev.balsa.broker.cluster.recovery;
 
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.metadata.FactBatch;
-import dev.balsa.broker.metadata.MetadataFact;
+import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecordBatch;
 import dev.balsa.broker.metadata.MetadataSource;
-import dev.balsa.broker.statemachine.FactProposal;
-import dev.balsa.log.entry.EntryPlace;
+import dev.balsa.broker.statemachine.RecordProposal;
+import dev.balsa.log.entry.AppendState;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.Input;
@@ -85,9 +85,9 @@ public final class LocalRecovery {
 
     /** Precedes the election, so the new controller neither registers a lost directory nor allocates an id a second time. */
     private Proposal fenceRecord(List<ReplicaId> fenced) {
-        List<MetadataFact> records = new MetadataFact.DirectoriesFenced(fenced).withFeatureLevel();
+        List<MetadataRecord> records = new MetadataRecord.DirectoriesFenced(fenced).withFeatureLevel();
         long nowMs = wallClock.millis();
-        return new FactProposal(FactBatch.encode(records, nowMs), records.size(), nowMs);
+        return new RecordProposal(MetadataRecordBatch.encode(records, nowMs), records.size(), nowMs);
     }
 
     private CompletableFuture<?> checkRecipient(ReplicaId recipient) {
@@ -111,6 +111,6 @@ public final class LocalRecovery {
                 status.role() == Role.HALTED,
                 status.configuration().voters(),
                 replica.tail(),
-                EntryPlace.after(replica.lastEntry()).nextOffset());
+                AppendState.after(replica.lastEntry()).nextOffset());
     }
 }

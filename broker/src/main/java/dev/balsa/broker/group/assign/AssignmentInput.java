@@ -8,28 +8,28 @@ import java.util.TreeSet;
 import java.util.UUID;
 
 /**
- * What is to be distributed.
+ * The input to an {@link Assignor}.
  *
- * @param topics those that somebody subscribes to, ordered by name
- * @param members in an order that does not depend on chance and changes as little as can be while members come and go
+ * @param topics the subscribed topics, ordered by name
+ * @param members in a deterministic order that changes minimally as members join and leave
  */
-public record AssignmentInput(List<Topic> topics, List<Reader> members) {
+public record AssignmentInput(List<Topic> topics, List<Subscriber> members) {
     public AssignmentInput {
         topics = List.copyOf(topics);
         members = List.copyOf(members);
     }
 
-    /** A topic with at least one reader. */
+    /** A topic with at least one subscriber. */
     public record Topic(UUID id, int partitions) {}
 
     /**
-     * A member.
+     * A group member.
      *
-     * @param topics what it subscribes to
-     * @param current what it has or was to have
+     * @param topics its subscribed topics
+     * @param current its previous target assignment
      */
-    public record Reader(String memberId, SortedSet<UUID> topics, SortedSet<PartitionKey> current) {
-        public Reader {
+    public record Subscriber(String memberId, SortedSet<UUID> topics, SortedSet<PartitionKey> current) {
+        public Subscriber {
             topics = Collections.unmodifiableSortedSet(new TreeSet<>(topics));
             current = Collections.unmodifiableSortedSet(new TreeSet<>(current));
         }

@@ -10,23 +10,23 @@ import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeMap;
 
-/** A strategy. Each gives every partition of a topic that has readers to exactly one of them. */
+/** A partition assignment strategy. Assigns each partition of a subscribed topic to exactly one subscriber. */
 public enum Assignor {
-    /** Per topic, contiguous blocks in the order of the members; equal blocks of all topics go to the same member. */
+    /** Assigns contiguous ranges per topic in member order, so matching ranges of different topics share a member. */
     RANGE("range") {
         @Override
         public List<SortedSet<PartitionKey>> assign(AssignmentInput input) {
             return SimpleStrategies.range(input);
         }
     },
-    /** All partitions of all topics in turn. */
+    /** Distributes the partitions of all topics to members in rotation. */
     ROUND_ROBIN("roundrobin") {
         @Override
         public List<SortedSet<PartitionKey>> assign(AssignmentInput input) {
             return SimpleStrategies.roundRobin(input);
         }
     },
-    /** As even as subscriptions allow, with as little movement as that allows. */
+    /** Balances as evenly as subscriptions allow while moving as few partitions as possible. */
     STICKY("sticky") {
         @Override
         public List<SortedSet<PartitionKey>> assign(AssignmentInput input) {
@@ -46,11 +46,11 @@ public enum Assignor {
         return wireName;
     }
 
-    /** @return one set a member, in the order of the input */
+    /** @return one set per member, in input order */
     public abstract List<SortedSet<PartitionKey>> assign(AssignmentInput input);
 
     /**
-     * The canonical form of a name that a member sent, empty for empty.
+     * Resolves aliases in an assignor name. An empty name stays empty.
      *
      * @throws FailureException {@code UNSUPPORTED_ASSIGNOR}
      */
@@ -73,8 +73,8 @@ public enum Assignor {
                 .toException();
     }
 
-    /** What most members want; {@link #RANGE} if nobody wants anything, the first by name of those wanted by as many. */
-    public static Assignor mostWanted(Collection<String> canonicalNames) {
+    /** Returns the assignor that most members prefer, breaking ties by name. Defaults to {@link #RANGE}. */
+    public static Assignor selectByVote(Collection<String> canonicalNames) {
         TreeMap<String, Integer> votes = new TreeMap<>();
         for (String name : canonicalNames) {
             if (!name.isEmpty()) {
@@ -82,12 +82,12 @@ public enum Assignor {
             }
         }
         Assignor best = RANGE;
-        int most = 0;
+        int maxVotes = 0;
         for (Assignor assignor : values()) {
-            // The constants stand in the order of their names.
-            int wanted = votes.getOrDefault(assignor.wireName, 0);
-            if (wanted > most) {
-                most = wanted;
+            // The constants are declared in name order.
+            int count = votes.getOrDefault(assignor.wireName, 0);
+            if (count > maxVotes) {
+                maxVotes = count;
                 best = assignor;
             }
         }

@@ -1,6 +1,6 @@
 package dev.balsa.broker.group.assign;
 
-import dev.balsa.broker.group.assign.AssignmentInput.Reader;
+import dev.balsa.broker.group.assign.AssignmentInput.Subscriber;
 import dev.balsa.broker.group.assign.AssignmentInput.Topic;
 import dev.balsa.broker.group.state.PartitionKey;
 import java.util.ArrayList;
@@ -9,21 +9,21 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.UUID;
 
-/** The strategies that look at nothing but the order of members and partitions. */
+/** The range and round-robin strategies, which ignore the current assignment. */
 final class SimpleStrategies {
     private SimpleStrategies() {}
 
     static List<SortedSet<PartitionKey>> range(AssignmentInput input) {
-        List<SortedSet<PartitionKey>> assigned = nothing(input);
+        List<SortedSet<PartitionKey>> assigned = emptyAssignment(input);
         for (Topic topic : input.topics()) {
-            List<Integer> readers = readers(input, topic.id());
-            int each = topic.partitions() / readers.size();
-            int larger = topic.partitions() % readers.size();
+            List<Integer> subscribers = subscribers(input, topic.id());
+            int quota = topic.partitions() / subscribers.size();
+            int remainder = topic.partitions() % subscribers.size();
             int next = 0;
-            for (int place = 0; place < readers.size(); place++) {
-                int end = next + each + (place < larger ? 1 : 0);
+            for (int index = 0; index < subscribers.size(); index++) {
+                int end = next + quota + (index < remainder ? 1 : 0);
                 for (; next < end; next++) {
-                    assigned.get(readers.get(place)).add(new PartitionKey(topic.id(), next));
+                    assigned.get(subscribers.get(index)).add(new PartitionKey(topic.id(), next));
                 }
             }
         }
@@ -31,39 +31,39 @@ final class SimpleStrategies {
     }
 
     static List<SortedSet<PartitionKey>> roundRobin(AssignmentInput input) {
-        List<SortedSet<PartitionKey>> assigned = nothing(input);
-        int turn = 0;
+        List<SortedSet<PartitionKey>> assigned = emptyAssignment(input);
+        int cursor = 0;
         for (Topic topic : input.topics()) {
             for (int partition = 0; partition < topic.partitions(); partition++) {
-                while (!input.members().get(turn).topics().contains(topic.id())) {
-                    turn = (turn + 1) % input.members().size();
+                while (!input.members().get(cursor).topics().contains(topic.id())) {
+                    cursor = (cursor + 1) % input.members().size();
                 }
-                assigned.get(turn).add(new PartitionKey(topic.id(), partition));
-                turn = (turn + 1) % input.members().size();
+                assigned.get(cursor).add(new PartitionKey(topic.id(), partition));
+                cursor = (cursor + 1) % input.members().size();
             }
         }
         return assigned;
     }
 
-    static List<SortedSet<PartitionKey>> nothing(AssignmentInput input) {
+    static List<SortedSet<PartitionKey>> emptyAssignment(AssignmentInput input) {
         List<SortedSet<PartitionKey>> assigned = new ArrayList<>();
-        for (Reader ignored : input.members()) {
+        for (Subscriber ignored : input.members()) {
             assigned.add(new TreeSet<>());
         }
         return assigned;
     }
 
-    /** Places of the members that read the topic. */
-    static List<Integer> readers(AssignmentInput input, UUID topic) {
-        List<Integer> readers = new ArrayList<>();
-        for (int place = 0; place < input.members().size(); place++) {
-            if (input.members().get(place).topics().contains(topic)) {
-                readers.add(place);
+    /** Returns the indexes of the members that subscribe to the topic. */
+    static List<Integer> subscribers(AssignmentInput input, UUID topic) {
+        List<Integer> subscribers = new ArrayList<>();
+        for (int index = 0; index < input.members().size(); index++) {
+            if (input.members().get(index).topics().contains(topic)) {
+                subscribers.add(index);
             }
         }
-        if (readers.isEmpty()) {
-            throw new IllegalArgumentException("a topic without readers is to be assigned");
+        if (subscribers.isEmpty()) {
+            throw new IllegalArgumentException("cannot assign a topic without subscribers");
         }
-        return readers;
+        return subscribers;
     }
 }

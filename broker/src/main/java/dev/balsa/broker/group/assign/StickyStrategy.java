@@ -1,6 +1,6 @@
 package dev.balsa.broker.group.assign;
 
-import dev.balsa.broker.group.assign.AssignmentInput.Reader;
+import dev.balsa.broker.group.assign.AssignmentInput.Subscriber;
 import dev.balsa.broker.group.assign.AssignmentInput.Topic;
 import dev.balsa.broker.group.state.PartitionKey;
 import java.util.ArrayList;
@@ -14,20 +14,20 @@ import java.util.TreeSet;
 import java.util.UUID;
 
 /**
- * Keeps every partition where it is, gives those without an owner to whoever has least, and then moves single partitions from
- * members with more to members with less until no move makes the two more even. Every move lowers the sum of the squares of
- * the loads, so it ends. With equal subscriptions loads differ by at most one in the end, and only the surplus has moved.
+ * Keeps current assignments, gives unowned partitions to the least loaded subscriber, then moves partitions one at a
+ * time while that improves the balance. Terminates because each move lowers the sum of squared loads. With identical
+ * subscriptions, final loads differ by at most one and only surplus partitions move.
  */
 final class StickyStrategy {
-    /** Members by load, then by place, so that the lightest is found at once and chance has no part. */
-    private record Load(int partitions, int place) {}
+    /** A member's partition count. The index breaks ties deterministically. */
+    private record Load(int partitions, int memberIndex) {}
 
     private static final Comparator<Load> LIGHTEST_FIRST =
-            Comparator.comparingInt(Load::partitions).thenComparingInt(Load::place);
+            Comparator.comparingInt(Load::partitions).thenComparingInt(Load::memberIndex);
 
     private final AssignmentInput input;
     private final List<SortedSet<PartitionKey>> assigned;
-    /** Only ever looked up, never walked: its order is not the same everywhere. */
+    /** For lookups only, since its iteration order is unspecified. */
     private final Map<PartitionKey, Integer> owners = new HashMap<>();
 
     private final Map<UUID, Integer> partitionCounts = new TreeMap<>();
@@ -35,62 +35,62 @@ final class StickyStrategy {
 
     StickyStrategy(AssignmentInput input) {
         this.input = input;
-        this.assigned = SimpleStrategies.nothing(input);
+        this.assigned = SimpleStrategies.emptyAssignment(input);
         input.topics().forEach(topic -> partitionCounts.put(topic.id(), topic.partitions()));
     }
 
     List<SortedSet<PartitionKey>> assign() {
-        keep();
-        for (int place = 0; place < assigned.size(); place++) {
-            loads.add(load(place));
+        retainCurrent();
+        for (int memberIndex = 0; memberIndex < assigned.size(); memberIndex++) {
+            loads.add(load(memberIndex));
         }
-        fill();
-        while (level()) {
+        assignUnowned();
+        while (balance()) {
             // Until a whole pass moves nothing.
         }
         return assigned;
     }
 
-    private void keep() {
-        for (int place = 0; place < input.members().size(); place++) {
-            Reader reader = input.members().get(place);
-            for (PartitionKey partition : reader.current()) {
+    private void retainCurrent() {
+        for (int memberIndex = 0; memberIndex < input.members().size(); memberIndex++) {
+            Subscriber subscriber = input.members().get(memberIndex);
+            for (PartitionKey partition : subscriber.current()) {
                 int count = partitionCounts.getOrDefault(partition.topicId(), 0);
                 if (partition.partition() < count
-                        && reader.topics().contains(partition.topicId())
-                        && owners.putIfAbsent(partition, place) == null) {
-                    assigned.get(place).add(partition);
+                        && subscriber.topics().contains(partition.topicId())
+                        && owners.putIfAbsent(partition, memberIndex) == null) {
+                    assigned.get(memberIndex).add(partition);
                 }
             }
         }
     }
 
-    private void fill() {
-        Map<UUID, Integer> readers = new HashMap<>();
-        input.members().forEach(member -> member.topics().forEach(topic -> readers.merge(topic, 1, Integer::sum)));
-        List<Topic> fewestReadersFirst = new ArrayList<>(input.topics());
-        fewestReadersFirst.sort(Comparator.comparingInt(topic -> readers.getOrDefault(topic.id(), 0)));
-        for (Topic topic : fewestReadersFirst) {
+    private void assignUnowned() {
+        Map<UUID, Integer> subscribers = new HashMap<>();
+        input.members().forEach(member -> member.topics().forEach(topic -> subscribers.merge(topic, 1, Integer::sum)));
+        List<Topic> fewestSubscribersFirst = new ArrayList<>(input.topics());
+        fewestSubscribersFirst.sort(Comparator.comparingInt(topic -> subscribers.getOrDefault(topic.id(), 0)));
+        for (Topic topic : fewestSubscribersFirst) {
             for (int partition = 0; partition < topic.partitions(); partition++) {
                 PartitionKey key = new PartitionKey(topic.id(), partition);
                 if (!owners.containsKey(key)) {
-                    int place = lightestReader(topic.id());
-                    loads.remove(load(place));
-                    assigned.get(place).add(key);
-                    owners.put(key, place);
-                    loads.add(load(place));
+                    int memberIndex = leastLoadedSubscriber(topic.id());
+                    loads.remove(load(memberIndex));
+                    assigned.get(memberIndex).add(key);
+                    owners.put(key, memberIndex);
+                    loads.add(load(memberIndex));
                 }
             }
         }
     }
 
-    private boolean level() {
+    private boolean balance() {
         boolean moved = false;
         for (Topic topic : input.topics()) {
             for (int partition = topic.partitions() - 1; partition >= 0; partition--) {
                 PartitionKey key = new PartitionKey(topic.id(), partition);
                 int from = owners.getOrDefault(key, -1);
-                int to = lightestReader(topic.id());
+                int to = leastLoadedSubscriber(topic.id());
                 if (from >= 0
                         && assigned.get(to).size() + 1 < assigned.get(from).size()) {
                     move(key, from, to);
@@ -111,16 +111,16 @@ final class StickyStrategy {
         loads.add(load(to));
     }
 
-    private int lightestReader(UUID topic) {
+    private int leastLoadedSubscriber(UUID topic) {
         for (Load load : loads) {
-            if (input.members().get(load.place()).topics().contains(topic)) {
-                return load.place();
+            if (input.members().get(load.memberIndex()).topics().contains(topic)) {
+                return load.memberIndex();
             }
         }
-        throw new IllegalArgumentException("a topic without readers is to be assigned");
+        throw new IllegalArgumentException("cannot assign a topic without subscribers");
     }
 
-    private Load load(int place) {
-        return new Load(assigned.get(place).size(), place);
+    private Load load(int memberIndex) {
+        return new Load(assigned.get(memberIndex).size(), memberIndex);
     }
 }

@@ -1,7 +1,4 @@
-/**
- * Who reads what: strategies from subscriptions and present owners to a whole assignment. Pure and deterministic; knows nothing of
- * epochs, hand-overs or requests.
- */
+/** Pure, deterministic partition assignment strategies. Independent of epochs, reconciliation and requests. */
 @NullMarked
 package dev.balsa.broker.group.assign;
 

@@ -1,6 +1,6 @@
 package dev.balsa.broker.group.codec;
 
-/** Bytes that this version cannot read as facts or state of groups. */
+/** Thrown when this version cannot decode a group record or stored group state. */
 public final class GroupFormatException extends Exception {
     private static final long serialVersionUID = 1L;
 

@@ -23,11 +23,11 @@ import org.jspecify.annotations.Nullable;
 import org.pcollections.TreePMap;
 
 /**
- * State as rows of a key-value store. A key is the table, the group's name behind its length, and what tells the row from
- * others of that table: a member's id, or a topic's id and a partition. All rows of a group in one table stand together.
+ * Maps group state to key-value rows. A key consists of the table, the length-prefixed group name, and a member id or a
+ * topic id and partition. A group's rows are therefore contiguous within each table.
  */
 public final class GroupRows {
-    // Table 1 is the store's own: the applied index.
+    // Table 1 is reserved for the applied index.
     private static final byte COUNTERS = 2;
     private static final byte GROUPS = 3;
     private static final byte MEMBERS = 4;
@@ -35,12 +35,12 @@ public final class GroupRows {
 
     private GroupRows() {}
 
-    /** One row by name; its content is whatever a state holds for it. */
+    /** Identifies one row. */
     public sealed interface Row {
-        /** Counters that concern all groups. */
+        /** Counters shared by all groups. */
         record Counters() implements Row {}
 
-        /** What concerns one group as a whole. */
+        /** Group-level metadata. */
         record OfGroup(String group) implements Row {}
 
         record OfMember(String group, String memberId) implements Row {}
@@ -57,7 +57,8 @@ public final class GroupRows {
             // An offset commit leaves the group's own row, with its rebalance history, unchanged.
             if (before.group(name) == null
                     || after.group(name) == null
-                    || !older.loaded(newer.members(), newer.offsets()).equals(newer)) {
+                    || !older.withMembersAndOffsets(newer.members(), newer.offsets())
+                            .equals(newer)) {
                 changed.accept(new Row.OfGroup(name));
             }
             MapDiff.changedKeys(older.members(), newer.members())
@@ -95,7 +96,7 @@ public final class GroupRows {
                 .array();
     }
 
-    /** What the state holds for the row; null if it has no such row. */
+    /** Returns the row's encoded value, or null if the state has no such row. */
     public static byte @Nullable [] value(Row row, GroupsState state) {
         return switch (row) {
             case Row.Counters() ->
@@ -117,7 +118,9 @@ public final class GroupRows {
             case Row.OfOffset(String name, PartitionKey partition) -> {
                 Group group = state.group(name);
                 CommittedOffset offset = group == null ? null : group.offsets().get(partition);
-                yield offset == null ? null : Parts.write(partition, offset).toByteArray();
+                yield offset == null
+                        ? null
+                        : GroupValueCodec.write(partition, offset).toByteArray();
             }
         };
     }
@@ -126,31 +129,31 @@ public final class GroupRows {
         StoredGroup.Builder message = StoredGroup.newBuilder()
                 .setEpoch(group.epoch())
                 .setAssignor(group.assignor())
-                .addAllTopics(Parts.writeTopics(group.topics()))
+                .addAllTopics(GroupValueCodec.writeTopics(group.topics()))
                 .setEmptySinceMs(group.emptySinceMs());
-        group.history().forEach(rebalance -> message.addHistory(Parts.write(rebalance)));
+        group.history().forEach(rebalance -> message.addHistory(GroupValueCodec.write(rebalance)));
         return message.build();
     }
 
     private static StoredMember write(Member member) {
         return StoredMember.newBuilder()
-                .setProfile(Parts.write(member.profile()))
+                .setProfile(GroupValueCodec.write(member.profile()))
                 .addAllReplacedIds(member.replacedIds())
                 .setJoinEpoch(member.joinEpoch())
                 .setEpoch(member.epoch())
                 .setAway(member.away())
-                .addAllAssigned(Parts.write(member.assigned()))
-                .addAllRevoking(Parts.write(member.revoking()))
-                .addAllAwaited(Parts.write(member.awaited()))
-                .addAllReleased(Parts.write(member.released()))
+                .addAllAssigned(GroupValueCodec.write(member.assigned()))
+                .addAllRevoking(GroupValueCodec.write(member.revoking()))
+                .addAllAwaited(GroupValueCodec.write(member.awaited()))
+                .addAllReleased(GroupValueCodec.write(member.released()))
                 .build();
     }
 
-    /** Puts rows together to a state. Rows may come in any order in which each group's own row comes before its others. */
+    /** Rebuilds the state from rows. A group's own row must precede its member and offset rows. */
     public static final class Reader {
         private GroupsState state = GroupsState.EMPTY;
 
-        /** @throws GroupFormatException if the row is not one that was written */
+        /** @throws GroupFormatException if the row is malformed */
         public void add(byte[] key, byte[] value) throws GroupFormatException {
             try {
                 ByteBuffer rest = ByteBuffer.wrap(key);
@@ -163,7 +166,7 @@ public final class GroupRows {
                     default -> throw new GroupFormatException("a row belongs to the unknown table " + table);
                 }
             } catch (InvalidProtocolBufferException | BufferUnderflowException e) {
-                throw new GroupFormatException("a row of the groups' state cannot be read: " + e.getMessage());
+                throw new GroupFormatException("cannot parse a group state row: " + e.getMessage());
             }
         }
 
@@ -180,7 +183,7 @@ public final class GroupRows {
         private Group existing(String name) throws GroupFormatException {
             Group group = state.group(name);
             if (group == null) {
-                throw new GroupFormatException("a row belongs to a group that has none of its own");
+                throw new GroupFormatException("a member or offset row refers to a missing group");
             }
             return group;
         }
@@ -193,13 +196,13 @@ public final class GroupRows {
         private void group(String name, StoredGroup message) throws GroupFormatException {
             List<Rebalance> history = new ArrayList<>();
             for (StoredRebalance rebalance : message.getHistoryList()) {
-                history.add(Parts.read(rebalance));
+                history.add(GroupValueCodec.read(rebalance));
             }
             put(new Group(
                     name,
                     message.getEpoch(),
                     message.getAssignor(),
-                    Parts.readTopics(message.getTopicsList()),
+                    GroupValueCodec.readTopics(message.getTopicsList()),
                     TreePMap.empty(),
                     TreePMap.empty(),
                     history,
@@ -208,20 +211,22 @@ public final class GroupRows {
 
         private void member(Group group, StoredMember message) {
             Member member = new Member(
-                    Parts.read(message.getProfile()),
+                    GroupValueCodec.read(message.getProfile()),
                     message.getReplacedIdsList(),
                     message.getJoinEpoch(),
                     message.getEpoch(),
                     message.getAway(),
-                    Parts.readOwned(message.getAssignedList()),
-                    Parts.readOwned(message.getRevokingList()),
-                    Parts.read(message.getAwaitedList()),
-                    Parts.read(message.getReleasedList()));
-            put(group.loaded(group.members().plus(member.id(), member), group.offsets()));
+                    GroupValueCodec.readOwned(message.getAssignedList()),
+                    GroupValueCodec.readOwned(message.getRevokingList()),
+                    GroupValueCodec.read(message.getAwaitedList()),
+                    GroupValueCodec.read(message.getReleasedList()));
+            put(group.withMembersAndOffsets(group.members().plus(member.id(), member), group.offsets()));
         }
 
         private void offset(Group group, StoredOffset message) {
-            put(group.loaded(group.members(), group.offsets().plus(Parts.partition(message), Parts.read(message))));
+            put(group.withMembersAndOffsets(
+                    group.members(),
+                    group.offsets().plus(GroupValueCodec.partition(message), GroupValueCodec.read(message))));
         }
 
         private void put(Group group) {

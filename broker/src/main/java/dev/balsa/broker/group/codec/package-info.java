@@ -1,7 +1,4 @@
-/**
- * Facts and state of groups as bytes: what stands in the log and what stands in the state store. Must not decide or apply
- * anything.
- */
+/** Serializes consumer groups for the log and the state store. Contains no coordinator logic. */
 @NullMarked
 package dev.balsa.broker.group.codec;
 

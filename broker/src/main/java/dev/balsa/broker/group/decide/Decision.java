@@ -2,7 +2,7 @@ package dev.balsa.broker.group.decide;
 
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.group.state.GroupEvent;
-import dev.balsa.broker.group.state.GroupFact;
+import dev.balsa.broker.group.state.GroupRecord;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -11,23 +11,24 @@ import org.jspecify.annotations.Nullable;
 /**
  * The records and result of one group request.
  *
- * @param facts without any, nothing has to be written for the answer to be true
+ * @param records without any, nothing has to be written for the answer to be true
  * @param rebalance why the group's assignment has to be made anew once these facts are applied, null if it has not
  * @param partFailures for requests with several parts: one element a part, null where it was done
  */
-public record Decision(List<GroupFact> facts, @Nullable GroupEvent rebalance, List<@Nullable Failure> partFailures) {
-    static final Decision NOTHING = new Decision(List.of(), null, List.of());
+public record Decision(
+        List<GroupRecord> records, @Nullable GroupEvent rebalance, List<@Nullable Failure> partFailures) {
+    static final Decision NO_OP = new Decision(List.of(), null, List.of());
 
     public Decision {
-        facts = List.copyOf(facts);
+        records = List.copyOf(records);
         partFailures = Collections.unmodifiableList(new ArrayList<>(partFailures));
     }
 
-    static Decision of(List<GroupFact> facts) {
-        return new Decision(facts, null, List.of());
+    static Decision of(List<GroupRecord> records) {
+        return new Decision(records, null, List.of());
     }
 
-    static Decision of(List<GroupFact> facts, @Nullable GroupEvent rebalance) {
-        return new Decision(facts, rebalance, List.of());
+    static Decision of(List<GroupRecord> records, @Nullable GroupEvent rebalance) {
+        return new Decision(records, rebalance, List.of());
     }
 }

@@ -5,9 +5,9 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.group.state.Group;
 import dev.balsa.broker.group.state.GroupEvent;
 import dev.balsa.broker.group.state.GroupEvent.Cause;
-import dev.balsa.broker.group.state.GroupFact;
-import dev.balsa.broker.group.state.GroupFact.MetadataSeen;
-import dev.balsa.broker.group.state.GroupFact.PartitionsChanged;
+import dev.balsa.broker.group.state.GroupRecord;
+import dev.balsa.broker.group.state.GroupRecord.MetadataSeen;
+import dev.balsa.broker.group.state.GroupRecord.PartitionsChanged;
 import dev.balsa.broker.group.state.GroupsState;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,8 +17,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Requests that are decided one after the other and become one entry. Whoever joins or leaves in one round causes one rebalance, so that
- * many at once cost little without anybody waiting for more. Not reusable.
+ * Evaluates a sequence of requests into one log entry. All joins and leaves of a group in a round share one rebalance,
+ * which batches bursts without a rebalance delay. Single use.
  */
 public final class DecisionRound {
     private final GroupSettings settings;
@@ -26,13 +26,13 @@ public final class DecisionRound {
     private final OffsetDecider offsets;
     private final TopicCatalog catalog;
     private final long nowMs;
-    private final List<GroupFact> facts = new ArrayList<>();
+    private final List<GroupRecord> records = new ArrayList<>();
     private final SortedMap<String, List<GroupEvent>> reasons = new TreeMap<>();
     private GroupsState state;
 
     /**
-     * @param state with everything applied that is in the log, committed or not
-     * @param nowMs not before the state's newest time
+     * @param state includes uncommitted records
+     * @param nowMs at least the state's latest timestamp
      */
     public DecisionRound(GroupSettings settings, GroupsState state, TopicCatalog catalog, long nowMs) {
         this.settings = settings;
@@ -47,7 +47,7 @@ public final class DecisionRound {
         return settings;
     }
 
-    /** The state with everything applied that was decided so far. */
+    /** Returns the state including this round's records so far. */
     public GroupsState state() {
         return state;
     }
@@ -56,52 +56,51 @@ public final class DecisionRound {
         return nowMs;
     }
 
-    public List<GroupFact> facts() {
-        return List.copyOf(facts);
+    public List<GroupRecord> records() {
+        return List.copyOf(records);
     }
 
-    public int factCount() {
-        return facts.size();
+    public int recordCount() {
+        return records.size();
     }
 
     /**
-     * Decides a request.
+     * Evaluates a request and adds its records to the round.
      *
-     * @return what became of its parts, empty if it has none
-     * @throws FailureException if it is refused; nothing of it was taken
+     * @throws FailureException if the request is rejected; the round is unchanged
      */
-    public Answer add(GroupRequest request) throws FailureException {
+    public Result add(GroupRequest request) throws FailureException {
         Decision decision = decide(request);
-        take(decision.facts());
+        append(decision.records());
         GroupEvent reason = decision.rebalance();
         if (reason != null) {
             reasons.computeIfAbsent(request.group(), ignored -> new ArrayList<>())
                     .add(reason);
-        } else if (decision.facts().stream().anyMatch(PartitionsChanged.class::isInstance)) {
-            handOver(request.group());
+        } else if (decision.records().stream().anyMatch(PartitionsChanged.class::isInstance)) {
+            reconcile(request.group());
         }
-        boolean writes = !decision.facts().isEmpty();
-        return new Answer(writes, decision.partFailures());
+        boolean writes = !decision.records().isEmpty();
+        return new Result(writes, decision.partFailures());
     }
 
     /**
-     * @param writes whether it is true only once the round's entry is committed
-     * @param partFailures one element a part, null where it was done
+     * @param writes whether the request produced records
+     * @param partFailures one element per part, null for success
      */
-    public record Answer(boolean writes, List<@Nullable Failure> partFailures) {}
+    public record Result(boolean writes, List<@Nullable Failure> partFailures) {}
 
-    /** Makes the assignments anew that have to be. Nothing may be added after it. */
+    /** Runs the pending rebalances. No request may be added afterwards. */
     public void finish() {
         for (Map.Entry<String, List<GroupEvent>> entry : reasons.entrySet()) {
             Group group = state.group(entry.getKey());
             if (group != null) {
-                take(new Rebalancer(group, catalog).rebalance(entry.getValue(), nowMs));
-                handOver(entry.getKey());
+                append(new Rebalancer(group, catalog).rebalance(entry.getValue(), nowMs));
+                reconcile(entry.getKey());
             }
         }
         reasons.clear();
-        if (!facts.isEmpty() && catalog.version() > state.metadataVersion()) {
-            take(List.of(new MetadataSeen(catalog.version())));
+        if (!records.isEmpty() && catalog.version() > state.metadataVersion()) {
+            append(List.of(new MetadataSeen(catalog.version())));
         }
     }
 
@@ -115,33 +114,33 @@ public final class DecisionRound {
             case GroupRequest.RemoveOffsets remove -> OffsetDecider.remove(state, remove, catalog);
             case GroupRequest.RemoveGroup remove -> OffsetDecider.removeGroup(state, remove);
             case GroupRequest.CheckTopics check -> checkTopics(check.group());
-            case GroupRequest.ForgetExpired forget -> offsets.forgetExpired(state, forget);
+            case GroupRequest.ExpireOffsets forget -> offsets.expireOffsets(state, forget);
         };
     }
 
     private Decision checkTopics(String name) {
         Group group = state.group(name);
         if (group == null) {
-            return Decision.NOTHING;
+            return Decision.NO_OP;
         }
-        List<GroupFact> gone = OffsetDecider.ofGoneTopics(group, catalog);
-        if (new Subscriptions(catalog).covered(group).equals(group.topics())) {
-            return Decision.of(gone);
+        List<GroupRecord> removals = OffsetDecider.removeForDeletedTopics(group, catalog);
+        if (new Subscriptions(catalog).subscribedTopics(group).equals(group.topics())) {
+            return Decision.of(removals);
         }
         return Decision.of(
-                gone, GroupEvent.ofGroup(Cause.TOPICS_CHANGED, "topics or their numbers of partitions changed"));
+                removals, GroupEvent.ofGroup(Cause.TOPICS_CHANGED, "topics or their partition counts changed"));
     }
 
-    private void handOver(String name) {
+    private void reconcile(String name) {
         Group group = state.group(name);
         if (group != null && group.isRebalancing()) {
-            take(Handover.ofFree(group));
+            append(AssignmentReconciler.assignReleased(group));
         }
     }
 
-    private void take(List<GroupFact> more) {
+    private void append(List<GroupRecord> more) {
         if (!more.isEmpty()) {
-            facts.addAll(more);
+            records.addAll(more);
             state = state.apply(more, nowMs);
         }
     }

@@ -6,7 +6,7 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.topic.TopicName;
 import java.nio.charset.StandardCharsets;
 
-/** The rule for names of groups: 1 to 249 bytes of UTF-8 without control characters. */
+/** Validates group names: 1 to 249 bytes of UTF-8 without control characters. */
 public final class GroupName {
     private GroupName() {}
 
@@ -17,7 +17,7 @@ public final class GroupName {
         if (bytes < 1 || bytes > GroupSettings.MAX_NAME_BYTES || !isPlain) {
             throw Failure.of(
                             ErrorReason.INVALID_GROUP_ID,
-                            "a group cannot be called " + TopicName.quoted(group) + "; use 1 to "
+                            "invalid group name " + TopicName.quoted(group) + "; use 1 to "
                                     + GroupSettings.MAX_NAME_BYTES + " bytes without control characters")
                     .toException();
         }

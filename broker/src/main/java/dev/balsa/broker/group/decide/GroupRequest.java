@@ -13,18 +13,18 @@ import java.util.TreeSet;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** What is asked of a coordinator, by clients or by itself. */
+/** A request to the coordinator, from a client or from the coordinator's own timers. */
 public sealed interface GroupRequest {
     String group();
 
     /**
-     * A sign of life; joins with epoch 0.
+     * A member heartbeat; epoch 0 joins the group.
      *
-     * @param subscription null: unchanged
-     * @param owned null: nothing is confirmed
-     * @param lastEpoch of the member that joins again, 0 if it never was one
-     * @param sessionTimeoutMs 0: unchanged, or the default; so are the next two
-     * @param assignor as it was sent; empty: unchanged, or no opinion
+     * @param subscription null if unchanged
+     * @param owned null if the member reports no ownership
+     * @param lastEpoch the previous epoch of a rejoining member, otherwise 0
+     * @param sessionTimeoutMs 0 for unchanged or default, as for the next two parameters
+     * @param assignor not yet validated; empty for unchanged or no preference
      */
     record Heartbeat(
             String group,
@@ -43,10 +43,10 @@ public sealed interface GroupRequest {
             implements GroupRequest {}
 
     /**
-     * What a member says it reads.
+     * The partitions that a member reports as owned.
      *
-     * @param byName partitions of topics that are told by name only; which topic that is has to be seen by who knows at least
-     *     the topics that the assignment was made of
+     * @param byName partitions given by topic name only; resolve them with metadata at least as recent as the
+     *     assignment
      */
     record Owned(SortedSet<PartitionKey> partitions, SortedMap<String, SortedSet<Integer>> byName) {
         public Owned {
@@ -58,7 +58,7 @@ public sealed interface GroupRequest {
             return new Owned(partitions, new TreeMap<>());
         }
 
-        /** Partitions of topics that are gone are left out: nobody else will get them. */
+        /** Omits partitions of deleted topics, which no other member can be waiting for. */
         SortedSet<PartitionKey> resolve(TopicCatalog catalog) {
             SortedSet<PartitionKey> all = new TreeSet<>(partitions);
             byName.forEach((name, numbers) -> {
@@ -71,14 +71,14 @@ public sealed interface GroupRequest {
         }
     }
 
-    /** @param keepPartitions a static member that means to come back */
+    /** @param keepPartitions set by a static member that intends to return */
     record Leave(String group, String memberId, long memberEpoch, boolean keepPartitions, String cause)
             implements GroupRequest {}
 
     /**
-     * The coordinator has given the member up.
+     * Removes a member that timed out.
      *
-     * @param overdue for {@code REBALANCE_TIMEOUT}: what was not given up in time, each with the epoch it was owned since
+     * @param overdue for {@code REBALANCE_TIMEOUT}: the partitions not revoked in time, with their assignment epochs
      */
     record Expire(
             String group, String memberId, GroupEvent.Cause cause, SortedMap<PartitionKey, Long> overdue, String detail)
@@ -89,8 +89,8 @@ public sealed interface GroupRequest {
     }
 
     /**
-     * @param memberId empty: without group protocol
-     * @param instanceId empty for dynamic members, or if it was not told
+     * @param memberId empty for a commit without group membership
+     * @param instanceId empty for dynamic members, or if omitted
      */
     record Commit(
             String group, String memberId, String instanceId, long memberEpoch, long sequence, List<Offset> offsets)
@@ -99,7 +99,7 @@ public sealed interface GroupRequest {
             offsets = List.copyOf(offsets);
         }
 
-        /** @param topicId null: the topic that has the name now */
+        /** @param topicId null to resolve the topic by name */
         public record Offset(
                 String topic, @Nullable UUID topicId, int partition, long offset, int leaderEpoch, String metadata) {}
     }
@@ -119,9 +119,9 @@ public sealed interface GroupRequest {
 
     record RemoveGroup(String group) implements GroupRequest {}
 
-    /** Topics may have come, gone or grown. */
+    /** Checks for created, deleted or expanded topics. */
     record CheckTopics(String group) implements GroupRequest {}
 
-    /** @param logTimeMs by the entries' time */
-    record ForgetExpired(String group, long logTimeMs) implements GroupRequest {}
+    /** @param logTimeMs the current time according to entry timestamps */
+    record ExpireOffsets(String group, long logTimeMs) implements GroupRequest {}
 }

@@ -1,11 +1,11 @@
 package dev.balsa.broker.group.decide;
 
 /**
- * Limits and defaults of groups.
+ * Limits and defaults of consumer groups.
  *
- * @param offsetRetentionMs offsets of a group without members are forgotten this long after its last member went or they
- *     were committed, whichever is later
- * @param maxMembers of one group
+ * @param offsetRetentionMs an empty group's offsets expire this long after the last member left or after their commit,
+ *     whichever is later
+ * @param maxMembers per group
  */
 public record GroupSettings(
         int minSessionTimeoutMs,
@@ -17,14 +17,14 @@ public record GroupSettings(
         int maxMembers) {
     public static final int MAX_OFFSETS_PER_COMMIT = 10_000;
     public static final int MAX_METADATA_BYTES = 4_096;
-    /** Of one commit: it becomes one entry. */
+    /** A commit must fit into one log entry. */
     public static final int MAX_METADATA_BYTES_PER_COMMIT = 1 << 20;
 
     public static final int MAX_NAME_BYTES = 249;
     public static final int MAX_MEMBER_ID_CHARS = 64;
     public static final int MAX_TOPICS = 10_000;
     public static final int MAX_PATTERN_CHARS = 1_000;
-    /** Steps of a compiled pattern; a repetition counts each time it may repeat. */
+    /** Limits the compiled RE2 program size, in which repetitions are expanded. */
     public static final int MAX_PATTERN_STEPS = 1_000;
 
     public static final GroupSettings DEFAULT =

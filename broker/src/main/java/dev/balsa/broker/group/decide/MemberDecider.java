@@ -5,12 +5,12 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.group.state.Group;
 import dev.balsa.broker.group.state.GroupEvent;
 import dev.balsa.broker.group.state.GroupEvent.Cause;
-import dev.balsa.broker.group.state.GroupFact;
-import dev.balsa.broker.group.state.GroupFact.MemberAway;
-import dev.balsa.broker.group.state.GroupFact.MemberRemoved;
-import dev.balsa.broker.group.state.GroupFact.MemberReplaced;
-import dev.balsa.broker.group.state.GroupFact.MemberStored;
-import dev.balsa.broker.group.state.GroupFact.PartitionsChanged;
+import dev.balsa.broker.group.state.GroupRecord;
+import dev.balsa.broker.group.state.GroupRecord.MemberAway;
+import dev.balsa.broker.group.state.GroupRecord.MemberRemoved;
+import dev.balsa.broker.group.state.GroupRecord.MemberReplaced;
+import dev.balsa.broker.group.state.GroupRecord.MemberStored;
+import dev.balsa.broker.group.state.GroupRecord.PartitionsChanged;
 import dev.balsa.broker.group.state.GroupsState;
 import dev.balsa.broker.group.state.Member;
 import dev.balsa.broker.group.state.MemberProfile;
@@ -23,93 +23,94 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Members that come, live, confirm and go. */
+/** Handles member joins, heartbeats, revocation acknowledgements, leaves and expiry. */
 final class MemberDecider {
-    private final HeartbeatChecks checks;
+    private final HeartbeatValidator validator;
     private final GroupSettings settings;
 
     MemberDecider(GroupSettings settings) {
         this.settings = settings;
-        this.checks = new HeartbeatChecks(settings);
+        this.validator = new HeartbeatValidator(settings);
     }
 
-    /** @param catalog with all topics that the state's assignments were made of */
-    Decision heartbeat(GroupsState state, GroupRequest.Heartbeat beat, TopicCatalog catalog, long nowMs)
+    /** @param catalog at least as recent as the state's assignments */
+    Decision heartbeat(GroupsState state, GroupRequest.Heartbeat heartbeat, TopicCatalog catalog, long nowMs)
             throws FailureException {
-        checks.check(beat);
-        if (beat.memberEpoch() == 0) {
-            return join(state.groupOrNew(beat.group(), nowMs), beat);
+        validator.check(heartbeat);
+        if (heartbeat.memberEpoch() == 0) {
+            return join(state.groupOrNew(heartbeat.group(), nowMs), heartbeat);
         }
-        Group group = state.group(beat.group());
-        Member member = Refusals.member(group, beat.memberId(), beat.instanceId(), beat.memberEpoch());
+        Group group = state.group(heartbeat.group());
+        Member member =
+                GroupErrors.requireMember(group, heartbeat.memberId(), heartbeat.instanceId(), heartbeat.memberEpoch());
         if (group == null || member.away()) {
-            // Sent before it left.
-            return Decision.NOTHING;
+            // A delayed heartbeat, sent before the member left.
+            return Decision.NO_OP;
         }
-        return live(group, member, beat, catalog);
+        return renew(group, member, heartbeat, catalog);
     }
 
-    private Decision join(Group group, GroupRequest.Heartbeat beat) throws FailureException {
-        Subscription subscription = beat.subscription();
+    private Decision join(Group group, GroupRequest.Heartbeat heartbeat) throws FailureException {
+        Subscription subscription = heartbeat.subscription();
         if (subscription == null) {
-            throw Refusals.invalid("a member joins without a subscription; name topics or a pattern");
+            throw GroupErrors.invalid("cannot join without a subscription; specify topics or a pattern");
         }
-        if (group.successorOf(beat.memberId()) != null) {
-            throw Refusals.fencedInstance();
+        if (group.successorOf(heartbeat.memberId()) != null) {
+            throw GroupErrors.fencedInstance();
         }
-        Member known = group.member(beat.memberId());
-        MemberProfile profile = checks.profile(beat, known == null ? null : known.profile());
+        Member known = group.member(heartbeat.memberId());
+        MemberProfile profile = validator.profile(heartbeat, known == null ? null : known.profile());
         if (known != null) {
-            return joinedAgain(group, known, profile);
+            return rejoin(group, known, profile);
         }
         long epoch = group.epoch() + 1;
-        Member before = group.instance(beat.instanceId());
+        Member before = group.instance(heartbeat.instanceId());
         if (before != null) {
-            if (beat.lastEpoch() > 0 && before.joinEpoch() > beat.lastEpoch()) {
-                // It slept while others took its place: whoever holds it came later.
-                throw Refusals.fencedInstance();
+            if (heartbeat.lastEpoch() > 0 && before.joinEpoch() > heartbeat.lastEpoch()) {
+                // A zombie: the current holder of the instance id joined after this member's last epoch.
+                throw GroupErrors.fencedInstance();
             }
-            String detail = "took the place of member " + before.id();
+            String detail = "replaced member " + before.id();
             return Decision.of(
                     List.of(new MemberReplaced(group.name(), before.id(), profile, epoch)),
                     GroupEvent.of(Cause.STATIC_MEMBER_RETURNED, profile, detail));
         }
         if (group.members().size() >= settings.maxMembers()) {
-            throw Refusals.failure(
+            throw GroupErrors.failure(
                     ErrorReason.GROUP_FULL,
-                    "the group has " + group.members().size() + " members, which is as many as it may have");
+                    "the group has " + group.members().size() + " members, the limit set by group.max.size");
         }
         return Decision.of(
                 List.of(new MemberStored(group.name(), profile, epoch)),
                 GroupEvent.of(Cause.MEMBER_JOINED, profile, ""));
     }
 
-    /** The answer to its first try was lost, it was told to join again, or it comes back from being away. */
-    private static Decision joinedAgain(Group group, Member known, MemberProfile profile) {
-        Decision decision = restated(group, known, profile);
+    /** Handles a join by a known member: a retry, a requested rejoin or a returning static member. */
+    private static Decision rejoin(Group group, Member known, MemberProfile profile) {
+        Decision decision = updateProfile(group, known, profile);
         if (!known.away()) {
             return decision;
         }
         return Decision.of(
                 List.of(new MemberStored(group.name(), profile, group.epoch())),
-                GroupEvent.of(Cause.STATIC_MEMBER_RETURNED, profile, "came back"));
+                GroupEvent.of(Cause.STATIC_MEMBER_RETURNED, profile, "rejoined"));
     }
 
-    private Decision live(Group group, Member member, GroupRequest.Heartbeat beat, TopicCatalog catalog)
+    private Decision renew(Group group, Member member, GroupRequest.Heartbeat heartbeat, TopicCatalog catalog)
             throws FailureException {
-        Decision decision = restated(group, member, checks.profile(beat, member.profile()));
-        // An older epoch says nothing of what is being revoked now: it may have been sent before.
-        GroupRequest.Owned told = beat.owned();
-        if (told == null || beat.memberEpoch() != member.epoch()) {
+        Decision decision = updateProfile(group, member, validator.profile(heartbeat, member.profile()));
+        // A heartbeat with an older epoch may predate the current revocation, so it cannot acknowledge it.
+        GroupRequest.Owned reported = heartbeat.owned();
+        if (reported == null || heartbeat.memberEpoch() != member.epoch()) {
             return decision;
         }
-        SortedSet<PartitionKey> owned = told.resolve(catalog);
+        SortedSet<PartitionKey> owned = reported.resolve(catalog);
         for (PartitionKey partition : owned) {
-            // What it has given up in this epoch may still be named by a heartbeat that was overtaken.
-            if (!member.hasOrHad(partition)) {
-                throw Refusals.failure(
+            // A reordered heartbeat may still list partitions released in this epoch.
+            if (!member.ownedInCurrentEpoch(partition)) {
+                throw GroupErrors.failure(
                         ErrorReason.FENCED_MEMBER_EPOCH,
-                        "the member names partition " + partition.partition() + " of topic id " + partition.topicId()
+                        "the member claims partition " + partition.partition() + " of topic id " + partition.topicId()
                                 + ", which was not assigned to it; drop all partitions and join again");
             }
         }
@@ -118,22 +119,22 @@ final class MemberDecider {
         if (revoking.size() == member.revoking().size()) {
             return decision;
         }
-        List<GroupFact> facts = new ArrayList<>(decision.facts());
-        facts.add(new PartitionsChanged(
+        List<GroupRecord> records = new ArrayList<>(decision.records());
+        records.add(new PartitionsChanged(
                 group.name(), member.id(), member.epoch(), member.assigned(), revoking, member.awaited()));
-        return Decision.of(facts, decision.rebalance());
+        return Decision.of(records, decision.rebalance());
     }
 
-    private static Decision restated(Group group, Member member, MemberProfile profile) {
+    private static Decision updateProfile(Group group, Member member, MemberProfile profile) {
         MemberProfile before = member.profile();
         if (profile.equals(before)) {
-            return Decision.NOTHING;
+            return Decision.NO_OP;
         }
         @Nullable GroupEvent event = null;
         if (!profile.subscription().equals(before.subscription())) {
             event = GroupEvent.of(Cause.SUBSCRIPTION_CHANGED, profile, "");
         } else if (!profile.assignor().equals(before.assignor())) {
-            event = GroupEvent.of(Cause.ASSIGNOR_CHANGED, profile, "wants " + profile.assignor());
+            event = GroupEvent.of(Cause.ASSIGNOR_CHANGED, profile, "prefers " + profile.assignor());
         }
         return Decision.of(List.of(new MemberStored(group.name(), profile, group.epoch())), event);
     }
@@ -142,47 +143,47 @@ final class MemberDecider {
         Group group = state.group(leave.group());
         Member member = group == null ? null : group.member(leave.memberId());
         if (group == null || member == null) {
-            throw Refusals.unknown(group, leave.memberId());
+            throw GroupErrors.unknownMember(group, leave.memberId());
         }
         if (leave.memberEpoch() != 0) {
-            Refusals.member(group, leave.memberId(), "", leave.memberEpoch());
+            GroupErrors.requireMember(group, leave.memberId(), "", leave.memberEpoch());
         }
         if (!leave.keepPartitions()) {
-            return removed(group, member, GroupEvent.of(Cause.MEMBER_LEFT, member.profile(), leave.cause()));
+            return remove(group, member, GroupEvent.of(Cause.MEMBER_LEFT, member.profile(), leave.cause()));
         }
         if (!member.profile().isStatic()) {
-            throw Refusals.invalid("only a member with an instance id can keep its partitions while it is away");
+            throw GroupErrors.invalid("only a member with an instance id can keep its partitions while it is away");
         }
         if (member.away()) {
-            return Decision.NOTHING;
+            return Decision.NO_OP;
         }
-        List<GroupFact> facts = new ArrayList<>();
-        facts.add(new MemberAway(group.name(), member.id()));
+        List<GroupRecord> records = new ArrayList<>();
+        records.add(new MemberAway(group.name(), member.id()));
         if (!member.revoking().isEmpty()) {
-            facts.add(new PartitionsChanged(
+            records.add(new PartitionsChanged(
                     group.name(), member.id(), member.epoch(), member.assigned(), new TreeMap<>(), member.awaited()));
         }
-        return Decision.of(facts);
+        return Decision.of(records);
     }
 
     static Decision expire(GroupsState state, GroupRequest.Expire expire) {
         Group group = state.group(expire.group());
         Member member = group == null ? null : group.member(expire.memberId());
         if (group == null || member == null) {
-            return Decision.NOTHING;
+            return Decision.NO_OP;
         }
-        boolean isLate = expire.cause() == Cause.REBALANCE_TIMEOUT
+        boolean isObsolete = expire.cause() == Cause.REBALANCE_TIMEOUT
                 && expire.overdue().entrySet().stream()
                         .noneMatch(
                                 late -> late.getValue().equals(member.revoking().get(late.getKey())));
-        if (isLate) {
-            // It has given up what was waited for, and has time for what it was told since.
-            return Decision.NOTHING;
+        if (isObsolete) {
+            // The overdue partitions have since been released; later revocations have their own timeouts.
+            return Decision.NO_OP;
         }
-        return removed(group, member, GroupEvent.of(expire.cause(), member.profile(), expire.detail()));
+        return remove(group, member, GroupEvent.of(expire.cause(), member.profile(), expire.detail()));
     }
 
-    private static Decision removed(Group group, Member member, GroupEvent event) {
+    private static Decision remove(Group group, Member member, GroupEvent event) {
         return Decision.of(List.of(new MemberRemoved(group.name(), member.id(), group.epoch() + 1)), event);
     }
 }

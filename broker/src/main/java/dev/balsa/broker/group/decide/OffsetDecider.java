@@ -5,10 +5,10 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.group.state.CommittedOffset;
 import dev.balsa.broker.group.state.Group;
-import dev.balsa.broker.group.state.GroupFact;
-import dev.balsa.broker.group.state.GroupFact.GroupRemoved;
-import dev.balsa.broker.group.state.GroupFact.OffsetsCommitted;
-import dev.balsa.broker.group.state.GroupFact.OffsetsRemoved;
+import dev.balsa.broker.group.state.GroupRecord;
+import dev.balsa.broker.group.state.GroupRecord.GroupRemoved;
+import dev.balsa.broker.group.state.GroupRecord.OffsetsCommitted;
+import dev.balsa.broker.group.state.GroupRecord.OffsetsRemoved;
 import dev.balsa.broker.group.state.GroupsState;
 import dev.balsa.broker.group.state.Member;
 import dev.balsa.broker.group.state.PartitionKey;
@@ -24,7 +24,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Offsets that are committed, set, removed and forgotten. */
+/** Handles offset commits, resets, deletion and expiry. */
 final class OffsetDecider {
     private final GroupSettings settings;
 
@@ -44,7 +44,7 @@ final class OffsetDecider {
             try {
                 PartitionKey partition = resolve(offset, catalog);
                 checkOwner(member, commit, partition);
-                if (!isOvertaken(group, member, commit, partition)) {
+                if (!isSuperseded(group, member, commit, partition)) {
                     accepted.put(partition, accepted(offset, member, commit));
                 }
                 failures.add(null);
@@ -52,40 +52,40 @@ final class OffsetDecider {
                 failures.add(e.failure());
             }
         }
-        List<GroupFact> facts =
+        List<GroupRecord> records =
                 accepted.isEmpty() ? List.of() : List.of(new OffsetsCommitted(commit.group(), accepted));
-        return new Decision(facts, null, failures);
+        return new Decision(records, null, failures);
     }
 
     private static void checkSize(GroupRequest.Commit commit) throws FailureException {
         if (commit.offsets().size() > GroupSettings.MAX_OFFSETS_PER_COMMIT) {
-            throw Refusals.invalid("one commit takes " + GroupSettings.MAX_OFFSETS_PER_COMMIT + " offsets, this has "
-                    + commit.offsets().size() + "; send several");
+            throw GroupErrors.invalid("a commit may have at most " + GroupSettings.MAX_OFFSETS_PER_COMMIT
+                    + " offsets, this has " + commit.offsets().size() + "; split it");
         }
         long metadataBytes = 0;
         for (GroupRequest.Commit.Offset offset : commit.offsets()) {
             metadataBytes += offset.metadata().length();
         }
         if (metadataBytes > GroupSettings.MAX_METADATA_BYTES_PER_COMMIT) {
-            throw Refusals.failure(
+            throw GroupErrors.failure(
                     ErrorReason.OFFSET_METADATA_TOO_LARGE,
                     "the metadata of one commit may have " + GroupSettings.MAX_METADATA_BYTES_PER_COMMIT
-                            + " bytes together; send several commits, or less");
+                            + " bytes in total; split the commit or shorten the metadata");
         }
     }
 
-    /** Null without group protocol. */
+    /** Returns the committing member, or null for a commit without group membership. */
     private static @Nullable Member committer(@Nullable Group group, GroupRequest.Commit commit)
             throws FailureException {
         if (!commit.memberId().isEmpty()) {
-            return Refusals.member(group, commit.memberId(), commit.instanceId(), commit.memberEpoch());
+            return GroupErrors.requireMember(group, commit.memberId(), commit.instanceId(), commit.memberEpoch());
         }
         if (group != null && !group.members().isEmpty()) {
-            throw Refusals.failure(
+            throw GroupErrors.failure(
                     ErrorReason.UNKNOWN_MEMBER,
                     "group " + TopicName.quoted(group.name()) + " has "
                             + group.members().size()
-                            + " members, and only they commit: use another group for commits without membership");
+                            + " members, and only they may commit; use another group for commits without membership");
         }
         return null;
     }
@@ -95,21 +95,21 @@ final class OffsetDecider {
         UUID id = offset.topicId();
         TopicCatalog.Topic topic = id == null ? catalog.byName(offset.topic()) : catalog.byId(id);
         if (topic == null) {
-            throw Refusals.failure(
+            throw GroupErrors.failure(
                     ErrorReason.UNKNOWN_TOPIC,
                     "there is no topic " + TopicName.quoted(offset.topic()) + (id == null ? "" : " with id " + id));
         }
         if (offset.partition() < 0 || offset.partition() >= topic.partitions()) {
-            throw Refusals.failure(
+            throw GroupErrors.failure(
                     ErrorReason.UNKNOWN_PARTITION,
                     "topic " + TopicName.quoted(topic.name()) + " has partitions 0 to " + (topic.partitions() - 1)
                             + ", not " + offset.partition());
         }
         if (offset.offset() < 0) {
-            throw Refusals.invalid("offset " + offset.offset() + " is negative");
+            throw GroupErrors.invalid("offset " + offset.offset() + " is negative");
         }
         if (offset.metadata().getBytes(StandardCharsets.UTF_8).length > GroupSettings.MAX_METADATA_BYTES) {
-            throw Refusals.failure(
+            throw GroupErrors.failure(
                     ErrorReason.OFFSET_METADATA_TOO_LARGE,
                     "an offset's metadata may have " + GroupSettings.MAX_METADATA_BYTES + " bytes");
         }
@@ -123,20 +123,20 @@ final class OffsetDecider {
         }
         Long since = member.ownedSince(partition);
         if (since == null) {
-            throw Refusals.failure(
+            throw GroupErrors.failure(
                     ErrorReason.PARTITION_NOT_OWNED,
-                    "this member does not own the partition; another one may have gone on with it");
+                    "this member does not own the partition; it may have been assigned to another member");
         }
         if (commit.memberEpoch() < since) {
-            throw Refusals.failure(
+            throw GroupErrors.failure(
                     ErrorReason.STALE_MEMBER_EPOCH,
-                    "the partition was given to this member in epoch " + since + ", the commit comes from epoch "
-                            + commit.memberEpoch() + ", before that");
+                    "the partition was assigned to this member in epoch " + since + ", but the commit has epoch "
+                            + commit.memberEpoch() + ", which is stale");
         }
     }
 
-    /** A later commit of the same life of the same member is in already. */
-    private static boolean isOvertaken(
+    /** Whether this commit or a later one from the same member and join epoch is already stored. */
+    private static boolean isSuperseded(
             @Nullable Group group, @Nullable Member member, GroupRequest.Commit commit, PartitionKey partition) {
         CommittedOffset present = group == null ? null : group.offsets().get(partition);
         return member != null
@@ -161,10 +161,10 @@ final class OffsetDecider {
         GroupName.check(set.group());
         Group group = state.group(set.group());
         if (group != null && !group.members().isEmpty()) {
-            throw Refusals.notEmpty(group);
+            throw GroupErrors.notEmpty(group);
         }
         return set.offsets().isEmpty()
-                ? Decision.NOTHING
+                ? Decision.NO_OP
                 : Decision.of(List.of(new OffsetsCommitted(set.group(), set.offsets())));
     }
 
@@ -172,14 +172,14 @@ final class OffsetDecider {
             throws FailureException {
         Group group = state.group(remove.group());
         if (group == null) {
-            throw Refusals.unknownGroup(remove.group());
+            throw GroupErrors.unknownGroup(remove.group());
         }
-        SortedSet<UUID> read =
-                new TreeSet<>(new Subscriptions(catalog).covered(group).keySet());
+        SortedSet<UUID> subscribed =
+                new TreeSet<>(new Subscriptions(catalog).subscribedTopics(group).keySet());
         List<@Nullable Failure> failures = new ArrayList<>();
         SortedSet<PartitionKey> removed = new TreeSet<>();
         for (PartitionKey partition : remove.partitions()) {
-            if (read.contains(partition.topicId())) {
+            if (subscribed.contains(partition.topicId())) {
                 failures.add(Failure.of(
                         ErrorReason.GROUP_SUBSCRIBED_TO_TOPIC,
                         "a member of the group subscribes to this topic; stop it first"));
@@ -196,44 +196,43 @@ final class OffsetDecider {
     static Decision removeGroup(GroupsState state, GroupRequest.RemoveGroup remove) throws FailureException {
         Group group = state.group(remove.group());
         if (group == null) {
-            throw Refusals.unknownGroup(remove.group());
+            throw GroupErrors.unknownGroup(remove.group());
         }
         if (!group.members().isEmpty()) {
-            throw Refusals.notEmpty(group);
+            throw GroupErrors.notEmpty(group);
         }
         return Decision.of(List.of(new GroupRemoved(group.name())));
     }
 
-    /** Offsets of topics that are gone. */
-    static List<GroupFact> ofGoneTopics(Group group, TopicCatalog catalog) {
-        SortedSet<PartitionKey> gone = new TreeSet<>();
+    static List<GroupRecord> removeForDeletedTopics(Group group, TopicCatalog catalog) {
+        SortedSet<PartitionKey> deleted = new TreeSet<>();
         for (Map.Entry<PartitionKey, CommittedOffset> entry : group.offsets().entrySet()) {
             if (catalog.byId(entry.getKey().topicId()) == null) {
-                gone.add(entry.getKey());
+                deleted.add(entry.getKey());
             }
         }
-        return removal(group, gone);
+        return removal(group, deleted);
     }
 
-    Decision forgetExpired(GroupsState state, GroupRequest.ForgetExpired forget) {
-        Group group = state.group(forget.group());
+    Decision expireOffsets(GroupsState state, GroupRequest.ExpireOffsets request) {
+        Group group = state.group(request.group());
         if (group == null || !group.members().isEmpty()) {
-            return Decision.NOTHING;
+            return Decision.NO_OP;
         }
-        long keptSinceMs = forget.logTimeMs() - settings.offsetRetentionMs();
+        long cutoffMs = request.logTimeMs() - settings.offsetRetentionMs();
         SortedSet<PartitionKey> expired = new TreeSet<>();
         for (Map.Entry<PartitionKey, CommittedOffset> entry : group.offsets().entrySet()) {
-            if (Math.max(entry.getValue().committedAtMs(), group.emptySinceMs()) <= keptSinceMs) {
+            if (Math.max(entry.getValue().committedAtMs(), group.emptySinceMs()) <= cutoffMs) {
                 expired.add(entry.getKey());
             }
         }
-        if (expired.size() == group.offsets().size() && group.emptySinceMs() <= keptSinceMs) {
+        if (expired.size() == group.offsets().size() && group.emptySinceMs() <= cutoffMs) {
             return Decision.of(List.of(new GroupRemoved(group.name())));
         }
         return Decision.of(removal(group, expired));
     }
 
-    private static List<GroupFact> removal(Group group, SortedSet<PartitionKey> partitions) {
+    private static List<GroupRecord> removal(Group group, SortedSet<PartitionKey> partitions) {
         return partitions.isEmpty() ? List.of() : List.of(new OffsetsRemoved(group.name(), List.copyOf(partitions)));
     }
 }

@@ -4,10 +4,10 @@ import dev.balsa.broker.group.assign.AssignmentInput;
 import dev.balsa.broker.group.assign.Assignor;
 import dev.balsa.broker.group.state.Group;
 import dev.balsa.broker.group.state.GroupEvent;
-import dev.balsa.broker.group.state.GroupFact;
-import dev.balsa.broker.group.state.GroupFact.AssignmentMade;
-import dev.balsa.broker.group.state.GroupFact.PartitionsChanged;
-import dev.balsa.broker.group.state.GroupFact.RebalanceRecorded;
+import dev.balsa.broker.group.state.GroupRecord;
+import dev.balsa.broker.group.state.GroupRecord.AssignmentMade;
+import dev.balsa.broker.group.state.GroupRecord.PartitionsChanged;
+import dev.balsa.broker.group.state.GroupRecord.RebalanceRecorded;
 import dev.balsa.broker.group.state.Member;
 import dev.balsa.broker.group.state.PartitionKey;
 import dev.balsa.broker.group.state.Rebalance;
@@ -24,12 +24,12 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a group's assignment anew and takes the first step towards it: what a member has and keeps is not touched, what it shall
- * give up is being revoked, what nobody holds is assigned, and what others hold is awaited. The idea is KIP-848's; here a member does not
- * have to give up before it gets, since every partition is handed over by itself.
+ * Computes a new target assignment and starts reconciliation. Members keep retained partitions, revoke lost ones,
+ * receive unowned ones and wait for the rest. Follows KIP-848, except that partitions transfer individually, so a
+ * member need not finish revoking before it receives new ones.
  */
 final class Rebalancer {
-    /** Static members by instance, the others behind them as they came: a newcomer moves nobody's place. */
+    /** Static members by instance id, then dynamic members in join order, so a new dynamic member shifts no other. */
     private static final Comparator<Member> ORDER = Comparator.comparing(
                     (Member member) -> !member.profile().isStatic())
             .thenComparing(member -> member.profile().instanceId())
@@ -41,7 +41,7 @@ final class Rebalancer {
     private final Subscriptions subscriptions;
     private final List<Member> members = new ArrayList<>();
 
-    /** @param group with everything applied that is the reason */
+    /** @param group the state after the changes that triggered the rebalance */
     Rebalancer(Group group, TopicCatalog catalog) {
         this.group = group;
         this.catalog = catalog;
@@ -50,36 +50,36 @@ final class Rebalancer {
         members.sort(ORDER);
     }
 
-    List<GroupFact> rebalance(List<GroupEvent> reasons, long nowMs) {
-        SortedMap<UUID, Integer> covered = subscriptions.covered(group);
-        Assignor assignor = Assignor.mostWanted(
+    List<GroupRecord> rebalance(List<GroupEvent> reasons, long nowMs) {
+        SortedMap<UUID, Integer> covered = subscriptions.subscribedTopics(group);
+        Assignor assignor = Assignor.selectByVote(
                 members.stream().map(member -> member.profile().assignor()).toList());
         List<SortedSet<PartitionKey>> targets = members.isEmpty() ? List.of() : assignor.assign(input(covered));
 
         long epoch = group.epoch() + 1;
-        List<GroupFact> facts = new ArrayList<>();
-        for (int place = 0; place < members.size(); place++) {
-            GroupFact changed = towards(members.get(place), targets.get(place), epoch);
+        List<GroupRecord> records = new ArrayList<>();
+        for (int index = 0; index < members.size(); index++) {
+            GroupRecord changed = reconcile(members.get(index), targets.get(index), epoch);
             if (changed != null) {
-                facts.add(changed);
+                records.add(changed);
             }
         }
         boolean isSame = covered.equals(group.topics()) && assignor.wireName().equals(group.assignor());
-        if (!isSame || !facts.isEmpty()) {
-            facts.addFirst(new AssignmentMade(group.name(), epoch, assignor.wireName(), covered));
+        if (!isSame || !records.isEmpty()) {
+            records.addFirst(new AssignmentMade(group.name(), epoch, assignor.wireName(), covered));
         }
-        facts.add(new RebalanceRecorded(
+        records.add(new RebalanceRecorded(
                 group.name(),
                 new Rebalance(
-                        facts.isEmpty() ? group.epoch() : epoch,
+                        records.isEmpty() ? group.epoch() : epoch,
                         nowMs,
                         Rebalance.OPEN,
                         reasons.subList(0, Math.min(reasons.size(), Rebalance.MAX_EVENTS)),
                         Math.max(0, reasons.size() - Rebalance.MAX_EVENTS),
                         members.size(),
                         covered.values().stream().mapToInt(Integer::intValue).sum(),
-                        moved(targets))));
-        return facts;
+                        countMoved(targets))));
+        return records;
     }
 
     private AssignmentInput input(SortedMap<UUID, Integer> covered) {
@@ -96,20 +96,20 @@ final class Rebalancer {
                         .map(topic -> new AssignmentInput.Topic(topic.id(), topic.partitions()))
                         .toList(),
                 members.stream()
-                        .map(member -> new AssignmentInput.Reader(
+                        .map(member -> new AssignmentInput.Subscriber(
                                 member.id(),
                                 subscriptions.resolve(member.profile().subscription()),
                                 member.target()))
                         .toList());
     }
 
-    /** Everything new is awaited first; what is free of it is handed over next, whoever it came from. */
-    private @Nullable GroupFact towards(Member member, SortedSet<PartitionKey> target, long epoch) {
+    /** Marks all new partitions as awaited; {@link AssignmentReconciler} then assigns the unowned ones. */
+    private @Nullable GroupRecord reconcile(Member member, SortedSet<PartitionKey> target, long epoch) {
         SortedMap<PartitionKey, Long> assigned = new TreeMap<>(member.assigned());
         assigned.keySet().retainAll(target);
         SortedMap<PartitionKey, Long> revoking = new TreeMap<>(member.revoking());
         if (member.away()) {
-            // Its process has gone: there is nobody to wait for.
+            // The member's process has stopped, so there is no acknowledgement to wait for.
             revoking.clear();
         } else {
             member.assigned().forEach((partition, since) -> {
@@ -126,18 +126,18 @@ final class Rebalancer {
         if (isSame) {
             return null;
         }
-        boolean isSeen = !assigned.equals(member.assigned());
+        boolean isVisibleToMember = !assigned.equals(member.assigned());
         return new PartitionsChanged(
-                group.name(), member.id(), isSeen ? epoch : member.epoch(), assigned, revoking, awaited);
+                group.name(), member.id(), isVisibleToMember ? epoch : member.epoch(), assigned, revoking, awaited);
     }
 
-    private int moved(List<SortedSet<PartitionKey>> targets) {
+    private int countMoved(List<SortedSet<PartitionKey>> targets) {
         Map<PartitionKey, String> before = new HashMap<>();
         members.forEach(member -> member.target().forEach(partition -> before.put(partition, member.id())));
         int moved = 0;
-        for (int place = 0; place < members.size(); place++) {
-            for (PartitionKey partition : targets.get(place)) {
-                if (!members.get(place).id().equals(before.get(partition))) {
+        for (int index = 0; index < members.size(); index++) {
+            for (PartitionKey partition : targets.get(index)) {
+                if (!members.get(index).id().equals(before.get(partition))) {
                     moved++;
                 }
             }

@@ -17,8 +17,8 @@ import java.util.TreeSet;
 import java.util.UUID;
 
 /**
- * Subscriptions to topics, against one catalog. Patterns are RE2: matching takes time linear in the name, and as the matcher goes
- * down one level of the stack for a step of the pattern, the number of steps is bounded.
+ * Resolves subscriptions against one topic catalog. Patterns use RE2 for linear-time matching. Their program size is
+ * limited because the matcher recurses once per instruction.
  */
 final class Subscriptions {
     private final TopicCatalog catalog;
@@ -37,18 +37,18 @@ final class Subscriptions {
             int steps = Pattern.compile(pattern).programSize();
             if (steps > GroupSettings.MAX_PATTERN_STEPS) {
                 throw new PatternSyntaxException(
-                        "it repeats too much: " + steps + " steps, at most " + GroupSettings.MAX_PATTERN_STEPS);
+                        "it is too complex: " + steps + " steps, at most " + GroupSettings.MAX_PATTERN_STEPS);
             }
         } catch (PatternSyntaxException e) {
             throw Failure.of(
                             ErrorReason.INVALID_PATTERN,
-                            "the topic pattern is not usable: " + e.getMessage() + "; use RE2 syntax, at most "
+                            "invalid topic pattern: " + e.getMessage() + "; use RE2 syntax, at most "
                                     + GroupSettings.MAX_PATTERN_CHARS + " characters")
                     .toException();
         }
     }
 
-    /** Topics that there are of those the subscription names. */
+    /** Returns the ids of the existing topics that match the subscription. */
     SortedSet<UUID> resolve(Subscription subscription) {
         SortedSet<UUID> topics = new TreeSet<>();
         for (String name : subscription.topics()) {
@@ -74,8 +74,8 @@ final class Subscriptions {
         return topics;
     }
 
-    /** All topics that the group's members read, with their numbers of partitions. */
-    SortedMap<UUID, Integer> covered(Group group) {
+    /** Returns the partition count of every topic that a member subscribes to. */
+    SortedMap<UUID, Integer> subscribedTopics(Group group) {
         SortedMap<UUID, Integer> covered = new TreeMap<>();
         for (Map.Entry<String, Member> entry : group.members().entrySet()) {
             for (UUID id : resolve(entry.getValue().profile().subscription())) {

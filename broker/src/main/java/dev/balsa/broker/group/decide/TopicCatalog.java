@@ -4,12 +4,11 @@ import java.util.Collection;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** The topics there are at one moment, without internal ones. */
+/** An immutable view of all non-internal topics. */
 public interface TopicCatalog {
-    /** A topic. */
     record Topic(String name, UUID id, int partitions) {}
 
-    /** A lower bound of the metadata log's index that these topics are the state of. */
+    /** Returns a lower bound on the metadata log index that this view reflects. */
     long version();
 
     @Nullable

@@ -1,6 +1,6 @@
 /**
- * Turns requests into facts, at the coordinator's leader only: everything that is chosen is chosen here, once. Pure: topics and
- * time are given. Must not know how facts get into a log.
+ * Turns coordinator requests into group records, on the leader only. Pure logic: topics and time are inputs, and
+ * replication happens elsewhere.
  */
 @NullMarked
 package dev.balsa.broker.group.decide;

@@ -6,7 +6,7 @@ import dev.balsa.broker.group.decide.DecisionRound;
 import dev.balsa.broker.group.decide.GroupRequest;
 import dev.balsa.broker.group.state.Group;
 import dev.balsa.broker.group.state.GroupEvent.Cause;
-import dev.balsa.broker.group.state.GroupFact;
+import dev.balsa.broker.group.state.GroupRecord;
 import dev.balsa.broker.group.state.GroupsState;
 import dev.balsa.broker.statemachine.Request;
 import dev.balsa.broker.statemachine.StateMachine;
@@ -22,16 +22,16 @@ import java.util.function.Consumer;
  * The unreplicated state of a group coordinator during one leader term: member sessions, long-polling heartbeats and
  * expiry timers. Event loop only.
  */
-final class ActiveCoordinator implements StateMachine.Leader<GroupsState, CoordinatorRequest, GroupFact> {
+final class ActiveCoordinator implements StateMachine.Leader<GroupsState, CoordinatorRequest, GroupRecord> {
     private static final long SESSION_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final long OFFSET_CHECK_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    private final StateMachineRuntime<GroupsState, CoordinatorRequest, GroupFact> runtime;
+    private final StateMachineRuntime<GroupsState, CoordinatorRequest, GroupRecord> runtime;
     private final RaftGroup group;
     private final CoordinatorPorts ports;
     private final long termStartMs;
     private final MemberSessions sessions;
-    private final HeldHeartbeats heartbeats = new HeldHeartbeats();
+    private final DelayedHeartbeats heartbeats = new DelayedHeartbeats();
 
     /** Timers pause while their earlier requests are pending, which bounds the queue. */
     private int pendingInternal;
@@ -41,7 +41,7 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
     private long offsetsCheckedNanos;
 
     ActiveCoordinator(
-            StateMachineRuntime<GroupsState, CoordinatorRequest, GroupFact> runtime,
+            StateMachineRuntime<GroupsState, CoordinatorRequest, GroupRecord> runtime,
             RaftGroup group,
             CoordinatorPorts ports,
             long termStartMs) {
@@ -62,12 +62,12 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
     @Override
     public void onSubmit(CoordinatorRequest command) {
         if (command.request() instanceof GroupRequest.Heartbeat beat) {
-            sessions.heard(new MemberKey(beat.group(), beat.memberId()), beat.memberEpoch(), runtime.state());
+            sessions.onHeartbeat(new MemberKey(beat.group(), beat.memberId()), beat.memberEpoch(), runtime.state());
         }
     }
 
     @Override
-    public StateMachine.Round<GroupsState, CoordinatorRequest, GroupFact> newRound(GroupsState state) {
+    public StateMachine.Round<GroupsState, CoordinatorRequest, GroupRecord> newRound(GroupsState state) {
         long nowMs = Math.max(ports.wallClock().millis(), state.lastTimeMs());
         DecisionRound round =
                 new DecisionRound(ports.settings(), state, ports.topics().catalog(), nowMs);
@@ -77,18 +77,18 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
                 if (isObsoleteExpiry(command.request())) {
                     return _ -> command.complete(List.of());
                 }
-                DecisionRound.Answer result = round.add(command.request());
+                DecisionRound.Result result = round.add(command.request());
                 if (command.request() instanceof GroupRequest.Heartbeat beat) {
-                    return committed -> heartbeats.answer(
+                    return committed -> heartbeats.completeOrDelay(
                             command, beat, committed, ports.clock().nanos());
                 }
                 return _ -> command.complete(result.partFailures());
             }
 
             @Override
-            public StateMachine.Batch<GroupFact> finish() {
+            public StateMachine.Batch<GroupRecord> finish() {
                 round.finish();
-                return new StateMachine.Batch<>(round.facts(), nowMs);
+                return new StateMachine.Batch<>(round.records(), nowMs);
             }
 
             @Override
@@ -102,14 +102,14 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
     private boolean isObsoleteExpiry(GroupRequest request) {
         return request instanceof GroupRequest.Expire expire
                 && expire.cause() == Cause.SESSION_EXPIRED
-                && !sessions.isSilent(new MemberKey(expire.group(), expire.memberId()), runtime.state());
+                && !sessions.isExpired(new MemberKey(expire.group(), expire.memberId()), runtime.state());
     }
 
     @Override
-    public void onCommit(List<GroupFact> records, GroupsState state) {
-        for (GroupFact record : records) {
-            sessions.applied(record, state);
-            heartbeats.applied(record, state);
+    public void onCommit(List<GroupRecord> records, GroupsState state) {
+        for (GroupRecord record : records) {
+            sessions.onApplied(record, state);
+            heartbeats.onApplied(record, state);
         }
     }
 
@@ -154,7 +154,7 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
         for (Group candidate : state.groups().values()) {
             if (candidate.members().isEmpty()
                     && candidate.emptySinceMs() + ports.settings().offsetRetentionMs() <= logTimeMs) {
-                expired.add(new GroupRequest.ForgetExpired(candidate.name(), logTimeMs));
+                expired.add(new GroupRequest.ExpireOffsets(candidate.name(), logTimeMs));
             }
         }
         submit(expired);
@@ -176,12 +176,12 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
     }
 
     /** Milliseconds since the last heartbeat of each member of the group. */
-    SortedMap<String, Long> silentMs(String name) {
-        return sessions.silentMs(name);
+    SortedMap<String, Long> heartbeatAgeMs(String name) {
+        return sessions.heartbeatAgeMs(name);
     }
 
     @Override
     public void close(Failure redirect) {
-        heartbeats.endAll(redirect);
+        heartbeats.failAll(redirect);
     }
 }

@@ -1,7 +1,7 @@
 package dev.balsa.broker.group.host;
 
 import dev.balsa.broker.group.decide.GroupSettings;
-import dev.balsa.broker.movement.WantedReplicas;
+import dev.balsa.broker.movement.TargetAssignment;
 import dev.balsa.broker.retention.RetentionPorts;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.runtime.MonotonicClock;
@@ -11,11 +11,10 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * What coordinators need from outside.
+ * Dependencies of the group coordinators.
  *
- * @param worker may block for the disk; runs tasks in order
- * @param moves where a group's replicas shall be
- * @param fatal ends the broker; called with the reason, on any thread
+ * @param worker runs blocking disk I/O serially
+ * @param fatal stops the broker with the given reason; called on any thread
  */
 public record CoordinatorPorts(
         GroupSettings settings,
@@ -24,16 +23,16 @@ public record CoordinatorPorts(
         Executor worker,
         InstantSource wallClock,
         MonotonicClock clock,
-        LeadershipNews leadership,
-        Function<GroupId, WantedReplicas> moves,
+        LeaderListener leadership,
+        Function<GroupId, TargetAssignment> targetAssignments,
         RetentionPorts retention,
 
         Consumer<String> fatal) {
 
-    /** Hears of every change of role, term or leader, on the group's loop. */
+    /** Notified of each role, term or leader change, on the event loop. */
     @FunctionalInterface
-    public interface LeadershipNews {
+    public interface LeaderListener {
         /** @param leaderId -1 when none is known */
-        void leadershipChanged(GroupId group, int term, int leaderId);
+        void onLeaderChange(GroupId group, int term, int leaderId);
     }
 }

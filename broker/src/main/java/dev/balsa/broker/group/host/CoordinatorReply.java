@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The result of a request, confirmed by a quorum.
  *
- * @param member the member as it is then, for heartbeats only
- * @param partFailures for requests with several parts: one element a part, null where it was done
+ * @param member the member's current state, for heartbeats only
+ * @param partFailures one element per part of a multi-part request, null for success
  */
 public record CoordinatorReply(@Nullable Member member, List<@Nullable Failure> partFailures) {
     public CoordinatorReply {

@@ -1,6 +1,6 @@
 package dev.balsa.broker.group.host;
 
-import dev.balsa.broker.statemachine.FactEntryFactory;
+import dev.balsa.broker.statemachine.RecordEntryFactory;
 import dev.balsa.broker.statemachine.ReplicaFactory;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.raft.GroupId;
@@ -13,7 +13,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** The coordinators of this broker. Any thread. */
+/** The registry of this broker's group coordinator replicas. Thread-safe. */
 public final class Coordinators implements ReplicaFactory {
     private final RaftHost host;
     private final CoordinatorPorts ports;
@@ -30,7 +30,7 @@ public final class Coordinators implements ReplicaFactory {
         StoredGroups store = ports.stores().apply(group);
         store.load();
         AtomicReference<GroupCoordinator> started = new AtomicReference<>();
-        host.start(log, raft, new FactEntryFactory(ports.wallClock()), store.attach(log), handle -> {
+        host.start(log, raft, new RecordEntryFactory(ports.wallClock()), store.attach(log), handle -> {
             GroupCoordinator coordinator = new GroupCoordinator(log.descriptor().partition(), handle, ports, store);
             started.set(coordinator);
             return coordinator.listener();
@@ -52,7 +52,7 @@ public final class Coordinators implements ReplicaFactory {
             return;
         }
         host.stop(group, () -> {
-            coordinator.listener().halted("stopped");
+            coordinator.listener().onHalted("stopped");
             // Queued after any pending checkpoint.
             ports.worker().execute(whenStopped);
         });
@@ -67,7 +67,7 @@ public final class Coordinators implements ReplicaFactory {
         return byGroup.get(group);
     }
 
-    /** The one of this partition of the internal topic, null if this broker has none. */
+    /** Returns the local replica of this partition of the group topic, or null. */
     public @Nullable GroupCoordinator find(int partition) {
         for (GroupCoordinator coordinator : byGroup.values()) {
             if (coordinator.partition() == partition) {

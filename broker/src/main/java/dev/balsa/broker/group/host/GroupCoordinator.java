@@ -3,10 +3,10 @@ package dev.balsa.broker.group.host;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.LeaderAddress;
-import dev.balsa.broker.group.codec.GroupFactBatch;
 import dev.balsa.broker.group.codec.GroupFormatException;
+import dev.balsa.broker.group.codec.GroupRecordBatch;
 import dev.balsa.broker.group.decide.GroupRequest;
-import dev.balsa.broker.group.state.GroupFact;
+import dev.balsa.broker.group.state.GroupRecord;
 import dev.balsa.broker.group.state.GroupsState;
 import dev.balsa.broker.statemachine.StateMachine;
 import dev.balsa.broker.statemachine.StateMachineRuntime;
@@ -43,14 +43,14 @@ public final class GroupCoordinator {
     /**
      * The result of a linearizable read.
      *
-     * @param silentMs milliseconds since the last heartbeat of each member of the requested group, by member id
+     * @param heartbeatAgeMs milliseconds since the last heartbeat of each member of the requested group, by member id
      */
-    public record Look(GroupsState state, SortedMap<String, Long> silentMs) {}
+    public record ReadResult(GroupsState state, SortedMap<String, Long> heartbeatAgeMs) {}
 
     private final int partition;
     private final RaftGroup group;
     private final CoordinatorPorts ports;
-    private final StateMachineRuntime<GroupsState, CoordinatorRequest, GroupFact> runtime;
+    private final StateMachineRuntime<GroupsState, CoordinatorRequest, GroupRecord> runtime;
     private final Runnable topicListener = this::onTopicsChanged;
     private volatile View view = new View(0, LeaderAddress.UNKNOWN_ID, false);
 
@@ -67,7 +67,10 @@ public final class GroupCoordinator {
                 store,
                 OPTIONS,
                 new StateMachineRuntime.Ports(
-                        ports.worker(), ports.retention(), ports.moves().apply(group.id()), ports.fatal()));
+                        ports.worker(),
+                        ports.retention(),
+                        ports.targetAssignments().apply(group.id()),
+                        ports.fatal()));
         ports.topics().listen(topicListener);
     }
 
@@ -108,9 +111,11 @@ public final class GroupCoordinator {
      *
      * @param name the group for which heartbeat ages are returned
      */
-    public CompletableFuture<Look> look(String name, long deadlineNanos) {
+    public CompletableFuture<ReadResult> read(String name, long deadlineNanos) {
         return runtime.read(
-                state -> new Look(state, Objects.requireNonNull(active).silentMs(name)), READ_BYTES, deadlineNanos);
+                state -> new ReadResult(state, Objects.requireNonNull(active).heartbeatAgeMs(name)),
+                READ_BYTES,
+                deadlineNanos);
     }
 
     GroupListener listener() {
@@ -130,20 +135,20 @@ public final class GroupCoordinator {
             active = null;
         }
         view = next;
-        ports.leadership().leadershipChanged(group.id(), next.term(), next.leaderId());
+        ports.leadership().onLeaderChange(group.id(), next.term(), next.leaderId());
     }
 
-    private final class Machine implements StateMachine<GroupsState, CoordinatorRequest, GroupFact> {
+    private final class Machine implements StateMachine<GroupsState, CoordinatorRequest, GroupRecord> {
         @Override
-        public ByteBuffer encode(StateMachine.Batch<GroupFact> batch) {
-            return new GroupFactBatch(batch.records(), batch.timeMs()).encode();
+        public ByteBuffer encode(StateMachine.Batch<GroupRecord> batch) {
+            return new GroupRecordBatch(batch.records(), batch.timeMs()).encode();
         }
 
         @Override
-        public StateMachine.Batch<GroupFact> decode(ByteBuffer payload) throws IOException {
+        public StateMachine.Batch<GroupRecord> decode(ByteBuffer payload) throws IOException {
             try {
-                GroupFactBatch batch = GroupFactBatch.decode(payload);
-                return new StateMachine.Batch<>(batch.facts(), batch.timeMs());
+                GroupRecordBatch batch = GroupRecordBatch.decode(payload);
+                return new StateMachine.Batch<>(batch.records(), batch.timeMs());
             } catch (GroupFormatException e) {
                 throw new IOException(e.getMessage(), e);
             }
@@ -151,7 +156,7 @@ public final class GroupCoordinator {
 
         @Override
         public GroupsState apply(
-                GroupsState state, long index, StateMachine.Batch<GroupFact> batch, @Nullable GroupsState decided) {
+                GroupsState state, long index, StateMachine.Batch<GroupRecord> batch, @Nullable GroupsState decided) {
             return decided != null ? decided : state.apply(batch.records(), batch.timeMs());
         }
 

@@ -13,31 +13,29 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The topics as this broker's metadata has them. Most of what is written to the metadata log changes no topic, and is not told
- * on. Any thread.
+ * Maintains a topic catalog from the local metadata image, and notifies listeners only of topic changes. Thread-safe.
  */
 public final class KnownTopics implements MetadataListener {
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
-    private volatile Known known;
+    private volatile VersionedCatalog current;
 
-    /** Both at once: who sees the version must see the topics that there were by then. */
-    private record Known(long version, Catalog catalog) {}
+    /** Published atomically, so a reader never sees a version that is newer than the catalog. */
+    private record VersionedCatalog(long version, Catalog catalog) {}
 
     public KnownTopics(MetadataImage loaded) {
-        this.known = new Known(loaded.version(), new Catalog(loaded));
+        this.current = new VersionedCatalog(loaded.version(), new Catalog(loaded));
     }
 
-    /** The topics now. */
     public TopicCatalog catalog() {
-        return known.catalog();
+        return current.catalog();
     }
 
-    /** Index up to which the metadata log is applied here. */
+    /** Returns the locally applied metadata log index. */
     long version() {
-        return known.version();
+        return current.version();
     }
 
-    /** Calls {@code changed} whenever topics come, go or grow, on the metadata group's loop. */
+    /** Calls {@code changed} on the metadata event loop whenever a topic is created, deleted or expanded. */
     void listen(Runnable changed) {
         listeners.add(changed);
     }
@@ -47,12 +45,12 @@ public final class KnownTopics implements MetadataListener {
     }
 
     @Override
-    public void metadataChanged(MetadataDelta delta) {
+    public void onMetadataChange(MetadataDelta delta) {
         long version = delta.image().version();
         if (delta.created().isEmpty() && delta.deleted().isEmpty()) {
-            known = new Known(version, known.catalog());
+            current = new VersionedCatalog(version, current.catalog());
         } else {
-            known = new Known(version, new Catalog(delta.image()));
+            current = new VersionedCatalog(version, new Catalog(delta.image()));
             listeners.forEach(Runnable::run);
         }
     }

@@ -1,6 +1,6 @@
 /**
- * Coordinators: the groups of one partition of the internal topic on a Raft group, with what only its leader knows: who waits for
- * an answer and who was heard when. Everything that is decided is decided in {@code decide}.
+ * Runs a group coordinator on each partition of the group topic, and holds leader-only state such as sessions and
+ * delayed heartbeats. The request logic is in {@code decide}.
  */
 @NullMarked
 package dev.balsa.broker.group.host;

@@ -1,11 +1,13 @@
 package dev.balsa.broker.group.state;
 
 /**
- * @param offset of the next record to read
- * @param leaderEpoch of the last record read, {@link #NO_EPOCH} if it was not given
- * @param committedAtMs when, by the time of the entry
- * @param writerEpoch join epoch of the member that committed, 0 if it was none
- * @param sequence number the member gave its commit, 0 for none
+ * A group's committed position in one partition.
+ *
+ * @param offset the next offset to consume
+ * @param leaderEpoch the epoch of the last consumed record, or {@link #NO_EPOCH}
+ * @param committedAtMs the log entry's timestamp
+ * @param writerEpoch the committing member's join epoch, or 0 for a non-member
+ * @param sequence the member's commit sequence number, or 0
  */
 public record CommittedOffset(
         long offset, int leaderEpoch, String metadata, long committedAtMs, long writerEpoch, long sequence) {

@@ -12,14 +12,14 @@ import org.jspecify.annotations.Nullable;
 import org.pcollections.TreePMap;
 
 /**
- * One group.
+ * The immutable state of one consumer group.
  *
- * @param epoch grows with every change of its members or of their partitions
- * @param assignor the one the present assignment was made with, empty before the first
- * @param topics topics the present assignment covers, with their numbers of partitions
+ * @param epoch increases with every membership or assignment change
+ * @param assignor produced the current assignment; empty before the first
+ * @param topics partition counts of the topics in the current assignment
  * @param members by member id
  * @param history rebalances, newest first, at most {@link #MAX_HISTORY}
- * @param emptySinceMs when the last member went; of a group that never had one, when it was made
+ * @param emptySinceMs when the last member left, or the creation time if there never was one
  */
 public record Group(
         String name,
@@ -52,32 +52,32 @@ public record Group(
                 : find(member -> member.profile().instanceId().equals(instanceId));
     }
 
-    /** The member that has the place of this one, which was replaced; null if there is none. */
+    /** Returns the static member that replaced the given one, or null. */
     public @Nullable Member successorOf(String memberId) {
         return memberId.isEmpty() ? null : find(member -> member.replacedIds().contains(memberId));
     }
 
-    private @Nullable Member find(Predicate<Member> wanted) {
+    private @Nullable Member find(Predicate<Member> predicate) {
         for (Map.Entry<String, Member> entry : members.entrySet()) {
-            if (wanted.test(entry.getValue())) {
+            if (predicate.test(entry.getValue())) {
                 return entry.getValue();
             }
         }
         return null;
     }
 
-    /** Every member has what it shall have. */
-    public boolean isSettled() {
-        return find(member -> !member.isSettled()) == null;
+    /** Whether every member has reached its target assignment. */
+    public boolean isReconciled() {
+        return find(member -> !member.isReconciled()) == null;
     }
 
-    /** A rebalance has been decided and not come to its end, as far as is written down. */
+    /** Whether the latest rebalance has no completion record yet. */
     public boolean isRebalancing() {
         return !history.isEmpty() && history.getFirst().completedAtMs() == Rebalance.OPEN;
     }
 
-    /** While rows are put together again. */
-    public Group loaded(TreePMap<String, Member> loadedMembers, TreePMap<PartitionKey, CommittedOffset> loadedOffsets) {
+    public Group withMembersAndOffsets(
+            TreePMap<String, Member> loadedMembers, TreePMap<PartitionKey, CommittedOffset> loadedOffsets) {
         return new Group(name, epoch, assignor, topics, loadedMembers, loadedOffsets, history, emptySinceMs);
     }
 
@@ -105,11 +105,11 @@ public record Group(
         return new Group(name, epoch, usedAssignor, coveredTopics, members, offsets, history, emptySinceMs);
     }
 
-    Group remembering(Rebalance rebalance) {
-        List<Rebalance> longer = new ArrayList<>(history.size() + 1);
-        longer.add(rebalance);
-        longer.addAll(history.subList(0, Math.min(history.size(), MAX_HISTORY - 1)));
-        return withHistory(longer);
+    Group withRebalance(Rebalance rebalance) {
+        List<Rebalance> updated = new ArrayList<>(history.size() + 1);
+        updated.add(rebalance);
+        updated.addAll(history.subList(0, Math.min(history.size(), MAX_HISTORY - 1)));
+        return withHistory(updated);
     }
 
     Group completedAt(long nowMs) {

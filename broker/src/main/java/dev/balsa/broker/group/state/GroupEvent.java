@@ -1,14 +1,13 @@
 package dev.balsa.broker.group.state;
 
 /**
- * One reason for a rebalance.
+ * An event that triggered a rebalance.
  *
- * @param memberId empty if no member caused it; so are the next three
- * @param detail one sentence for people
+ * @param memberId empty if no member caused it, as are the next three parameters
+ * @param detail a human-readable explanation
  */
 public record GroupEvent(
         Cause cause, String memberId, String instanceId, String clientId, String clientHost, String detail) {
-    /** What happened. */
     public enum Cause {
         MEMBER_JOINED,
         MEMBER_LEFT,

@@ -1,30 +1,30 @@
 package dev.balsa.broker.group.state;
 
-import dev.balsa.broker.group.state.GroupFact.AssignmentMade;
-import dev.balsa.broker.group.state.GroupFact.GroupRemoved;
-import dev.balsa.broker.group.state.GroupFact.MemberAway;
-import dev.balsa.broker.group.state.GroupFact.MemberRemoved;
-import dev.balsa.broker.group.state.GroupFact.MemberReplaced;
-import dev.balsa.broker.group.state.GroupFact.MemberStored;
-import dev.balsa.broker.group.state.GroupFact.MetadataSeen;
-import dev.balsa.broker.group.state.GroupFact.OffsetsCommitted;
-import dev.balsa.broker.group.state.GroupFact.OffsetsRemoved;
-import dev.balsa.broker.group.state.GroupFact.PartitionsChanged;
-import dev.balsa.broker.group.state.GroupFact.RebalanceCompleted;
-import dev.balsa.broker.group.state.GroupFact.RebalanceRecorded;
+import dev.balsa.broker.group.state.GroupRecord.AssignmentMade;
+import dev.balsa.broker.group.state.GroupRecord.GroupRemoved;
+import dev.balsa.broker.group.state.GroupRecord.MemberAway;
+import dev.balsa.broker.group.state.GroupRecord.MemberRemoved;
+import dev.balsa.broker.group.state.GroupRecord.MemberReplaced;
+import dev.balsa.broker.group.state.GroupRecord.MemberStored;
+import dev.balsa.broker.group.state.GroupRecord.MetadataSeen;
+import dev.balsa.broker.group.state.GroupRecord.OffsetsCommitted;
+import dev.balsa.broker.group.state.GroupRecord.OffsetsRemoved;
+import dev.balsa.broker.group.state.GroupRecord.PartitionsChanged;
+import dev.balsa.broker.group.state.GroupRecord.RebalanceCompleted;
+import dev.balsa.broker.group.state.GroupRecord.RebalanceRecorded;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.TreePMap;
 
 /**
- * All groups of one partition of the internal topic.
+ * The immutable state of all groups in one partition of the group topic.
  *
  * @param groups by name
- * @param epochFloor the highest epoch of any group that was removed: one that is made again begins above it, so that nothing
- *     an earlier member still sends can fit
- * @param lastTimeMs time of the newest facts; never decreasing
- * @param metadataVersion index of the metadata log that decisions were made with; a leader that knows less must not decide
+ * @param epochFloor the highest epoch of any deleted group; a recreated group starts above it, which fences former
+ *     members
+ * @param lastTimeMs the latest record timestamp; never decreases
+ * @param metadataVersion the metadata log index that a leader must reach before it handles requests
  */
 public record GroupsState(TreePMap<String, Group> groups, long epochFloor, long lastTimeMs, long metadataVersion) {
     public static final GroupsState EMPTY = new GroupsState(TreePMap.empty(), 0, 0, 0);
@@ -33,27 +33,27 @@ public record GroupsState(TreePMap<String, Group> groups, long epochFloor, long 
         return groups.get(name);
     }
 
-    /** The group, or how it would begin. */
+    /** Returns the group, or a new empty one. */
     public Group groupOrNew(String name, long nowMs) {
         Group group = groups.get(name);
         return group == null ? Group.empty(name, epochFloor, nowMs) : group;
     }
 
     /**
-     * The state after these facts.
+     * Returns the state after applying the records.
      *
-     * @throws IllegalStateException if they do not fit, which means that a replica has gone astray
+     * @throws IllegalStateException if a record conflicts with the state, which means that the replica has diverged
      */
-    public GroupsState apply(Iterable<GroupFact> facts, long timeMs) {
+    public GroupsState apply(Iterable<GroupRecord> records, long timeMs) {
         GroupsState state = new GroupsState(groups, epochFloor, Math.max(lastTimeMs, timeMs), metadataVersion);
-        for (GroupFact fact : facts) {
-            state = state.apply(fact);
+        for (GroupRecord record : records) {
+            state = state.apply(record);
         }
         return state;
     }
 
-    private GroupsState apply(GroupFact fact) {
-        return switch (fact) {
+    private GroupsState apply(GroupRecord record) {
+        return switch (record) {
             case MetadataSeen seen ->
                 new GroupsState(groups, epochFloor, lastTimeMs, Math.max(metadataVersion, seen.version()));
             case GroupRemoved removed -> {
@@ -72,9 +72,9 @@ public record GroupsState(TreePMap<String, Group> groups, long epochFloor, long 
             case PartitionsChanged changed -> with(change(existing(changed), changed));
             case AssignmentMade made ->
                 with(existing(made).withEpoch(made.epoch()).withAssignment(made.assignor(), made.topics()));
-            case RebalanceRecorded recorded -> with(existing(recorded).remembering(recorded.rebalance()));
+            case RebalanceRecorded recorded -> with(existing(recorded).withRebalance(recorded.rebalance()));
             case RebalanceCompleted completed -> with(existing(completed).completedAt(lastTimeMs));
-            case OffsetsRemoved removed -> with(forget(existing(removed), removed));
+            case OffsetsRemoved removed -> with(removeOffsets(existing(removed), removed));
         };
     }
 
@@ -82,11 +82,11 @@ public record GroupsState(TreePMap<String, Group> groups, long epochFloor, long 
         return new GroupsState(groups.plus(group.name(), group), epochFloor, lastTimeMs, metadataVersion);
     }
 
-    private Group existing(GroupFact fact) {
-        Group group = groups.get(fact.group());
+    private Group existing(GroupRecord record) {
+        Group group = groups.get(record.group());
         if (group == null) {
             throw new IllegalStateException(
-                    "there is no group for " + fact.getClass().getSimpleName());
+                    "there is no group for " + record.getClass().getSimpleName());
         }
         return group;
     }
@@ -94,7 +94,7 @@ public record GroupsState(TreePMap<String, Group> groups, long epochFloor, long 
     private static Member member(Group group, String id) {
         Member member = group.member(id);
         if (member == null) {
-            throw new IllegalStateException("a fact names a member that the group does not have");
+            throw new IllegalStateException("a group record refers to an unknown member");
         }
         return member;
     }
@@ -144,7 +144,7 @@ public record GroupsState(TreePMap<String, Group> groups, long epochFloor, long 
         return group.withOffsets(offsets);
     }
 
-    private static Group forget(Group group, OffsetsRemoved removed) {
+    private static Group removeOffsets(Group group, OffsetsRemoved removed) {
         TreePMap<PartitionKey, CommittedOffset> offsets = group.offsets();
         for (PartitionKey partition : removed.partitions()) {
             offsets = offsets.minus(partition);

@@ -10,18 +10,17 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member and its partitions. At any time each partition is assigned to or being revoked from at most one member of a group,
+ * A group member and its partitions. Invariant: each partition is assigned to or being revoked from at most one member,
  * and assigned to or awaited by at most one.
  *
- * @param replacedIds members that had this one's place before it, newest first, at most {@link #MAX_REPLACED}; whoever still uses
- *     one of their ids is told
- * @param joinEpoch the group's epoch when it joined: requests with a lower one come from an earlier life
- * @param epoch the group's epoch when {@code assigned} last changed; sent with every answer
- * @param away a static member that left for a while
- * @param assigned partitions it may read, each with the epoch in which it got it
- * @param revoking partitions it was told to give up and may still commit for
- * @param awaited partitions it gets once their owners have given them up
- * @param released what it has given up in its present epoch: heartbeats of that epoch that were sent before may still name it
+ * @param replacedIds fenced ids of its static predecessors, newest first, at most {@link #MAX_REPLACED}
+ * @param joinEpoch the group epoch when it joined; requests with a lower epoch predate that join
+ * @param epoch the group epoch when {@code assigned} last changed; sent in every response
+ * @param away whether this static member has left temporarily
+ * @param assigned partitions it may consume, with their assignment epochs
+ * @param revoking partitions it must release, for which it may still commit
+ * @param awaited partitions it receives once their owners release them
+ * @param released partitions released in the current epoch, which delayed heartbeats may still list
  */
 public record Member(
         MemberProfile profile,
@@ -60,23 +59,22 @@ public record Member(
         return profile.id();
     }
 
-    /** Has what it shall have and nothing else. */
-    public boolean isSettled() {
+    /** Whether the member owns exactly its target assignment. */
+    public boolean isReconciled() {
         return revoking.isEmpty() && awaited.isEmpty();
     }
 
-    /** The epoch in which it got the partition; null if it does not own it. */
+    /** Returns the epoch in which the partition was assigned, or null if the member does not own it. */
     public @Nullable Long ownedSince(PartitionKey partition) {
         Long since = assigned.get(partition);
         return since == null ? revoking.get(partition) : since;
     }
 
-    /** Whether it owns the partition, or did in its present epoch. */
-    public boolean hasOrHad(PartitionKey partition) {
+    public boolean ownedInCurrentEpoch(PartitionKey partition) {
         return ownedSince(partition) != null || released.contains(partition);
     }
 
-    /** What it has or shall have. */
+    /** Returns the target assignment: the assigned and awaited partitions. */
     public SortedSet<PartitionKey> target() {
         SortedSet<PartitionKey> target = new TreeSet<>(assigned.keySet());
         target.addAll(awaited);
@@ -106,10 +104,10 @@ public record Member(
                 profile, replacedIds, joinEpoch, changedEpoch, away, nowAssigned, nowRevoking, nowAwaited, nowReleased);
     }
 
-    /** Another process in this one's place, with its partitions; what was being revoked is free, as the old process is fenced. */
+    /** Transfers the assignment to a successor. Pending revocations complete, because the old process is fenced. */
     Member replacedBy(MemberProfile successor, long takeOverEpoch) {
-        SortedMap<PartitionKey, Long> taken = new TreeMap<>();
-        assigned.keySet().forEach(partition -> taken.put(partition, takeOverEpoch));
+        SortedMap<PartitionKey, Long> inherited = new TreeMap<>();
+        assigned.keySet().forEach(partition -> inherited.put(partition, takeOverEpoch));
         List<String> before = new ArrayList<>();
         before.add(id());
         before.addAll(replacedIds.subList(0, Math.min(replacedIds.size(), MAX_REPLACED - 1)));
@@ -119,7 +117,7 @@ public record Member(
                 takeOverEpoch,
                 takeOverEpoch,
                 false,
-                taken,
+                inherited,
                 new TreeMap<>(),
                 awaited,
                 new TreeSet<>());

@@ -1,11 +1,11 @@
 package dev.balsa.broker.group.state;
 
 /**
- * What a member says about itself.
+ * A member's identity, subscription and settings.
  *
  * @param instanceId empty for dynamic members
- * @param clientHost where its last join came from, for people
- * @param assignor the canonical name of the one it wants, empty for no opinion
+ * @param clientHost the address it joined from, for display
+ * @param assignor the canonical name of its preferred assignor, or empty
  */
 public record MemberProfile(
         String id,

@@ -2,7 +2,7 @@ package dev.balsa.broker.group.state;
 
 import java.util.UUID;
 
-/** A partition of a topic by the topic's id: a topic that is made again under the same name is another one. */
+/** Identifies a partition by topic id, which distinguishes a recreated topic from its predecessor. */
 public record PartitionKey(UUID topicId, int partition) implements Comparable<PartitionKey> {
     @Override
     public int compareTo(PartitionKey other) {

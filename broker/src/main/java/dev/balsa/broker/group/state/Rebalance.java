@@ -3,12 +3,13 @@ package dev.balsa.broker.group.state;
 import java.util.List;
 
 /**
- * One rebalance as it is remembered.
+ * An entry in a group's rebalance history.
  *
- * @param epoch the group's, once it was decided
- * @param completedAtMs {@link #OPEN} until the last partition is handed over, for good if another rebalance came first
+ * @param epoch the resulting group epoch
+ * @param completedAtMs {@link #OPEN} until the last partition is transferred, or permanently if another rebalance
+ *     superseded it
  * @param events at most {@link #MAX_EVENTS}; {@code moreEvents} counts the rest
- * @param moved partitions that got another owner
+ * @param moved the number of partitions that changed owner
  */
 public record Rebalance(
         long epoch,

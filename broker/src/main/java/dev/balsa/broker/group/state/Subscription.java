@@ -5,10 +5,10 @@ import java.util.List;
 import java.util.TreeSet;
 
 /**
- * What a member wants to read: the union of both.
+ * A member's subscription: the union of a topic list and a pattern.
  *
- * @param topics names, ascending, each once; they need not exist
- * @param pattern RE2 expression that has to match a whole name, empty for none
+ * @param topics sorted, distinct names, which need not exist
+ * @param pattern an RE2 expression that must match the whole name, or empty
  */
 public record Subscription(List<String> topics, String pattern) {
     public static final Subscription NONE = new Subscription(List.of(), "");

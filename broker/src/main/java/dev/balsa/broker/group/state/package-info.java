@@ -1,6 +1,6 @@
 /**
- * What is known of the groups of one partition, as immutable values, and how facts change it. Pure: no I/O, clock, thread or
- * chance; two replicas that have applied the same facts are equal.
+ * Immutable consumer group state and the records that change it. Uses no I/O, clocks, threads or randomness, so
+ * replicas that apply the same records are equal.
  */
 @NullMarked
 package dev.balsa.broker.group.state;

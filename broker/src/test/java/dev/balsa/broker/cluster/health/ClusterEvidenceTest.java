@@ -7,8 +7,8 @@ import com.google.re2j.Pattern;
 import dev.balsa.broker.cluster.health.BrokerReport.Progress;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.ImageBuilder;
-import dev.balsa.broker.metadata.MetadataFact;
 import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
@@ -38,8 +38,8 @@ class ClusterEvidenceTest {
     void startHealthy() {
         VOTERS.forEach(this::addBroker);
         UUID topic = new UUID(1, 1);
-        image.apply(new MetadataFact.TopicCreated("t", topic, 3, new TreeMap<>()))
-                .apply(new MetadataFact.PartitionCreated(topic, new PartitionImage(0, GROUP, VOTERS)));
+        image.apply(new MetadataRecord.TopicCreated("t", topic, 3, new TreeMap<>()))
+                .apply(new MetadataRecord.PartitionCreated(topic, new PartitionImage(0, GROUP, VOTERS)));
         lead(GroupId.METADATA, inSync(1), inSync(2), inSync(3));
         lead(GROUP, inSync(1), inSync(2), inSync(3));
         assertProblems();
@@ -62,7 +62,7 @@ class ClusterEvidenceTest {
     }
 
     private void addBroker(ReplicaId id) {
-        image.apply(new MetadataFact.BrokerRegistered(
+        image.apply(new MetadataRecord.BrokerRegistered(
                 new BrokerRegistration(id.brokerId(), id.incarnation(), "h:1", "h:2", "", false)));
         reports.put(
                 id.brokerId(),

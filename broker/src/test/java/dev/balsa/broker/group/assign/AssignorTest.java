@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.group.assign.AssignmentInput.Reader;
+import dev.balsa.broker.group.assign.AssignmentInput.Subscriber;
 import dev.balsa.broker.group.assign.AssignmentInput.Topic;
 import dev.balsa.broker.group.state.PartitionKey;
 import java.util.ArrayList;
@@ -43,14 +43,14 @@ class AssignorTest {
             int partitions = 1 + random.nextInt(60);
             int before = 1 + random.nextInt(12);
             List<SortedSet<PartitionKey>> old = Assignor.STICKY.assign(input(partitions, 0, before));
-            List<Reader> readers = new ArrayList<>();
+            List<Subscriber> readers = new ArrayList<>();
             int joined = random.nextInt(4);
             int left = random.nextInt(before);
             for (int i = left; i < before; i++) {
-                readers.add(new Reader("m" + i, new TreeSet<>(Set.of(A)), old.get(i)));
+                readers.add(new Subscriber("m" + i, new TreeSet<>(Set.of(A)), old.get(i)));
             }
             for (int i = 0; i < joined; i++) {
-                readers.add(new Reader("n" + i, new TreeSet<>(Set.of(A)), new TreeSet<>()));
+                readers.add(new Subscriber("n" + i, new TreeSet<>(Set.of(A)), new TreeSet<>()));
             }
             List<SortedSet<PartitionKey>> assigned =
                     Assignor.STICKY.assign(new AssignmentInput(List.of(new Topic(A, partitions)), readers));
@@ -72,14 +72,14 @@ class AssignorTest {
     void everyStrategyGivesEveryPartitionToOneOfItsReaders() {
         Random random = new Random(12);
         for (int round = 0; round < 200; round++) {
-            List<Reader> readers = new ArrayList<>();
+            List<Subscriber> readers = new ArrayList<>();
             for (int i = 0; i < 1 + random.nextInt(6); i++) {
                 Set<UUID> topics = switch (random.nextInt(3)) {
                     case 0 -> Set.of(A);
                     case 1 -> Set.of(B);
                     default -> Set.of(A, B);
                 };
-                readers.add(new Reader("m" + i, new TreeSet<>(topics), new TreeSet<>()));
+                readers.add(new Subscriber("m" + i, new TreeSet<>(topics), new TreeSet<>()));
             }
             List<Topic> topics = new ArrayList<>();
             int total = 0;
@@ -106,10 +106,10 @@ class AssignorTest {
     void namesAndVotes() throws FailureException {
         assertEquals("sticky", Assignor.canonicalName("uniform"));
         assertThrows(FailureException.class, () -> Assignor.canonicalName("cooperative"));
-        assertEquals(Assignor.RANGE, Assignor.mostWanted(List.of("", "")));
-        assertEquals(Assignor.STICKY, Assignor.mostWanted(List.of("", "sticky", "")));
-        assertEquals(Assignor.RANGE, Assignor.mostWanted(List.of("sticky", "range")));
-        assertEquals(Assignor.ROUND_ROBIN, Assignor.mostWanted(List.of("roundrobin", "range", "roundrobin")));
+        assertEquals(Assignor.RANGE, Assignor.selectByVote(List.of("", "")));
+        assertEquals(Assignor.STICKY, Assignor.selectByVote(List.of("", "sticky", "")));
+        assertEquals(Assignor.RANGE, Assignor.selectByVote(List.of("sticky", "range")));
+        assertEquals(Assignor.ROUND_ROBIN, Assignor.selectByVote(List.of("roundrobin", "range", "roundrobin")));
     }
 
     private static void complete(List<SortedSet<PartitionKey>> assigned, int partitions, String context) {
@@ -124,9 +124,9 @@ class AssignorTest {
     }
 
     private static AssignmentInput input(int partitionsOfA, int partitionsOfB, int members) {
-        List<Reader> readers = new ArrayList<>();
+        List<Subscriber> readers = new ArrayList<>();
         for (int i = 0; i < members; i++) {
-            readers.add(new Reader("m" + i, new TreeSet<>(Set.of(A, B)), new TreeSet<>()));
+            readers.add(new Subscriber("m" + i, new TreeSet<>(Set.of(A, B)), new TreeSet<>()));
         }
         return new AssignmentInput(List.of(new Topic(A, partitionsOfA), new Topic(B, partitionsOfB)), readers);
     }

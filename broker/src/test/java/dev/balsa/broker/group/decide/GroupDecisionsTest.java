@@ -330,21 +330,21 @@ class GroupDecisionsTest {
         long retentionMs = GroupSettings.DEFAULT.offsetRetentionMs();
         coordinator.handle(coordinator.commit("", 0, 0, "t", 0, 5));
         long committedAt = coordinator.state.lastTimeMs();
-        coordinator.handle(new GroupRequest.ForgetExpired(GROUP, committedAt + retentionMs - 1));
+        coordinator.handle(new GroupRequest.ExpireOffsets(GROUP, committedAt + retentionMs - 1));
         assertEquals(5, offset(0));
         coordinator.nowMs += retentionMs / 2;
         coordinator.handle(coordinator.commit("", 0, 0, "t", 1, 6));
-        coordinator.handle(new GroupRequest.ForgetExpired(GROUP, committedAt + retentionMs));
+        coordinator.handle(new GroupRequest.ExpireOffsets(GROUP, committedAt + retentionMs));
         assertNull(coordinator.group().offsets().get(key(0)));
         assertEquals(6, offset(1));
         coordinator.handle(join("a", "t"));
-        coordinator.handle(new GroupRequest.ForgetExpired(GROUP, committedAt + 10 * retentionMs));
+        coordinator.handle(new GroupRequest.ExpireOffsets(GROUP, committedAt + 10 * retentionMs));
         assertEquals(6, offset(1), "not while it has members");
         coordinator.handle(leave("a"));
         long emptyAt = coordinator.state.lastTimeMs();
-        coordinator.handle(new GroupRequest.ForgetExpired(GROUP, emptyAt + retentionMs - 1));
+        coordinator.handle(new GroupRequest.ExpireOffsets(GROUP, emptyAt + retentionMs - 1));
         assertEquals(6, offset(1));
-        coordinator.handle(new GroupRequest.ForgetExpired(GROUP, emptyAt + retentionMs));
+        coordinator.handle(new GroupRequest.ExpireOffsets(GROUP, emptyAt + retentionMs));
         assertNull(coordinator.state.group(GROUP));
     }
 

@@ -284,7 +284,7 @@ class GroupModelTest {
         if (group == null) {
             return;
         }
-        assertTrue(group.isSettled(), context + ": partitions are still under way: " + group);
+        assertTrue(group.isReconciled(), context + ": partitions are still under way: " + group);
         assertTrue(!group.isRebalancing(), context + ": the last rebalance did not end");
         for (SimulatedMember member : members) {
             Member known = group.member(member.id);

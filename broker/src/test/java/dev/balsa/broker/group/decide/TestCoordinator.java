@@ -3,11 +3,11 @@ package dev.balsa.broker.group.decide;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.group.codec.GroupFactBatch;
 import dev.balsa.broker.group.codec.GroupFormatException;
+import dev.balsa.broker.group.codec.GroupRecordBatch;
 import dev.balsa.broker.group.host.StoredGroups;
 import dev.balsa.broker.group.state.Group;
-import dev.balsa.broker.group.state.GroupFact;
+import dev.balsa.broker.group.state.GroupRecord;
 import dev.balsa.broker.group.state.GroupsState;
 import dev.balsa.broker.group.state.Member;
 import dev.balsa.broker.group.state.PartitionKey;
@@ -31,7 +31,7 @@ final class TestCoordinator {
     GroupsState state = GroupsState.EMPTY;
     GroupsState follower = GroupsState.EMPTY;
     long nowMs = 1_000;
-    List<GroupFact> lastFacts = List.of();
+    List<GroupRecord> lastFacts = List.of();
 
     private final MemoryStateStore memory = new MemoryStateStore();
     private final StoredGroups store = new StoredGroups(memory, TestState.snapshots(), new GroupId(1));
@@ -41,9 +41,9 @@ final class TestCoordinator {
         this.topics = topics;
     }
 
-    DecisionRound.Answer handle(GroupRequest request) throws FailureException {
+    DecisionRound.Result handle(GroupRequest request) throws FailureException {
         DecisionRound round = new DecisionRound(GroupSettings.DEFAULT, state, topics, ++nowMs);
-        DecisionRound.Answer answer = round.add(request);
+        DecisionRound.Result answer = round.add(request);
         take(round);
         return answer;
     }
@@ -59,12 +59,12 @@ final class TestCoordinator {
 
     private void take(DecisionRound round) {
         round.finish();
-        lastFacts = round.facts();
+        lastFacts = round.records();
         state = round.state();
         if (!lastFacts.isEmpty()) {
             try {
-                GroupFactBatch received = GroupFactBatch.decode(new GroupFactBatch(lastFacts, nowMs).encode());
-                follower = follower.apply(received.facts(), received.timeMs());
+                GroupRecordBatch received = GroupRecordBatch.decode(new GroupRecordBatch(lastFacts, nowMs).encode());
+                follower = follower.apply(received.records(), received.timeMs());
                 if (++index % 7 == 0) {
                     store.save(new Checkpoint<>(index, state));
                     assertEquals(

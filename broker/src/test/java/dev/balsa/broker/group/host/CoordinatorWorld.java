@@ -7,9 +7,9 @@ import dev.balsa.broker.group.decide.GroupSettings;
 import dev.balsa.broker.group.state.PartitionKey;
 import dev.balsa.broker.group.state.Subscription;
 import dev.balsa.broker.metadata.ImageBuilder;
-import dev.balsa.broker.metadata.MetadataFact.PartitionCreated;
-import dev.balsa.broker.metadata.MetadataFact.TopicCreated;
 import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataRecord.PartitionCreated;
+import dev.balsa.broker.metadata.MetadataRecord.TopicCreated;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.store.MemoryStateStore;
 import dev.balsa.broker.testing.FakeGroup;
@@ -169,8 +169,8 @@ final class CoordinatorWorld {
     }
 
     /** What is committed, read as a client would. */
-    GroupCoordinator.Look look() {
-        CompletableFuture<GroupCoordinator.Look> look = coordinator.look(GROUP, clock.inMs(10_000));
+    GroupCoordinator.ReadResult look() {
+        CompletableFuture<GroupCoordinator.ReadResult> look = coordinator.read(GROUP, clock.inMs(10_000));
         raft.run();
         tick(50);
         raft.quorumHeard();

@@ -18,9 +18,9 @@ import dev.balsa.broker.group.state.PartitionKey;
 import dev.balsa.broker.metadata.MetadataDelta;
 import dev.balsa.broker.testing.TestState;
 import dev.balsa.raft.core.RejectReason;
-import dev.balsa.raft.log.Anchor;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.SnapshotChunk;
+import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.runtime.GroupSnapshots;
 import dev.balsa.raft.runtime.SnapshotReader;
@@ -273,7 +273,7 @@ class GroupCoordinatorTest {
         world.storeStalls();
         world.submit(commit(0, 7), 0);
         world.raft.commitAll();
-        Anchor here = anchor();
+        SnapshotMetadata here = anchor();
         SnapshotReader reader = world.coordinator.listener().snapshots().open(here);
         world.submit(commit(0, 8), 0);
         world.raft.commitAll();
@@ -286,7 +286,7 @@ class GroupCoordinatorTest {
         peer.raft.tick(peer.clock);
         send(reader, here, peer.coordinator.listener().snapshots());
         peer.coordinator.listener().snapshots().install(here);
-        peer.coordinator.listener().restarted(here);
+        peer.coordinator.listener().onSnapshotInstalled(here);
         peer.storeGoesOn();
         GroupsState taken = new StoredGroups(peer.memory, TestState.snapshots(), CoordinatorWorld.ID).load();
         assertEquals(7, offset(taken, 0), "what was to be written before must not overwrite it");
@@ -295,13 +295,13 @@ class GroupCoordinatorTest {
         assertEquals(7, offset(peer.look().state(), 0));
     }
 
-    private Anchor anchor() {
+    private SnapshotMetadata anchor() {
         Entry last = world.raft.entries().getLast();
-        return new Anchor(
-                last.id(), 0, Configuration.EMPTY, world.raft.factory().detailAfter(last));
+        return new SnapshotMetadata(
+                last.id(), 0, Configuration.EMPTY, world.raft.factory().snapshotContext(last));
     }
 
-    private static void send(SnapshotReader reader, Anchor at, GroupSnapshots to) throws IOException {
+    private static void send(SnapshotReader reader, SnapshotMetadata at, GroupSnapshots to) throws IOException {
         long position = 0;
         do {
             byte[] bytes = reader.read(100);
@@ -347,13 +347,13 @@ class GroupCoordinatorTest {
         world.raft.confirmsReads(false);
         world.raft.leadReady(1);
         world.joined("a");
-        CompletableFuture<GroupCoordinator.Look> look = world.coordinator.look("g", world.clock.inMs(10_000));
+        CompletableFuture<GroupCoordinator.ReadResult> look = world.coordinator.read("g", world.clock.inMs(10_000));
         world.raft.run();
         assertFalse(look.isDone());
         world.tick(50);
         world.raft.quorumHeard();
         assertNotNull(look.join().state().group("g"));
-        CompletableFuture<GroupCoordinator.Look> lost = world.coordinator.look("g", world.clock.inMs(10_000));
+        CompletableFuture<GroupCoordinator.ReadResult> lost = world.coordinator.read("g", world.clock.inMs(10_000));
         world.raft.run();
         world.raft.follow(2, 2);
         assertEquals("NOT_COORDINATOR", reason(lost));
@@ -365,7 +365,7 @@ class GroupCoordinatorTest {
         world.joined("a");
         long epoch = member("a").epoch();
         CompletableFuture<CoordinatorReply> held = world.submit(beat("a", epoch, null), 30_000);
-        world.topics.metadataChanged(
+        world.topics.onMetadataChange(
                 MetadataDelta.ofLoaded(CoordinatorWorld.image(6).withVersion(9)));
         world.raft.run();
         world.raft.commitAll();
@@ -377,10 +377,10 @@ class GroupCoordinatorTest {
     @Test
     void whoKnowsFewerTopicsThanItsPredecessorDecidesNothing() {
         world.raft.leadReady(1);
-        world.topics.metadataChanged(
+        world.topics.onMetadataChange(
                 MetadataDelta.ofLoaded(CoordinatorWorld.image(6).withVersion(9)));
         world.joined("a");
-        world.topics.metadataChanged(
+        world.topics.onMetadataChange(
                 MetadataDelta.ofLoaded(CoordinatorWorld.image(4).withVersion(8)));
         world.raft.follow(2, 2);
         world.raft.leadReady(3);
@@ -388,7 +388,7 @@ class GroupCoordinatorTest {
         world.raft.commitAll();
         assertEquals("open", reason(joining));
         assertEquals(6, member("a").assigned().size());
-        world.topics.metadataChanged(
+        world.topics.onMetadataChange(
                 MetadataDelta.ofLoaded(CoordinatorWorld.image(6).withVersion(9)));
         world.tick(50);
         world.raft.commitAll();
@@ -438,7 +438,7 @@ class GroupCoordinatorTest {
         world.raft.leadReady(1);
         world.joined("a");
         world.raft.rejectProposals(RejectReason.TRANSFERRING);
-        world.topics.metadataChanged(
+        world.topics.onMetadataChange(
                 MetadataDelta.ofLoaded(CoordinatorWorld.image(6).withVersion(9)));
         world.raft.run();
         world.raft.rejectProposals(null);
@@ -455,7 +455,7 @@ class GroupCoordinatorTest {
         world.submit(commit(0, 7), 0);
         world.raft.confirmsReads(false);
         List<CompletableFuture<?>> replies = List.of(
-                world.coordinator.look("g", world.clock.inMs(10_000)),
+                world.coordinator.read("g", world.clock.inMs(10_000)),
                 world.submit(beat("a", epoch, null), 0),
                 world.submit(beat("a", epoch + 1, null), 0),
                 world.submit(beat("unknown", epoch, null), 0));

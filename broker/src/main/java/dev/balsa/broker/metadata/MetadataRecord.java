@@ -1,0 +1,71 @@
+package dev.balsa.broker.metadata;
+
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.ReplicaId;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.UUID;
+
+/**
+ * A record in the metadata log. Records carry all chosen ids and placements, so replay is deterministic on every
+ * broker.
+ */
+public sealed interface MetadataRecord {
+    /** The lowest {@link FeatureLevel} at which the controller may write this record. */
+    default int featureLevel() {
+        return FeatureLevel.BASELINE;
+    }
+
+    /** Adds or replaces a broker's registration. */
+    record BrokerRegistered(BrokerRegistration registration) implements MetadataRecord {}
+
+    /** Creates a topic; its partitions follow in the same entry. */
+    record TopicCreated(String name, UUID topicId, int replicationFactor, SortedMap<String, String> configs)
+            implements MetadataRecord {}
+
+    /** Replaces the topic's configuration; omitted options revert to their defaults. */
+    record TopicConfigured(UUID topicId, SortedMap<String, String> configs) implements MetadataRecord {}
+
+    /** Adds the topic's next partition. */
+    record PartitionCreated(UUID topicId, PartitionImage partition) implements MetadataRecord {}
+
+    /** Deletes a topic and all its partitions. */
+    record TopicDeleted(UUID topicId) implements MetadataRecord {}
+
+    /** Allocates a block of producer ids to a broker. */
+    record ProducerIdsAllocated(long firstProducerId, int count, int brokerId) implements MetadataRecord {}
+
+    /** Sets a partition's target assignment, which its leader reaches by single-server membership changes. */
+    record ReassignmentStarted(GroupId group, List<Integer> brokers) implements MetadataRecord {
+        public ReassignmentStarted {
+            brokers = List.copyOf(brokers);
+        }
+    }
+
+    /** Completes a reassignment with the voters that the partition leader committed. */
+    record ReplicasChanged(GroupId group, List<ReplicaId> replicas) implements MetadataRecord {
+        public ReplicasChanged {
+            replicas = List.copyOf(replicas);
+        }
+    }
+
+    /** Raises the cluster's feature level; has no effect if the level is already as high. */
+    record FeatureLevelRaised(int level) implements MetadataRecord {}
+
+    /** A recovery declared these data directories lost. They never register or take part in a Raft group again. */
+    record DirectoriesFenced(List<ReplicaId> directories) implements MetadataRecord {
+        public DirectoriesFenced {
+            directories = List.copyOf(directories);
+        }
+
+        /** Returns this record preceded by the level it needs. Recovery checks beforehand that every surviving broker supports it. */
+        public List<MetadataRecord> withFeatureLevel() {
+            return List.of(new FeatureLevelRaised(featureLevel()), this);
+        }
+
+        @Override
+        public int featureLevel() {
+            return FeatureLevel.OPERATIONS;
+        }
+    }
+}

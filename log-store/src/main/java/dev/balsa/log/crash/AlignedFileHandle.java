@@ -1,0 +1,24 @@
+package dev.balsa.log.crash;
+
+import dev.balsa.log.file.FileHandle;
+import dev.balsa.log.file.FileIo;
+import dev.balsa.log.file.ForwardingFileHandle;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+
+/** Enforces the alignment rules of direct I/O. */
+final class AlignedFileHandle extends ForwardingFileHandle {
+    AlignedFileHandle(FileHandle file) {
+        super(file);
+    }
+
+    @Override
+    public void write(ByteBuffer source, long position) throws IOException {
+        if (position % FileIo.BLOCK_BYTES != 0
+                || source.remaining() % FileIo.BLOCK_BYTES != 0
+                || source.alignmentOffset(source.position(), FileIo.BLOCK_BYTES) != 0) {
+            throw new IOException(source + " at position " + position + " is not block-aligned");
+        }
+        super.write(source, position);
+    }
+}

@@ -1,0 +1,165 @@
+package dev.balsa.log;
+
+import dev.balsa.log.crash.CrashFs;
+import dev.balsa.log.entry.TestEntries;
+import dev.balsa.log.file.FileIo;
+import dev.balsa.log.segment.CorruptRange;
+import dev.balsa.log.segment.SegmentSettings;
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.core.Persist;
+import dev.balsa.raft.log.Entry;
+import dev.balsa.raft.log.HardState;
+import dev.balsa.raft.membership.Configuration;
+import dev.balsa.raft.runtime.GroupDescriptor;
+import dev.balsa.raft.runtime.LogWriter;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.UUID;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/** A manually stepped store on an in-memory disk. */
+final class StoreFixture {
+    static final Path DIRECTORY = Path.of("/data");
+    static final ReplicaId SELF = new ReplicaId(1, new UUID(3, 4));
+    static final int JOURNAL_FILE_BYTES = 64 << 10;
+    /** Four journal files of 64 KiB, segments of 16 KiB. */
+    static final LogStoreSettings SMALL = settings(0);
+
+    final SplittableRandom random = new SplittableRandom(1);
+    final RecordingListener listener = new RecordingListener();
+    private final LogStoreSettings settings;
+    private final UnaryOperator<FileIo> ioDecorator;
+
+    CrashFs disk;
+    private long nowNanos;
+    private long seq;
+    private @Nullable JournaledLogStore store;
+    private @Nullable LogWriter writer;
+
+    StoreFixture(LogStoreSettings settings) throws IOException {
+        this(settings, new CrashFs(1));
+    }
+
+    StoreFixture(LogStoreSettings settings, CrashFs disk) throws IOException {
+        this(settings, disk, UnaryOperator.identity());
+    }
+
+    StoreFixture(LogStoreSettings settings, CrashFs disk, UnaryOperator<FileIo> ioDecorator) throws IOException {
+        this.settings = settings;
+        this.ioDecorator = ioDecorator;
+        this.disk = disk;
+        DataDirectory.format(disk, DIRECTORY, new DataDirectory.Identity("c", 1, new UUID(1, 2), List.of()));
+        open();
+    }
+
+    static LogStoreSettings settings(long reserveBytes) {
+        return new LogStoreSettings(
+                JOURNAL_FILE_BYTES, 4, new SegmentSettings(16 << 10, 512), 4L << 20, 64 << 10, reserveBytes);
+    }
+
+    void open() throws IOException {
+        JournaledLogStore opened =
+                JournaledLogStore.openManual(ioDecorator.apply(disk), DIRECTORY, settings, () -> nowNanos);
+        store = opened;
+        writer = opened.openWriter(listener);
+    }
+
+    JournaledLogStore store() {
+        JournaledLogStore open = store;
+        if (open == null) {
+            throw new IllegalStateException("not open");
+        }
+        return open;
+    }
+
+    List<CorruptRange> corruption() {
+        return store().corruptLogs().stream()
+                .flatMap(log -> log.maintenance().corruption().stream())
+                .toList();
+    }
+
+    LogWriter writer() {
+        LogWriter open = writer;
+        if (open == null) {
+            throw new IllegalStateException("not open");
+        }
+        return open;
+    }
+
+    static GroupDescriptor descriptor(long group) {
+        return new GroupDescriptor(
+                new GroupId(group), "t", new UUID(9, group), (int) group, SELF, Configuration.ofVoters(List.of(SELF)));
+    }
+
+    PartitionLog create(long group) throws IOException {
+        PartitionLog log =
+                (PartitionLog) store().create(List.of(descriptor(group))).getFirst();
+        log.recovered();
+        return log;
+    }
+
+    /** The log of a group recovered when the store was reopened. */
+    PartitionLog log(long group) {
+        return (PartitionLog) store().groups().stream()
+                .filter(log -> log.descriptor().group().value() == group)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    static Path topic(long group) {
+        return DIRECTORY.resolve("topics/t-" + group);
+    }
+
+    /** An entry with one record whose offset is one less than its index. */
+    Entry data(long index, int bytes) {
+        return TestEntries.data(index, 1, index - 1, 1, 1000 + index, bytes, random);
+    }
+
+    Entry data(long index, int term, long offset, int bytes) {
+        return TestEntries.data(index, term, offset, 1, 1000 + index, bytes, random);
+    }
+
+    Persist write(Entry... entries) {
+        return new Persist(++seq, 0, null, List.of(entries), List.of());
+    }
+
+    Persist vote(int term) {
+        return new Persist(++seq, 0, new HardState(term, SELF), List.of(), List.of());
+    }
+
+    /** Appends and commits entries of one record each, one write each. */
+    void fill(PartitionLog log, long fromIndex, long toIndex, int bytes) {
+        for (long index = fromIndex; index <= toIndex; index++) {
+            writer().append(log, write(data(index, bytes)));
+            log.onCommitted(index);
+            step();
+        }
+        runUntilIdle();
+    }
+
+    void step() {
+        nowNanos += SegmentWriter.ROUND_NANOS;
+        store().stepJournal();
+        store().stepBackground();
+    }
+
+    /** Requires several idle steps, since journal and background work may each be waiting for the other. */
+    void runUntilIdle() {
+        int idle = 0;
+        for (int i = 0; i < 20_000 && idle < 15; i++) {
+            nowNanos += SegmentWriter.ROUND_NANOS;
+            boolean wrote = store().stepJournal();
+            idle = store().stepBackground() == 0 || wrote ? 0 : idle + 1;
+        }
+    }
+
+    /** Simulates a process kill and reopens the store. */
+    void kill() throws IOException {
+        disk = disk.afterKill();
+        open();
+    }
+}

@@ -1,0 +1,57 @@
+package dev.balsa.raft.core;
+
+import dev.balsa.raft.log.DiskState;
+import dev.balsa.raft.log.Entry;
+import dev.balsa.raft.log.EntryKind;
+import dev.balsa.raft.membership.Configuration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Admission control for data entries on full or congested disks. Dropping an entry is safe because it is equivalent to
+ * message loss. Control entries are always admitted, since elections and log start changes are needed to free disk
+ * space.
+ */
+final class DiskAdmission {
+    private DiskAdmission() {}
+
+    /** Returns the prefix that ends before the first data entry at or after position {@code from}. */
+    static List<Entry> withoutData(List<Entry> entries, int from, Effects out) {
+        for (int i = from; i < entries.size(); i++) {
+            if (entries.get(i).kind() == EntryKind.DATA) {
+                out.mark("data-entries-dropped");
+                return entries.subList(0, i);
+            }
+        }
+        return entries;
+    }
+
+    /**
+     * Returns the reason to reject the proposals, or null to accept them. Data that no majority can store would never
+     * commit.
+     */
+    static @Nullable RejectReason rejectReason(GroupState state, PeerSet peers, List<? extends Proposal> proposals) {
+        if (state.disk().acceptsData() && !isMajorityFull(state, peers)) {
+            return null;
+        }
+        for (Proposal proposal : proposals) {
+            if (proposal.isData()) {
+                return state.disk().capacity() == DiskState.Capacity.CONGESTED
+                        ? RejectReason.OVERLOADED
+                        : RejectReason.DISK_FULL;
+            }
+        }
+        return null;
+    }
+
+    private static boolean isMajorityFull(GroupState state, PeerSet peers) {
+        Configuration configuration = state.configuration();
+        int full = 0;
+        for (int i = 0; i < configuration.voters().size(); i++) {
+            PeerProgress peer = peers.find(configuration.voters().get(i));
+            DiskState disk = peer == null ? state.disk() : peer.disk();
+            full += disk.capacity() == DiskState.Capacity.FULL ? 1 : 0;
+        }
+        return 2 * full >= configuration.voters().size() && full > 0;
+    }
+}

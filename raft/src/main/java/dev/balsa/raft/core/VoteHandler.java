@@ -1,0 +1,50 @@
+package dev.balsa.raft.core;
+
+import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.message.RaftMessage;
+
+/**
+ * Handles PreVote and RequestVote in every role. Learners and observers vote too, since they may not yet know of their
+ * promotion (etcd-io/etcd#10998). An uninitialized replica does not: it cannot have been promoted, and it may have
+ * voted before being removed and re-added with an empty log.
+ */
+final class VoteHandler {
+    private VoteHandler() {}
+
+    /** Changes no term, timer or leader contact. Otherwise pre-votes could prevent an election. */
+    static void handlePreVote(GroupState state, ReplicaId from, RaftMessage.PreVoteRequest request, Effects out) {
+        boolean granted = false;
+        if (state.isStickyAgainst(from)) {
+            out.mark("pre-vote-rejected-leader-alive");
+        } else if (state.isUninitialized()) {
+            out.mark("vote-rejected-uninitialized");
+        } else {
+            granted = request.proposedTerm() > state.term()
+                    && state.isCandidateLogUpToDate(request.lastIndex(), request.lastTerm());
+        }
+        out.send(from, new RaftMessage.PreVoteResponse(state.term(), request.proposedTerm(), granted));
+    }
+
+    /**
+     * Handles a request of the current term.
+     *
+     * @return whether the vote was granted
+     */
+    static boolean handleVote(GroupState state, ReplicaId from, RaftMessage.RequestVote request, Effects out) {
+        ReplicaId votedFor = state.votedFor();
+        ReplicaId leader = state.leader();
+        boolean granted = !state.isUninitialized()
+                && (votedFor == null || votedFor.equals(from))
+                && (leader == null || leader.equals(from))
+                && state.isCandidateLogUpToDate(request.lastIndex(), request.lastTerm());
+        RaftMessage response = new RaftMessage.VoteResponse(state.term(), granted);
+        if (granted) {
+            // Respond only once the vote is durable, or a crash would allow a second vote in this term.
+            state.vote(from, out);
+            out.sendOncePersisted(from, response);
+        } else {
+            out.send(from, response);
+        }
+        return granted;
+    }
+}

@@ -1,0 +1,61 @@
+package dev.balsa.raft.runtime;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * The next due tick of each group of an event loop. A single array avoids loading thousands of groups into the CPU
+ * cache twenty times a second. Event loop only.
+ */
+final class TickDeadlines<M> {
+    /** A handle to a member's array position, which changes on removals. */
+    static final class Slot<M> {
+        private final M member;
+        private int index;
+
+        private Slot(M member, int index) {
+            this.member = member;
+            this.index = index;
+        }
+    }
+
+    private final List<Slot<M>> slots = new ArrayList<>();
+    private long[] dueTicks = new long[16];
+
+    /** Adds a member that is due immediately. */
+    Slot<M> add(M member) {
+        Slot<M> slot = new Slot<>(member, slots.size());
+        slots.add(slot);
+        if (slots.size() > dueTicks.length) {
+            dueTicks = Arrays.copyOf(dueTicks, dueTicks.length * 2);
+        }
+        dueTicks[slot.index] = 0;
+        return slot;
+    }
+
+    /** Fills the gap with the last member. */
+    void remove(Slot<M> slot) {
+        Slot<M> last = slots.removeLast();
+        if (last != slot) {
+            dueTicks[slot.index] = dueTicks[last.index];
+            slots.set(slot.index, last);
+            last.index = slot.index;
+        }
+    }
+
+    void setDue(Slot<M> slot, long tick) {
+        dueTicks[slot.index] = tick;
+    }
+
+    /** The members due at or before this tick. */
+    List<M> due(long tick) {
+        List<M> due = new ArrayList<>();
+        for (int i = 0; i < slots.size(); i++) {
+            if (dueTicks[i] <= tick) {
+                due.add(slots.get(i).member);
+            }
+        }
+        return due;
+    }
+}

@@ -1,0 +1,31 @@
+package dev.balsa.simulation.cluster;
+
+import dev.balsa.simulation.engine.Counters;
+import dev.balsa.simulation.engine.EventQueue;
+import dev.balsa.simulation.engine.Randomness;
+import dev.balsa.simulation.engine.Trace;
+import java.util.List;
+
+/**
+ * State shared by all components of one simulation.
+ *
+ * @param marks hit counts of rare branches in the core
+ * @param rareStates hit counts by {@link RareState} label
+ * @param observers notified in list order
+ */
+public record SimContext(
+        long seed,
+        Environment environment,
+        EventQueue queue,
+        Trace trace,
+        Counters marks,
+        Counters rareStates,
+        List<ClusterObserver> observers) {
+    Randomness stream(String purpose) {
+        return Randomness.stream(seed, purpose);
+    }
+
+    public void reached(RareState state) {
+        rareStates.add(state.label());
+    }
+}
