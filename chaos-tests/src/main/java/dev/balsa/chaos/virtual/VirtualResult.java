@@ -5,6 +5,7 @@ import dev.balsa.chaos.history.History;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param events steps of the simulation
  * @param traceHash equal for two runs of one seed with one set of options, in whichever JVM
- * @param judgement null if the run was ended by {@code violation}
+ * @param judgement covers the history up to the end of the run, or up to {@code violation}
  * @param violation what ended the run, null if it came to its end
  * @param tail the last events, oldest first
  */
@@ -23,39 +24,34 @@ public record VirtualResult(
         long simulatedMs,
         long traceHash,
         History history,
-        @Nullable Judgement judgement,
+        Judgement judgement,
         @Nullable Throwable violation,
         List<String> tail) {
     /** Whether the run was a test and nothing was found. */
     public boolean passed() {
-        return judgement != null && judgement.outcome() == Judgement.Outcome.PASSED;
+        return violation == null && judgement.outcome() == Judgement.Outcome.PASSED;
     }
 
     /** What was wrong; empty if nothing was. */
     public String finding() {
-        Judgement judged = judgement;
-        if (judged == null) {
-            return String.valueOf(violation);
-        }
-        String found = judged.found().stream()
-                .map(verdict -> verdict.anomaly().text() + ": "
-                        + verdict.examples().getFirst().what())
+        return Stream.concat(
+                        judgement.found().stream()
+                                .map(verdict -> verdict.anomaly().text() + ": "
+                                        + verdict.examples().getFirst().what()),
+                        violation == null ? judgement.voidReasons().stream() : Stream.of(violation.toString()))
                 .collect(Collectors.joining("; "));
-        return found + String.join("; ", judged.voidReasons());
     }
 
     @Override
     public String toString() {
-        Judgement judged = judgement;
-        String figures = judged == null
-                ? ""
-                : String.format(
-                        Locale.ROOT,
-                        "%d records sent, %d acknowledged, %d returned, %d faults, ",
-                        judged.figures().recordsSent(),
-                        judged.figures().recordsAcknowledged(),
-                        judged.figures().recordsReturned(),
-                        judged.figures().faultCount());
+
+        String figures = String.format(
+                Locale.ROOT,
+                "%d records sent, %d acknowledged, %d returned, %d faults, ",
+                judgement.figures().recordsSent(),
+                judgement.figures().recordsAcknowledged(),
+                judgement.figures().recordsReturned(),
+                judgement.figures().faultCount());
         return String.format(
                 Locale.ROOT,
                 "seed %d: %d brokers, %.1f s simulated, %d events, %shash %016x, %s",

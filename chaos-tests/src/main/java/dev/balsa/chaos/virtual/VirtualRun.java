@@ -158,14 +158,18 @@ public final class VirtualRun {
     }
 
     private VirtualResult run() {
-        Judgement judgement = null;
+
         Throwable violation = null;
         try {
             form();
             play();
-            judgement = Judge.judge(history);
         } catch (InvariantViolation e) {
             violation = e;
+        }
+        Judgement judgement;
+        try {
+            // An aborted run is checked too: a stuck cluster must not hide a safety violation.
+            judgement = Judge.judge(history);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

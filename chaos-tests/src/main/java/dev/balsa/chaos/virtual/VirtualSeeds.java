@@ -30,10 +30,10 @@ public final class VirtualSeeds {
             return new Summary(
                     seeds + 1,
                     failed + (result.passed() ? 0 : 1),
-                    acknowledged + (judged == null ? 0 : judged.figures().recordsAcknowledged()),
-                    returned + (judged == null ? 0 : judged.figures().recordsReturned()),
-                    faults + (judged == null ? 0 : judged.figures().faultCount()),
-                    reportedLosses + (judged == null ? 0 : judged.reportedLosses()),
+                    acknowledged + judged.figures().recordsAcknowledged(),
+                    returned + judged.figures().recordsReturned(),
+                    faults + judged.figures().faultCount(),
+                    reportedLosses + judged.reportedLosses(),
                     simulatedMs + result.simulatedMs(),
                     firstFailure == null && !result.passed() ? result : firstFailure);
         }

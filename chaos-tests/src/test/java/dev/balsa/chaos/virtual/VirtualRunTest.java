@@ -65,9 +65,7 @@ class VirtualRunTest {
             VirtualResult result = VirtualRun.run(
                     seed,
                     VirtualOptions.DEFAULT.withBrokers(3).withFaultsMs(6_000).withPlan(new Plan(seed, 6_000, faults)));
-            if (result.judgement() != null) {
-                result.judgement().found().forEach(verdict -> found.add(verdict.anomaly()));
-            }
+            result.judgement().found().forEach(verdict -> found.add(verdict.anomaly()));
         }
         assertTrue(found.contains(Anomaly.LOST_WRITE), found::toString);
     }

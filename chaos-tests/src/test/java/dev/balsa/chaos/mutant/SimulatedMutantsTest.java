@@ -1,0 +1,73 @@
+package dev.balsa.chaos.mutant;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.balsa.chaos.check.Anomaly;
+import dev.balsa.chaos.plan.Plan;
+import dev.balsa.chaos.plan.PlanFormatException;
+import dev.balsa.chaos.plan.PlanText;
+import dev.balsa.chaos.virtual.VirtualOptions;
+import dev.balsa.chaos.virtual.VirtualResult;
+import dev.balsa.chaos.virtual.VirtualRun;
+import dev.balsa.mutation.MutantLoader;
+import java.io.IOException;
+import java.util.List;
+import java.util.function.BiFunction;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** The whole-cluster simulator detects bugs in health reporting and rollback detection, and passes the same run without the bug. */
+@Tag("long")
+class SimulatedMutantsTest {
+    private static final int MAX_SEEDS = 6;
+
+    /** Runs a seed with the given faults and returns the anomalies, and any violation that ended the run. */
+    public static final class Probe implements BiFunction<Long, List<String>, List<String>> {
+        public Probe() {}
+
+        @Override
+        public List<String> apply(Long seed, List<String> faults) {
+            try {
+                Plan plan = PlanText.parse(Stream.concat(Stream.of("balsa-plan 1", "duration 3000ms"), faults.stream())
+                        .toList());
+                VirtualResult result = VirtualRun.run(
+                        seed, VirtualOptions.OPERATOR_FAULTS.withBrokers(3).withPlan(plan));
+                System.out.println(result);
+                return Stream.concat(
+                                result.judgement().found().stream()
+                                        .map(found -> found.anomaly().text()),
+                                Stream.ofNullable(result.violation()).map(Throwable::toString))
+                        .toList();
+            } catch (PlanFormatException e) {
+                throw new IllegalArgumentException(e);
+            }
+        }
+    }
+
+    static Stream<ChaosMutant> mutants() throws IOException {
+        return ChaosMutants.all().stream()
+                .filter(mutant -> !mutant.simulatedFaults().isEmpty());
+    }
+
+    @ParameterizedTest
+    @MethodSource("mutants")
+    void isDetected(ChaosMutant mutant) throws Exception {
+        try (MutantLoader loader = new MutantLoader(mutant.compile())) {
+            @SuppressWarnings("unchecked")
+            var mutated = (BiFunction<Long, List<String>, List<String>>) loader.newInstance(Probe.class);
+            for (long seed = 1; seed <= MAX_SEEDS; seed++) {
+                List<String> found = mutated.apply(seed, mutant.simulatedFaults());
+                if (mutant.finds().stream().map(Anomaly::text).anyMatch(found::contains)) {
+                    assertEquals(
+                            List.of(),
+                            new Probe().apply(seed, mutant.simulatedFaults()),
+                            "seed " + seed + " without the bug");
+                    return;
+                }
+            }
+        }
+        throw new AssertionError("Seeds 1 to " + MAX_SEEDS + " did not detect " + mutant + " as " + mutant.finds());
+    }
+}

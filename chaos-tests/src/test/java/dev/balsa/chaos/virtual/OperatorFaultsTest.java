@@ -1,0 +1,77 @@
+package dev.balsa.chaos.virtual;
+
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.balsa.chaos.plan.Fault;
+import dev.balsa.chaos.plan.FaultKind;
+import dev.balsa.chaos.plan.OperatorPlan;
+import dev.balsa.chaos.plan.OperatorScript;
+import dev.balsa.chaos.plan.Plan;
+import dev.balsa.chaos.plan.PlannedFault;
+import dev.balsa.chaos.plan.Target;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Operator faults and crashes during bootstrap in the whole-cluster simulator. */
+@Tag("long")
+class OperatorFaultsTest {
+    static List<FaultKind> kinds() {
+        return OperatorScript.KINDS;
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void onlyARollbackWithoutAWitnessLosesRecords(FaultKind kind) {
+        VirtualResult result = VirtualRun.run(
+                1, with(new PlannedFault(1, 0, 2_000, new Fault.Operator(kind), new Target.Leader("orders-0"))));
+        assertTrue(result.passed(), result::toString);
+        assertEquals(
+                kind == FaultKind.RESTORE_WITHOUT_WITNESS, result.judgement().reportedLosses() > 0, result::toString);
+    }
+
+    @Test
+    void everyDiskIsWipedInTurnGatedOnlyByHealth() {
+        PlannedFault[] wipes = IntStream.rangeClosed(1, 3)
+                .mapToObj(id ->
+                        new PlannedFault(id, 0, 0, new Fault.Operator(FaultKind.WIPE_DISK), new Target.Broker(id)))
+                .toArray(PlannedFault[]::new);
+        VirtualResult result = VirtualRun.run(2, with(wipes));
+        assertTrue(result.passed(), result::toString);
+    }
+
+    /** Broker 1 creates the cluster; broker 2 joins it. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void bootstrapSurvivesACrashAtEveryDiskOperation(int broker) {
+        long steps = VirtualRun.bootstrap(0, with());
+        System.out.println("bootstrap takes " + steps + " disk operations");
+        assertTrue(
+                steps > 0 && steps <= OperatorPlan.BOOTSTRAP_STEPS,
+                "BOOTSTRAP_STEPS must cover " + steps + " operations");
+        IntStream.rangeClosed(1, (int) steps).forEach(step -> {
+            PlannedFault crash = new PlannedFault(1, 0, 0, new Fault.BootstrapCrash(step), new Target.Broker(broker));
+            assertDoesNotThrow(() -> VirtualRun.bootstrap(step, with(crash)), "seed and step " + step);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {1, 2})
+    void generatedPlanPassesAndIsDeterministic(long seed) {
+        VirtualResult result = VirtualRun.run(seed, VirtualOptions.OPERATOR_FAULTS);
+        assertTrue(result.passed(), result::toString);
+        assertEquals(
+                result.traceHash(),
+                VirtualRun.run(seed, VirtualOptions.OPERATOR_FAULTS).traceHash());
+    }
+
+    private static VirtualOptions with(PlannedFault... faults) {
+        return VirtualOptions.OPERATOR_FAULTS.withBrokers(3).withPlan(new Plan(0, 4_000, List.of(faults)));
+    }
+}
