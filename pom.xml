@@ -13,6 +13,7 @@
 
   <modules>
     <module>proto</module>
+    <module>common</module>
     <module>raft</module>
     <module>mutation-kit</module>
     <module>simulation</module>
@@ -97,6 +98,11 @@
       <dependency>
         <groupId>dev.balsa</groupId>
         <artifactId>balsa-proto</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.balsa</groupId>
+        <artifactId>balsa-common</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -11,7 +11,7 @@
   </parent>
 
   <artifactId>balsa-proto</artifactId>
-  <name>Balsa proto: wire API: records, gRPC and protobuf types</name>
+  <name>Balsa proto: generated gRPC and protobuf types</name>
 
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
@@ -29,25 +29,6 @@
     <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-stub</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.grpc</groupId>
-      <artifactId>grpc-netty-shaded</artifactId>
-      <optional>true</optional>
-    </dependency>
-    <dependency>
-      <groupId>org.jspecify</groupId>
-      <artifactId>jspecify</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.junit.jupiter</groupId>
-      <artifactId>junit-jupiter</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.kafka</groupId>
-      <artifactId>kafka-clients</artifactId>
-      <scope>test</scope>
     </dependency>
   </dependencies>
 

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.UnsafeByteOperations;
+import dev.balsa.common.record.ProducerStamp;
+import dev.balsa.common.record.RecordBatchBuilder;
 import dev.balsa.proto.v1.AckLevel;
 import dev.balsa.proto.v1.AlterTopicRequest;
 import dev.balsa.proto.v1.Appended;
@@ -29,8 +31,6 @@ import dev.balsa.proto.v1.ProduceServiceGrpc;
 import dev.balsa.proto.v1.ReplicaStatus;
 import dev.balsa.proto.v1.TopicServiceGrpc;
 import dev.balsa.proto.v1.TransferLeadershipRequest;
-import dev.balsa.wire.record.ProducerStamp;
-import dev.balsa.wire.record.RecordBatchBuilder;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

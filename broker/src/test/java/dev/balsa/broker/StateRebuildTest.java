@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import dev.balsa.broker.testing.Batches;
+import dev.balsa.common.record.ProducerStamp;
 import dev.balsa.proto.v1.AlterTopicRequest;
 import dev.balsa.proto.v1.Appended;
 import dev.balsa.proto.v1.ClusterServiceGrpc;
@@ -18,7 +19,6 @@ import dev.balsa.proto.v1.ProduceRequest;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
 import dev.balsa.proto.v1.ReplicaStatus;
 import dev.balsa.proto.v1.TopicServiceGrpc;
-import dev.balsa.wire.record.ProducerStamp;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.nio.file.Files;

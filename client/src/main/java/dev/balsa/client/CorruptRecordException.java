@@ -1,6 +1,6 @@
 package dev.balsa.client;
 
-import dev.balsa.wire.record.InvalidBatchException;
+import dev.balsa.common.record.InvalidBatchException;
 
 /** A fetched batch is corrupt. Seek past it to continue. */
 public final class CorruptRecordException extends BalsaException {

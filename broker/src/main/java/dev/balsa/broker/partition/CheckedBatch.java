@@ -3,8 +3,8 @@ package dev.balsa.broker.partition;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.wire.record.InvalidBatchException;
-import dev.balsa.wire.record.RecordBatch;
+import dev.balsa.common.record.InvalidBatchException;
+import dev.balsa.common.record.RecordBatch;
 import java.nio.ByteBuffer;
 
 /**

@@ -2,14 +2,14 @@ package dev.balsa.broker.partition;
 
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.common.record.InvalidBatchException;
+import dev.balsa.common.record.RecordBatch;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.core.RejectReason;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryKind;
 import dev.balsa.raft.runtime.MonotonicClock;
 import dev.balsa.raft.runtime.RaftGroup;
-import dev.balsa.wire.record.InvalidBatchException;
-import dev.balsa.wire.record.RecordBatch;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongSupplier;

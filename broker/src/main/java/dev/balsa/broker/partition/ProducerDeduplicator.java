@@ -2,7 +2,7 @@ package dev.balsa.broker.partition;
 
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
-import dev.balsa.wire.record.ProducerStamp;
+import dev.balsa.common.record.ProducerStamp;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,6 +1,6 @@
 package dev.balsa.broker.partition;
 
-import dev.balsa.wire.record.ProducerStamp;
+import dev.balsa.common.record.ProducerStamp;
 
 /**
  * The metadata of an appended idempotent batch, as needed to detect and acknowledge a duplicate.

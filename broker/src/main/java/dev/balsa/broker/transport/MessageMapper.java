@@ -2,6 +2,7 @@ package dev.balsa.broker.transport;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.balsa.common.net.ByteStrings;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.proto.internal.v1.AppendAccepted;
@@ -19,7 +20,6 @@ import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.message.RaftMessage;
 import dev.balsa.raft.runtime.GroupMessage;
-import dev.balsa.wire.transport.ByteStrings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;

@@ -1,7 +1,7 @@
 package dev.balsa.broker.transport;
 
+import dev.balsa.common.net.FrameAlignedAllocator;
 import dev.balsa.proto.internal.v1.PeerServiceGrpc;
-import dev.balsa.wire.transport.FrameAlignedAllocator;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallExecutorSupplier;

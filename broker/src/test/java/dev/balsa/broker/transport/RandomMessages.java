@@ -1,5 +1,7 @@
 package dev.balsa.broker.transport;
 
+import dev.balsa.common.record.ProducerStamp;
+import dev.balsa.common.record.RecordBatchBuilder;
 import dev.balsa.log.entry.AppendState;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.GroupId;
@@ -12,8 +14,6 @@ import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.message.RaftMessage;
 import dev.balsa.raft.runtime.GroupMessage;
-import dev.balsa.wire.record.ProducerStamp;
-import dev.balsa.wire.record.RecordBatchBuilder;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,6 +2,8 @@ package dev.balsa.chaos.memory;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import dev.balsa.common.record.ProducerStamp;
+import dev.balsa.common.record.RecordBatchBuilder;
 import dev.balsa.proto.v1.AckLevel;
 import dev.balsa.proto.v1.FetchPartition;
 import dev.balsa.proto.v1.FetchRequest;
@@ -12,8 +14,6 @@ import dev.balsa.proto.v1.ProduceStreamRequest;
 import dev.balsa.proto.v1.RecordFormat;
 import dev.balsa.proto.v1.SubscribeRequest;
 import dev.balsa.proto.v1.TopicPartition;
-import dev.balsa.wire.record.ProducerStamp;
-import dev.balsa.wire.record.RecordBatchBuilder;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;

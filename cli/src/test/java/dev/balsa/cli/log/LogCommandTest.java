@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.cli.ExitCode;
+import dev.balsa.common.record.ProducerStamp;
+import dev.balsa.common.record.RecordBatchBuilder;
 import dev.balsa.log.DataDirectory;
 import dev.balsa.log.JournaledLogStore;
 import dev.balsa.log.LogStoreSettings;
@@ -22,8 +24,6 @@ import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.runtime.GroupDescriptor;
 import dev.balsa.raft.runtime.GroupLog;
 import dev.balsa.raft.runtime.WriterListener;
-import dev.balsa.wire.record.ProducerStamp;
-import dev.balsa.wire.record.RecordBatchBuilder;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

@@ -2,8 +2,8 @@ package dev.balsa.client.consumer;
 
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.TopicPartition;
-import dev.balsa.wire.record.InvalidBatchException;
-import dev.balsa.wire.record.RecordBatch;
+import dev.balsa.common.record.InvalidBatchException;
+import dev.balsa.common.record.RecordBatch;
 import java.nio.ByteBuffer;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;

@@ -1,10 +1,10 @@
 package dev.balsa.client.consumer;
 
-import dev.balsa.client.codec.Decompressor;
-import dev.balsa.wire.record.BatchRecord;
-import dev.balsa.wire.record.InvalidBatchException;
-import dev.balsa.wire.record.RecordBatch;
-import dev.balsa.wire.record.RecordReader;
+import dev.balsa.common.compression.Decompressor;
+import dev.balsa.common.record.BatchRecord;
+import dev.balsa.common.record.InvalidBatchException;
+import dev.balsa.common.record.RecordBatch;
+import dev.balsa.common.record.RecordReader;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,6 @@
 package dev.balsa.client.net;
 
-import dev.balsa.wire.transport.FrameAlignedAllocator;
+import dev.balsa.common.net.FrameAlignedAllocator;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.buffer.PooledByteBufAllocator;

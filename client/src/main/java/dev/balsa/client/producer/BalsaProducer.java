@@ -17,7 +17,7 @@ import dev.balsa.client.net.MetadataCache;
 import dev.balsa.client.net.NettyChannelFactory;
 import dev.balsa.client.net.SocketLoop;
 import dev.balsa.client.serialization.Serializer;
-import dev.balsa.wire.record.RecordBatch;
+import dev.balsa.common.record.RecordBatch;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

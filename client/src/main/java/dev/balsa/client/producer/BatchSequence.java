@@ -1,7 +1,7 @@
 package dev.balsa.client.producer;
 
 import dev.balsa.client.producer.ProducerIdentities.Identity;
-import dev.balsa.wire.record.ProducerStamp;
+import dev.balsa.common.record.ProducerStamp;
 import java.util.Collection;
 import org.jspecify.annotations.Nullable;
 

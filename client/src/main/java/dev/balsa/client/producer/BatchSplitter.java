@@ -1,12 +1,12 @@
 package dev.balsa.client.producer;
 
-import dev.balsa.client.codec.Decompressor;
-import dev.balsa.wire.record.BatchRecord;
-import dev.balsa.wire.record.InvalidBatchException;
-import dev.balsa.wire.record.PayloadCompressor;
-import dev.balsa.wire.record.ProducerStamp;
-import dev.balsa.wire.record.RecordBatch;
-import dev.balsa.wire.record.RecordReader;
+import dev.balsa.common.compression.Decompressor;
+import dev.balsa.common.record.BatchRecord;
+import dev.balsa.common.record.InvalidBatchException;
+import dev.balsa.common.record.PayloadCompressor;
+import dev.balsa.common.record.ProducerStamp;
+import dev.balsa.common.record.RecordBatch;
+import dev.balsa.common.record.RecordReader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

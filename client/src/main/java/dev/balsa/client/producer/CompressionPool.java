@@ -1,6 +1,6 @@
 package dev.balsa.client.producer;
 
-import dev.balsa.wire.record.PayloadCompressor;
+import dev.balsa.common.record.PayloadCompressor;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadFactory;

@@ -1,10 +1,10 @@
 package dev.balsa.client.producer;
 
-import dev.balsa.client.codec.CompressionLevels;
 import dev.balsa.client.config.ConfigException;
 import dev.balsa.client.config.OptionValues;
 import dev.balsa.client.net.Endpoint;
-import dev.balsa.wire.record.CompressionType;
+import dev.balsa.common.compression.CompressionLevels;
+import dev.balsa.common.record.CompressionType;
 import java.util.List;
 import java.util.Locale;
 import org.slf4j.Logger;

@@ -5,7 +5,7 @@ import dev.balsa.client.net.BrokerFailure;
 import dev.balsa.client.net.ClientClock;
 import dev.balsa.client.net.MetadataCache;
 import dev.balsa.client.net.MetadataRefresher;
-import dev.balsa.wire.record.PayloadCompressor;
+import dev.balsa.common.record.PayloadCompressor;
 import java.util.Optional;
 
 /** Dependencies shared by the sender's components. */

@@ -3,8 +3,8 @@ package dev.balsa.client.consumer;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-import dev.balsa.wire.record.BatchRecord;
-import dev.balsa.wire.record.RecordBatch;
+import dev.balsa.common.record.BatchRecord;
+import dev.balsa.common.record.RecordBatch;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;

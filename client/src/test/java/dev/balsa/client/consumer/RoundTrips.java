@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import dev.balsa.client.Header;
-import dev.balsa.wire.record.BatchRecord;
-import dev.balsa.wire.record.ProducerStamp;
-import dev.balsa.wire.record.RecordBatchBuilder;
+import dev.balsa.common.record.BatchRecord;
+import dev.balsa.common.record.ProducerStamp;
+import dev.balsa.common.record.RecordBatchBuilder;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

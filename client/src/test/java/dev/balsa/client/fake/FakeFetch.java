@@ -1,6 +1,7 @@
 package dev.balsa.client.fake;
 
 import com.google.protobuf.UnsafeByteOperations;
+import dev.balsa.common.record.RecordBatch;
 import dev.balsa.proto.v1.FetchPartition;
 import dev.balsa.proto.v1.FetchRequest;
 import dev.balsa.proto.v1.FetchResponse;
@@ -13,7 +14,6 @@ import dev.balsa.proto.v1.ListOffsetsResponse;
 import dev.balsa.proto.v1.ListedOffset;
 import dev.balsa.proto.v1.PartitionError;
 import dev.balsa.proto.v1.Reason;
-import dev.balsa.wire.record.RecordBatch;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import org.jspecify.annotations.Nullable;

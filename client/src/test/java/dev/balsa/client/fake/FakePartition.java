@@ -1,15 +1,15 @@
 package dev.balsa.client.fake;
 
-import dev.balsa.client.codec.Decompressor;
+import dev.balsa.common.compression.Decompressor;
+import dev.balsa.common.record.BatchRecord;
+import dev.balsa.common.record.BatchStamp;
+import dev.balsa.common.record.InvalidBatchException;
+import dev.balsa.common.record.ProducerStamp;
+import dev.balsa.common.record.RecordBatch;
+import dev.balsa.common.record.RecordReader;
 import dev.balsa.proto.v1.AckLevel;
 import dev.balsa.proto.v1.Appended;
 import dev.balsa.proto.v1.Reason;
-import dev.balsa.wire.record.BatchRecord;
-import dev.balsa.wire.record.BatchStamp;
-import dev.balsa.wire.record.InvalidBatchException;
-import dev.balsa.wire.record.ProducerStamp;
-import dev.balsa.wire.record.RecordBatch;
-import dev.balsa.wire.record.RecordReader;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;

@@ -1,6 +1,8 @@
 package dev.balsa.client.fake;
 
 import dev.balsa.client.TopicPartition;
+import dev.balsa.common.record.InvalidBatchException;
+import dev.balsa.common.record.RecordBatch;
 import dev.balsa.proto.v1.IndexedWriteResult;
 import dev.balsa.proto.v1.PartitionError;
 import dev.balsa.proto.v1.PartitionWrite;
@@ -8,8 +10,6 @@ import dev.balsa.proto.v1.PartitionWriteResult;
 import dev.balsa.proto.v1.ProduceStreamRequest;
 import dev.balsa.proto.v1.ProduceStreamResponse;
 import dev.balsa.proto.v1.Reason;
-import dev.balsa.wire.record.InvalidBatchException;
-import dev.balsa.wire.record.RecordBatch;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.nio.ByteBuffer;

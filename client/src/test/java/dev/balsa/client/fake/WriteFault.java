@@ -1,8 +1,8 @@
 package dev.balsa.client.fake;
 
 import dev.balsa.client.TopicPartition;
+import dev.balsa.common.record.RecordBatch;
 import dev.balsa.proto.v1.Reason;
-import dev.balsa.wire.record.RecordBatch;
 
 /** A fault that a fake broker injects into one write. */
 public sealed interface WriteFault {

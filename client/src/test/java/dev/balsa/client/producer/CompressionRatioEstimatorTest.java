@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.net.ClientClock;
-import dev.balsa.wire.record.CompressionType;
-import dev.balsa.wire.record.PayloadCompressor;
+import dev.balsa.common.record.CompressionType;
+import dev.balsa.common.record.PayloadCompressor;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.List;

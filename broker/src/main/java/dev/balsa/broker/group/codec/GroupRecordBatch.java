@@ -1,14 +1,14 @@
 package dev.balsa.broker.group.codec;
 
 import dev.balsa.broker.group.state.GroupRecord;
-import dev.balsa.wire.record.BatchRecord;
-import dev.balsa.wire.record.CompressionType;
-import dev.balsa.wire.record.InvalidBatchException;
-import dev.balsa.wire.record.InvalidBatchException.Problem;
-import dev.balsa.wire.record.ProducerStamp;
-import dev.balsa.wire.record.RecordBatch;
-import dev.balsa.wire.record.RecordBatchBuilder;
-import dev.balsa.wire.record.RecordReader;
+import dev.balsa.common.record.BatchRecord;
+import dev.balsa.common.record.CompressionType;
+import dev.balsa.common.record.InvalidBatchException;
+import dev.balsa.common.record.InvalidBatchException.Problem;
+import dev.balsa.common.record.ProducerStamp;
+import dev.balsa.common.record.RecordBatch;
+import dev.balsa.common.record.RecordBatchBuilder;
+import dev.balsa.common.record.RecordReader;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

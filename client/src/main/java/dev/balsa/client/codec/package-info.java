@@ -1,8 +1,0 @@
-/**
- * Record batch compression with gzip, snappy, lz4 and zstd, in the formats of {@code docs/record-batch.md}.
- * Decompressed size is limited both absolutely and relative to the input, regardless of the declared size.
- */
-@NullMarked
-package dev.balsa.client.codec;
-
-import org.jspecify.annotations.NullMarked;

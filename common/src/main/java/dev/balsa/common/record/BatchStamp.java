@@ -1,0 +1,37 @@
+package dev.balsa.common.record;
+
+import java.nio.ByteBuffer;
+
+/** Sets the header fields of an encoded batch that are assigned after it is built. */
+public final class BatchStamp {
+    private BatchStamp() {}
+
+    /**
+     * Sets the base offset and leader epoch, which the checksum does not cover.
+     *
+     * @param start position of the batch in {@code bytes}
+     */
+    public static void leader(byte[] bytes, int start, long baseOffset, int leaderEpoch) {
+        leader(ByteBuffer.wrap(bytes), start, baseOffset, leaderEpoch);
+    }
+
+    /** As {@link #leader(byte[], int, long, int)}; {@code start} is absolute, the buffer's position does not matter. */
+    public static void leader(ByteBuffer bytes, int start, long baseOffset, int leaderEpoch) {
+        bytes.putLong(start + BatchLayout.BASE_OFFSET, baseOffset);
+        bytes.putInt(start + BatchLayout.LEADER_EPOCH, leaderEpoch);
+    }
+
+    /**
+     * Sets the producer fields and recomputes the checksum.
+     *
+     * @param batch exactly one batch from position to limit, writable
+     */
+    public static void producer(ByteBuffer batch, ProducerStamp stamp) {
+        int start = batch.position();
+        stamp.writeTo(batch, start);
+        int attributes = batch.getShort(start + BatchLayout.ATTRIBUTES) & ~BatchLayout.TRANSACTIONAL_BIT;
+        int flag = stamp.transactional() ? BatchLayout.TRANSACTIONAL_BIT : 0;
+        batch.putShort(start + BatchLayout.ATTRIBUTES, (short) (attributes | flag));
+        batch.putInt(start + BatchLayout.CRC, RecordBatch.computeChecksum(batch));
+    }
+}

@@ -1,0 +1,316 @@
+package dev.balsa.common.record;
+
+import dev.balsa.common.record.InvalidBatchException.Problem;
+import java.nio.ByteBuffer;
+import java.util.zip.CRC32C;
+
+/**
+ * A zero-copy view of a record batch; nothing is decompressed until {@link #records} is called.
+ *
+ * <p>Creating a view checks only the length and magic byte. {@link #verify} performs all checks required before an
+ * append. A view is thread-safe as long as the underlying bytes are not modified.
+ */
+public final class RecordBatch {
+    /** Size of a batch without records. */
+    public static final int HEADER_BYTES = BatchLayout.RECORDS;
+
+    /** Maximum decompressed size of a batch's records; a batch that declares more records than fit is rejected. */
+    public static final int MAX_PAYLOAD_BYTES = 64 << 20;
+
+    private final ByteBuffer bytes;
+
+    private RecordBatch(ByteBuffer bytes) {
+        this.bytes = bytes;
+    }
+
+    /**
+     * Views the batch that fills {@code bytes} from position to limit; the buffer's position stays.
+     *
+     * @throws InvalidBatchException {@code TRUNCATED}, {@code LENGTH} or {@code VERSION}
+     */
+    public static RecordBatch of(ByteBuffer bytes) throws InvalidBatchException {
+        ByteBuffer rest = bytes.duplicate();
+        RecordBatch batch = read(rest);
+        if (rest.hasRemaining()) {
+            throw new InvalidBatchException(
+                    Problem.LENGTH, rest.remaining() + " bytes follow a batch of " + batch.sizeBytes() + " bytes");
+        }
+        return batch;
+    }
+
+    /** Views the batch that fills the whole array. */
+    public static RecordBatch of(byte[] bytes) throws InvalidBatchException {
+        return of(ByteBuffer.wrap(bytes));
+    }
+
+    /**
+     * Views the batch at the buffer's position and advances past it; on failure the position is unchanged.
+     *
+     * @throws InvalidBatchException {@code TRUNCATED}, {@code LENGTH} or {@code VERSION}
+     */
+    public static RecordBatch read(ByteBuffer in) throws InvalidBatchException {
+        int start = in.position();
+        if (in.remaining() < HEADER_BYTES) {
+            throw new InvalidBatchException(
+                    Problem.TRUNCATED, in.remaining() + " bytes cannot hold a batch header of " + HEADER_BYTES);
+        }
+        ByteBuffer view = in.slice();
+        byte magic = view.get(BatchLayout.MAGIC);
+        if (magic != BatchLayout.MAGIC_V2) {
+            throw new InvalidBatchException(Problem.VERSION, "batch layout version " + magic + " is not 2");
+        }
+        int claimedBytes = view.getInt(BatchLayout.BATCH_LENGTH);
+        if (claimedBytes < HEADER_BYTES - BatchLayout.LENGTH_OVERHEAD) {
+            throw new InvalidBatchException(
+                    Problem.LENGTH, "batch length " + claimedBytes + " is shorter than the batch header");
+        }
+        if (claimedBytes > in.remaining() - BatchLayout.LENGTH_OVERHEAD) {
+            throw new InvalidBatchException(
+                    Problem.TRUNCATED,
+                    "the batch claims " + claimedBytes + " bytes after its length field, but only "
+                            + (in.remaining() - BatchLayout.LENGTH_OVERHEAD) + " are left");
+        }
+        int sizeBytes = claimedBytes + BatchLayout.LENGTH_OVERHEAD;
+        in.position(start + sizeBytes);
+        return new RecordBatch(view.slice(0, sizeBytes));
+    }
+
+    /** The batch's bytes, read-only, from position to limit. */
+    public ByteBuffer bytes() {
+        return bytes.asReadOnlyBuffer();
+    }
+
+    /** Size of the whole batch. */
+    public int sizeBytes() {
+        return bytes.limit();
+    }
+
+    public long baseOffset() {
+        return bytes.getLong(BatchLayout.BASE_OFFSET);
+    }
+
+    /** Offset of the last record. */
+    public long lastOffset() {
+        return baseOffset() + lastOffsetDelta();
+    }
+
+    /** The offset after the last record. */
+    public long nextOffset() {
+        return lastOffset() + 1;
+    }
+
+    public int lastOffsetDelta() {
+        return bytes.getInt(BatchLayout.LAST_OFFSET_DELTA);
+    }
+
+    /** Term of the leader that appended the batch. */
+    public int leaderEpoch() {
+        return bytes.getInt(BatchLayout.LEADER_EPOCH);
+    }
+
+    /** The stored CRC32C, which covers all bytes after it. */
+    public int checksum() {
+        return bytes.getInt(BatchLayout.CRC);
+    }
+
+    public int recordCount() {
+        return bytes.getInt(BatchLayout.RECORD_COUNT);
+    }
+
+    /** Timestamp of the first record, in epoch milliseconds. */
+    public long baseTimestampMs() {
+        return bytes.getLong(BatchLayout.BASE_TIMESTAMP);
+    }
+
+    /** Largest record timestamp, in epoch milliseconds. */
+    public long maxTimestampMs() {
+        return bytes.getLong(BatchLayout.MAX_TIMESTAMP);
+    }
+
+    /** -1 if the producer is not idempotent. */
+    public long producerId() {
+        return bytes.getLong(BatchLayout.PRODUCER_ID);
+    }
+
+    public boolean hasProducerId() {
+        return producerId() >= 0;
+    }
+
+    public short producerEpoch() {
+        return bytes.getShort(BatchLayout.PRODUCER_EPOCH);
+    }
+
+    /** Sequence number of the first record; -1 if the producer is not idempotent. */
+    public int baseSequence() {
+        return bytes.getInt(BatchLayout.BASE_SEQUENCE);
+    }
+
+    /** Sequence number of the last record, with wrap-around; -1 if the producer is not idempotent. */
+    public int lastSequence() {
+        return baseSequence() < 0 ? -1 : ProducerStamp.sequenceAfter(baseSequence(), lastOffsetDelta());
+    }
+
+    /** @throws InvalidBatchException {@code ATTRIBUTES} if the codec id is unknown */
+    public CompressionType compressionType() throws InvalidBatchException {
+        int id = attributes() & BatchLayout.COMPRESSION_MASK;
+        return CompressionType.ofId(id)
+                .orElseThrow(
+                        () -> new InvalidBatchException(Problem.ATTRIBUTES, "compression codec " + id + " is unknown"));
+    }
+
+    public boolean isCompressed() {
+        return (attributes() & BatchLayout.COMPRESSION_MASK) != 0;
+    }
+
+    /** Whether the timestamp type is LogAppendTime, which Balsa never writes. */
+    public boolean hasLogAppendTime() {
+        return (attributes() & BatchLayout.LOG_APPEND_TIME_BIT) != 0;
+    }
+
+    public boolean isTransactional() {
+        return (attributes() & BatchLayout.TRANSACTIONAL_BIT) != 0;
+    }
+
+    /** Whether this is a control batch, which applications never see. */
+    public boolean isControl() {
+        return (attributes() & BatchLayout.CONTROL_BIT) != 0;
+    }
+
+    private int attributes() {
+        return bytes.getShort(BatchLayout.ATTRIBUTES) & 0xFFFF;
+    }
+
+    public boolean hasValidChecksum() {
+        return computeChecksum(bytes) == checksum();
+    }
+
+    static int computeChecksum(ByteBuffer batch) {
+        CRC32C crc = new CRC32C();
+        int start = batch.position() + BatchLayout.ATTRIBUTES;
+        crc.update(batch.slice(start, batch.limit() - start));
+        return (int) crc.getValue();
+    }
+
+    /**
+     * Performs all checks required before an append: {@link #verifyChecksum}, {@link #verifyHeader} and {@link
+     * #verifyRecords}, in this order. Reads each byte at most twice and allocates almost nothing.
+     */
+    public void verify() throws InvalidBatchException {
+        verifyChecksum();
+        verifyHeader();
+        verifyRecords();
+    }
+
+    /** @throws InvalidBatchException {@code CHECKSUM} */
+    public void verifyChecksum() throws InvalidBatchException {
+        int computed = computeChecksum(bytes);
+        if (computed != checksum()) {
+            throw new InvalidBatchException(
+                    Problem.CHECKSUM,
+                    String.format("CRC32C mismatch: stored %08x, computed %08x", checksum(), computed));
+        }
+    }
+
+    /**
+     * Validates the header: known attributes, contiguous offsets, a plausible record count, timestamps and producer
+     * fields.
+     *
+     * @throws InvalidBatchException {@code ATTRIBUTES}, {@code COUNT}, {@code TIMESTAMP} or {@code PRODUCER}
+     */
+    public void verifyHeader() throws InvalidBatchException {
+        if ((attributes() & ~BatchLayout.KNOWN_BITS) != 0) {
+            throw new InvalidBatchException(
+                    Problem.ATTRIBUTES, String.format("attributes %04x contain unknown bits", attributes()));
+        }
+        if (hasLogAppendTime()) {
+            throw new InvalidBatchException(
+                    Problem.ATTRIBUTES, "only CreateTime timestamps are supported; clear the LogAppendTime attribute");
+        }
+        verifyCount(compressionType());
+        if (baseTimestampMs() < 0 || maxTimestampMs() < 0) {
+            throw new InvalidBatchException(
+                    Problem.TIMESTAMP,
+                    "timestamps " + baseTimestampMs() + " (first) and " + maxTimestampMs()
+                            + " (largest) must not be negative");
+        }
+        verifyProducer();
+    }
+
+    private void verifyCount(CompressionType codec) throws InvalidBatchException {
+        int count = recordCount();
+        // The decompressed size is unknown here, so check against the maximum that a reader accepts.
+        int availableBytes = codec == CompressionType.NONE ? sizeBytes() - HEADER_BYTES : MAX_PAYLOAD_BYTES;
+        if (count < 1 || count > availableBytes / BatchLayout.MIN_RECORD_BYTES) {
+            throw new InvalidBatchException(
+                    Problem.COUNT, "a batch of " + sizeBytes() + " bytes cannot hold " + count + " records");
+        }
+        if (lastOffsetDelta() != count - 1) {
+            throw new InvalidBatchException(
+                    Problem.COUNT, "last offset delta " + lastOffsetDelta() + " does not match " + count + " records");
+        }
+    }
+
+    private void verifyProducer() throws InvalidBatchException {
+        boolean none = producerId() == -1 && producerEpoch() == -1 && baseSequence() == -1 && !isTransactional();
+        boolean sequenceFits = baseSequence() >= 0 || (isControl() && baseSequence() == -1);
+        boolean idempotent = producerId() >= 0 && producerEpoch() >= 0 && sequenceFits;
+        if (!none && !idempotent) {
+            throw new InvalidBatchException(
+                    Problem.PRODUCER,
+                    "producer id " + producerId() + ", epoch " + producerEpoch() + " and sequence " + baseSequence()
+                            + " are inconsistent");
+        }
+    }
+
+    /**
+     * Validates record lengths, offset deltas, count and maximum timestamp against the header. Compressed batches are
+     * skipped; the consumer validates them.
+     *
+     * @throws InvalidBatchException {@code COUNT}, {@code RECORD} or {@code TIMESTAMP}
+     */
+    public void verifyRecords() throws InvalidBatchException {
+        if (isCompressed()) {
+            return;
+        }
+        RecordReader reader = new RecordReader(this, payload());
+        long largestMs = Long.MIN_VALUE;
+        while (reader.hasNext()) {
+            long timestampMs = reader.skip();
+            if (timestampMs < 0) {
+                throw new InvalidBatchException(
+                        Problem.TIMESTAMP, "a record has the negative timestamp " + timestampMs);
+            }
+            largestMs = Math.max(largestMs, timestampMs);
+        }
+        if (largestMs != maxTimestampMs()) {
+            throw new InvalidBatchException(
+                    Problem.TIMESTAMP,
+                    "the batch claims " + maxTimestampMs() + " as its largest timestamp, it is " + largestMs);
+        }
+    }
+
+    /** A read-only view of the encoded, possibly compressed records. */
+    public ByteBuffer payload() {
+        return bytes.slice(HEADER_BYTES, sizeBytes() - HEADER_BYTES).asReadOnlyBuffer();
+    }
+
+    /**
+     * Opens a reader that validates records as it iterates. Call {@link #verifyChecksum} first.
+     *
+     * @param decompressor used if the batch is compressed
+     * @param maxPayloadBytes limit on the decompressed size
+     * @throws InvalidBatchException if decompression fails or exceeds the limit
+     */
+    public RecordReader records(PayloadDecompressor decompressor, int maxPayloadBytes) throws InvalidBatchException {
+        CompressionType codec = compressionType();
+        if (recordCount() < 0 || lastOffsetDelta() < 0) {
+            throw new InvalidBatchException(
+                    Problem.COUNT,
+                    recordCount() + " records up to offset delta " + lastOffsetDelta() + " is impossible");
+        }
+        if (codec == CompressionType.NONE) {
+            return new RecordReader(this, payload());
+        }
+        return new RecordReader(this, decompressor.decompress(codec, payload(), maxPayloadBytes));
+    }
+}

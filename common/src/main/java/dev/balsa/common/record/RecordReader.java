@@ -1,0 +1,183 @@
+package dev.balsa.common.record;
+
+import dev.balsa.common.record.BatchRecord.Header;
+import dev.balsa.common.record.InvalidBatchException.Problem;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Iterates over the decompressed records of a batch in offset order. Not thread-safe, and unusable after an exception.
+ */
+public final class RecordReader {
+    private final RecordBatch batch;
+    private final ByteBuffer payload;
+    private final int payloadEnd;
+    private int recordsRead;
+    private int lastOffsetDelta = -1;
+
+    RecordReader(RecordBatch batch, ByteBuffer payload) throws InvalidBatchException {
+        this.batch = batch;
+        this.payload = payload;
+        this.payloadEnd = payload.limit();
+        if (batch.recordCount() > payload.remaining() / BatchLayout.MIN_RECORD_BYTES) {
+            throw new InvalidBatchException(
+                    Problem.COUNT,
+                    "the batch claims " + batch.recordCount() + " records in " + payload.remaining() + " bytes");
+        }
+    }
+
+    /** True until all records that the batch claims have been read. */
+    public boolean hasNext() {
+        return recordsRead < batch.recordCount();
+    }
+
+    /**
+     * Returns the next record.
+     *
+     * @throws InvalidBatchException if it is malformed, or bytes follow the last record
+     * @throws IllegalStateException if there is none
+     */
+    public BatchRecord next() throws InvalidBatchException {
+        begin();
+        long timestampMs = readTimestampMs();
+        long offset = batch.baseOffset() + readOffsetDelta();
+        ByteBuffer key = readBytes();
+        ByteBuffer value = readBytes();
+        List<Header> headers = readHeaders();
+        finish();
+        return new BatchRecord(offset, timestampMs, key, value, headers);
+    }
+
+    /** Reads the next record's lengths and deltas only and returns its timestamp; allocates nothing of the record's size. */
+    long skip() throws InvalidBatchException {
+        begin();
+        long timestampMs = readTimestampMs();
+        readOffsetDelta();
+        skipBytes(readLength());
+        skipBytes(readLength());
+        int count = readHeaderCount();
+        for (int i = 0; i < count; i++) {
+            skipBytes(readHeaderKeyLength());
+            skipBytes(readLength());
+        }
+        finish();
+        return timestampMs;
+    }
+
+    /**
+     * Sets the payload's limit to the end of the next record; a slice per record would dominate the cost of small ones.
+     */
+    private void begin() throws InvalidBatchException {
+        if (!hasNext()) {
+            throw new IllegalStateException("no record is left");
+        }
+        int lengthBytes = Varints.readInt(payload);
+        if (lengthBytes < 0 || lengthBytes > payload.remaining()) {
+            throw new InvalidBatchException(
+                    Problem.RECORD,
+                    "record " + recordsRead + " claims " + lengthBytes + " of " + payload.remaining() + " bytes");
+        }
+        payload.limit(payload.position() + lengthBytes);
+        // Record attributes are unused: writers put zero and readers ignore them.
+        if (!payload.hasRemaining()) {
+            throw new InvalidBatchException(Problem.RECORD, "record " + recordsRead + " is empty");
+        }
+        payload.get();
+    }
+
+    private long readTimestampMs() throws InvalidBatchException {
+        long timestampMs = batch.baseTimestampMs() + Varints.readLong(payload);
+        return batch.hasLogAppendTime() ? batch.maxTimestampMs() : timestampMs;
+    }
+
+    private int readOffsetDelta() throws InvalidBatchException {
+        int delta = Varints.readInt(payload);
+        if (delta <= lastOffsetDelta || delta > batch.lastOffsetDelta()) {
+            throw new InvalidBatchException(
+                    Problem.RECORD,
+                    "record " + recordsRead + " has offset delta " + delta + " after " + lastOffsetDelta
+                            + " in a batch that ends at " + batch.lastOffsetDelta());
+        }
+        lastOffsetDelta = delta;
+        return delta;
+    }
+
+    private int readLength() throws InvalidBatchException {
+        int lengthBytes = Varints.readInt(payload);
+        if (lengthBytes < -1 || lengthBytes > payload.remaining()) {
+            throw new InvalidBatchException(
+                    Problem.RECORD,
+                    "record " + recordsRead + " has a field of " + lengthBytes + " bytes where " + payload.remaining()
+                            + " are left");
+        }
+        return lengthBytes;
+    }
+
+    private @Nullable ByteBuffer readBytes() throws InvalidBatchException {
+        int lengthBytes = readLength();
+        if (lengthBytes < 0) {
+            return null;
+        }
+        ByteBuffer bytes = payload.slice(payload.position(), lengthBytes);
+        payload.position(payload.position() + lengthBytes);
+        return bytes;
+    }
+
+    private void skipBytes(int lengthBytes) {
+        if (lengthBytes > 0) {
+            payload.position(payload.position() + lengthBytes);
+        }
+    }
+
+    private int readHeaderCount() throws InvalidBatchException {
+        int count = Varints.readInt(payload);
+        // A header takes at least two bytes. Without this check, a forged count could allocate a list of two billion.
+        if (count < 0 || count > payload.remaining() / 2) {
+            throw new InvalidBatchException(
+                    Problem.RECORD,
+                    "record " + recordsRead + " claims " + count + " headers in " + payload.remaining() + " bytes");
+        }
+        return count;
+    }
+
+    private int readHeaderKeyLength() throws InvalidBatchException {
+        int lengthBytes = readLength();
+        if (lengthBytes < 0) {
+            throw new InvalidBatchException(Problem.RECORD, "record " + recordsRead + " has a header without a name");
+        }
+        return lengthBytes;
+    }
+
+    private List<Header> readHeaders() throws InvalidBatchException {
+        int count = readHeaderCount();
+        if (count == 0) {
+            return List.of();
+        }
+        List<Header> headers = new ArrayList<>(count);
+        for (int i = 0; i < count; i++) {
+            int keyBytes = readHeaderKeyLength();
+            ByteBuffer key = payload.slice(payload.position(), keyBytes);
+            payload.position(payload.position() + keyBytes);
+            headers.add(new Header(StandardCharsets.UTF_8.decode(key).toString(), readBytes()));
+        }
+        return List.copyOf(headers);
+    }
+
+    private void finish() throws InvalidBatchException {
+        if (payload.hasRemaining()) {
+            throw new InvalidBatchException(
+                    Problem.RECORD,
+                    "record " + recordsRead + " leaves " + payload.remaining() + " of its bytes unused");
+        }
+        payload.limit(payloadEnd);
+        recordsRead++;
+        if (!hasNext() && payload.hasRemaining()) {
+            throw new InvalidBatchException(
+                    Problem.COUNT,
+                    payload.remaining() + " trailing bytes follow the " + recordsRead + " records the batch claims");
+        }
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package dev.balsa.common.net;
+
+import org.jspecify.annotations.NullMarked;

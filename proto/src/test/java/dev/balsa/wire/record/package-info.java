@@ -1,5 +1,0 @@
-/** Tests the record batch codec against kafka-clients, corruption and forged fields. */
-@NullMarked
-package dev.balsa.wire.record;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.balsa.wire.transport;
-
-import org.jspecify.annotations.NullMarked;
