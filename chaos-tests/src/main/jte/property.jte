@@ -4,6 +4,6 @@
 @param String status
 <div class="head">
   <span class="sign">${sign}</span>
-  <span class="what">${anomaly.promise()}</span>
+  <span class="what">${anomaly.property()}</span>
   <span class="name">${anomaly.text()}, ${status}</span>
 </div>

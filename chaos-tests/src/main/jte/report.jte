@@ -1,9 +1,9 @@
-@import dev.balsa.chaos.check.Judgement
+@import dev.balsa.chaos.check.CheckResult
 @import dev.balsa.chaos.report.Banner
 @import dev.balsa.chaos.report.ReportPage
 @import dev.balsa.chaos.report.TimelineLayout
 @import java.util.Map
-@param Judgement result
+@param CheckResult result
 @param Map<Long, String> evidence
 @param String css
 <!DOCTYPE html>

@@ -1,14 +1,14 @@
-@import dev.balsa.chaos.check.Judgement
+@import dev.balsa.chaos.check.CheckResult
 @import dev.balsa.chaos.report.Durations
 @import dev.balsa.chaos.report.PartitionUnavailability
 @import dev.balsa.chaos.report.ReportPage
-@param Judgement result
+@param CheckResult result
 <h2>Unavailability</h2>
 <p class="soft">Periods of at least ${result.header().limits().gapMs()} ms in which a producer was sending and no record was acknowledged.</p>
 <div class="scroll">
   <table>
     <tr><th>partition</th><th>periods</th><th>longest</th><th>median</th><th>total</th></tr>
-    @for(var row : PartitionUnavailability.of(result.unavailability(), result.figures().acknowledgedSends().keySet()))
+    @for(var row : PartitionUnavailability.of(result.unavailability(), result.statistics().acknowledgedSends().keySet()))
       <tr>
         <td>${row.partition()}</td>
         <td>${row.windows()}</td>

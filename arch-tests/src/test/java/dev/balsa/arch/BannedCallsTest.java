@@ -8,9 +8,9 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Calls that are wrong wherever they stand, tests included. */
+/** Calls that are banned everywhere, including in tests. */
 class BannedCallsTest {
-    /** They turn an outcome into an exit status. */
+    /** Entry points, which may set the exit status. */
     private static final Set<Path> LAUNCHERS = Set.of(
             Path.of("bench/src/main/java/dev/balsa/bench/compare/Comparison.java"),
             Path.of("cli/src/main/java/dev/balsa/cli/Balsa.java"),
@@ -18,7 +18,7 @@ class BannedCallsTest {
             Path.of("chaos-tests/src/main/java/dev/balsa/chaos/command/ChaosMain.java"));
 
     @Test
-    void nobodyWaitsByTheClock() {
+    void noCodeSleeps() {
         Pattern sleep = Pattern.compile("\\b(Thread|TimeUnit\\.[A-Z]+)\\.sleep\\b");
         assertEquals(List.of(), SourceTree.findAll(SourceTree.java(), sleep));
     }

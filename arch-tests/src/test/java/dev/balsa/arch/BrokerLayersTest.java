@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Inside the broker: state machines do not know each other, and gRPC stays at the edge. */
+/** Layering within the broker: state machines are independent of each other, and gRPC stays at the edge. */
 class BrokerLayersTest {
     private static final String COMPOSITION_ROOT = "dev.balsa.broker";
     private static final String API = "dev.balsa.broker.api..";
@@ -21,7 +21,7 @@ class BrokerLayersTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2})
-    void stateMachinesDoNotKnowEachOther(int index) {
+    void stateMachinesAreIndependent(int index) {
         String one = STATE_MACHINES.get(index);
         String[] others =
                 STATE_MACHINES.stream().filter(machine -> !machine.equals(one)).toArray(String[]::new);
@@ -46,9 +46,9 @@ class BrokerLayersTest {
                 .check(Product.CLASSES);
     }
 
-    /** Where it is off nothing of it may run: there is no other way to it than the one class that is asked whether it is on. */
+    /** Fault injection must not run when disabled, so it is reachable only through the class that checks the option. */
     @Test
-    void onlyTheWiringAndTheServiceKnowInjectedFaults() {
+    void onlyWiringAndFaultServiceDependOnFaults() {
         noClasses()
                 .that()
                 .resideOutsideOfPackage("dev.balsa.broker.fault..")

@@ -7,10 +7,10 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import org.junit.jupiter.api.Test;
 
-/** Which module may know which. */
+/** The allowed dependencies between modules. */
 class ModuleDependencyTest {
     @Test
-    void wireKnowsNoOther() {
+    void wireDependsOnNoOtherModule() {
         noClasses()
                 .that()
                 .resideInAnyPackage(Product.WIRE, Product.GENERATED)
@@ -22,7 +22,7 @@ class ModuleDependencyTest {
     }
 
     @Test
-    void clientKnowsOnlyTheWire() {
+    void clientDependsOnlyOnWire() {
         noClasses()
                 .that()
                 .resideInAPackage(Product.CLIENT)
@@ -33,7 +33,7 @@ class ModuleDependencyTest {
     }
 
     @Test
-    void logStoreKnowsNoNetwork() {
+    void logStoreHasNoNetworkDependency() {
         noClasses()
                 .that()
                 .resideInAPackage(Product.LOG)
@@ -52,7 +52,7 @@ class ModuleDependencyTest {
     }
 
     @Test
-    void logStoreKnowsOnlyTheLogAndThePortsOfRaft() {
+    void logStoreUsesOnlyRaftLogAndPorts() {
         noClasses()
                 .that()
                 .resideInAPackage(Product.LOG)
@@ -62,7 +62,7 @@ class ModuleDependencyTest {
     }
 
     @Test
-    void brokerKnowsNeitherSimulationNorCommandLine() {
+    void brokerDoesNotDependOnClientSimulationOrCli() {
         noClasses()
                 .that()
                 .resideInAPackage(Product.BROKER)
@@ -72,7 +72,7 @@ class ModuleDependencyTest {
                 .check(Product.CLASSES);
     }
 
-    /** Ports and the values that pass through them are interfaces, records and enums; machinery is classes. */
+    /** Ports and their values are interfaces, records and enums; plain classes are implementation. */
     private static DescribedPredicate<JavaClass> internalToRaft() {
         return DescribedPredicate.describe("are internal to raft", type -> {
             JavaClass element = type.getBaseComponentType();

@@ -11,12 +11,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** A class is named after what it does, and a package says what it holds. */
+/** Class names are specific, and every package is documented and null-marked. */
 class NamesAndPackagesTest {
     private static final String PACKAGE_INFO = "package-info.java";
 
     @Test
-    void classesAreNamedAfterWhatTheyDo() {
+    void classNamesHaveNoVagueSuffix() {
         Pattern vague = Pattern.compile("\\b(class|record|interface|enum)\\s+\\w*(Manager|Helper|Utils?|Impl)\\b");
         assertEquals(List.of(), SourceTree.findAll(SourceTree.java(), vague));
     }

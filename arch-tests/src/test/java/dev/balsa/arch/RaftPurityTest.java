@@ -9,7 +9,7 @@ import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** The core of Raft is a function of its inputs: no clock, no I/O, no threads, no chance, no libraries. */
+/** The Raft core is deterministic: no clock, I/O, threads, ambient randomness or libraries. */
 class RaftPurityTest {
     private static final String RUNTIME = "dev.balsa.raft.runtime..";
     private static final Set<String> JAVA_BASE = Object.class.getModule().getPackages();
@@ -47,7 +47,7 @@ class RaftPurityTest {
     }
 
     @Test
-    void coreReadsNoClockAndDrawsNoLots() {
+    void coreUsesNoSystemClockOrRandomness() {
         noClasses()
                 .that()
                 .resideInAPackage(Product.RAFT)
@@ -65,7 +65,7 @@ class RaftPurityTest {
     }
 
     @Test
-    void coreDoesNotKnowItsRuntime() {
+    void coreDoesNotDependOnRuntime() {
         noClasses()
                 .that()
                 .resideInAnyPackage(

@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** What docs/raft-testing.md promises exists: every test, trace and mutant it names, and a test for every known bug. */
+/** Every test, trace and mutant named in docs/raft-testing.md exists, and every known bug has a test. */
 class RaftTestingPageTest {
     private static final Path PAGE = Path.of("docs/raft-testing.md");
     private static final int KNOWN_BUGS = 39;

@@ -14,7 +14,7 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
-/** The files people write, without what a build leaves behind. */
+/** The repository's source files, excluding build output. */
 final class SourceTree {
     /** The module directory is the working directory of its tests. */
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
@@ -33,7 +33,7 @@ final class SourceTree {
             return path.startsWith(directory);
         }
 
-        /** Where the pattern occurs, one entry a line. */
+        /** Returns each matching line with its location. */
         List<String> find(Pattern pattern) {
             return IntStream.range(0, lines.size())
                     .filter(index -> pattern.matcher(lines.get(index)).find())

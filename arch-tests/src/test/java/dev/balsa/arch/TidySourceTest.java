@@ -20,7 +20,7 @@ class TidySourceTest {
     }
 
     @Test
-    void nothingIsLeftForLater() {
+    void hasNoUnfinishedWorkMarkers() {
         assertEquals(List.of(), SourceTree.findAll(SourceTree.code(), Pattern.compile("\\b(FIX[M]E|TO[D]O|XX[X])\\b")));
     }
 

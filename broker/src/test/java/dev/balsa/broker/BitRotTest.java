@@ -22,9 +22,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Segments of one of three brokers that do not hold any more what was written to them. */
+/** Silent corruption in the segments of one of three brokers. */
 class BitRotTest {
-    /** Enough that the journal has come around: what stands in the first segment is nowhere else on that disk. */
+    /** Enough to wrap the journal, so that the first segment is the only local copy of its entries. */
     private static final int RECORDS = 130;
 
     private static final int RECORD_BYTES = 100_000;
@@ -45,7 +45,7 @@ class BitRotTest {
         BrokerCalls.create(brokers, 1, "t", 1, 3);
         for (int i = 0; i < RECORDS; i++) {
             written.add("record " + i + " " + "x".repeat(RECORD_BYTES));
-            BrokerCalls.produceSurely(brokers, 1, "t", 0, written.getLast());
+            BrokerCalls.produceWithRetry(brokers, 1, "t", 0, written.getLast());
         }
         Awaitility.await()
                 .atMost(Duration.ofSeconds(5))
@@ -77,16 +77,16 @@ class BitRotTest {
         return brokers.directory(id).resolve("topics/t-0/00000000000000000000.log");
     }
 
-    private static void spoil(Path file, long position, int bytes) throws IOException {
+    private static void corrupt(Path file, long position, int bytes) throws IOException {
         try (RandomAccessFile opened = new RandomAccessFile(file.toFile(), "rw")) {
-            byte[] spoilt = new byte[bytes];
+            byte[] flipped = new byte[bytes];
             opened.seek(position);
-            opened.readFully(spoilt);
+            opened.readFully(flipped);
             for (int i = 0; i < bytes; i++) {
-                spoilt[i] ^= 0x55;
+                flipped[i] ^= 0x55;
             }
             opened.seek(position);
-            opened.write(spoilt);
+            opened.write(flipped);
         }
     }
 
@@ -114,52 +114,52 @@ class BitRotTest {
     }
 
     @Test
-    void rotThatAStartFindsIsRepairedAndServedByNobodyBefore() throws Exception {
-        int rotten = leader();
-        byte[] sound = Files.readAllBytes(segment(rotten));
-        brokers.stop(rotten);
-        spoil(segment(rotten), 320_000, 150_000);
-        brokers.start(rotten);
+    void repairsCorruptionFoundAtStartup() throws Exception {
+        int victim = leader();
+        byte[] intact = Files.readAllBytes(segment(victim));
+        brokers.stop(victim);
+        corrupt(segment(victim), 320_000, 150_000);
+        brokers.start(victim);
         BrokerCalls.awaitReady(brokers);
-        awaitRepaired(rotten);
-        assertArrayEquals(sound, Arrays.copyOf(Files.readAllBytes(segment(rotten)), sound.length));
-        assertEquals(written, BrokerCalls.fetchAll(brokers, rotten, "t", 0));
+        awaitRepaired(victim);
+        assertArrayEquals(intact, Arrays.copyOf(Files.readAllBytes(segment(victim)), intact.length));
+        assertEquals(written, BrokerCalls.fetchAll(brokers, victim, "t", 0));
         assertEquals(List.of(), brokers.fatal());
     }
 
-    /** By whoever leads then: a repair may be faster than a leader that gives way. */
+    /** The leader may or may not change: the repair can finish before the leadership transfer. */
     @Test
-    void rotThatAReadFindsIsRepairedAndNeverServed() throws Exception {
-        int rotten = leader();
-        spoil(segment(rotten), 430_000, 3_000);
-        Awaitility.await("all records, from whoever leads by then")
+    void repairsAndNeverServesCorruptionFoundByRead() throws Exception {
+        int victim = leader();
+        corrupt(segment(victim), 430_000, 3_000);
+        Awaitility.await("all records from the current leader")
                 .atMost(Duration.ofSeconds(30))
                 .pollInterval(Duration.ofMillis(50))
                 .ignoreExceptionsMatching(
                         problem -> problem instanceof AssertionError || problem instanceof RuntimeException)
                 .until(() ->
-                        BrokerCalls.fetchAll(brokers, rotten % 3 + 1, "t", 0).equals(written));
-        awaitRepaired(rotten);
+                        BrokerCalls.fetchAll(brokers, victim % 3 + 1, "t", 0).equals(written));
+        awaitRepaired(victim);
         assertEquals(List.of(), brokers.fatal());
     }
 
-    /** Its only sound copies are on brokers that are down: it waits, and takes nothing else for it. */
+    /** The only intact copies are on brokers that are down. */
     @Test
-    void whatNobodyCanGiveIsWaitedFor() throws Exception {
-        int rotten = leader() % 3 + 1;
-        List<Integer> sound = Stream.of(1, 2, 3).filter(id -> id != rotten).toList();
-        brokers.stop(rotten);
-        sound.forEach(brokers::stop);
-        spoil(segment(rotten), 520_000, 100);
-        brokers.start(rotten);
+    void repairWaitsForAnIntactReplica() throws Exception {
+        int victim = leader() % 3 + 1;
+        List<Integer> intact = Stream.of(1, 2, 3).filter(id -> id != victim).toList();
+        brokers.stop(victim);
+        intact.forEach(brokers::stop);
+        corrupt(segment(victim), 520_000, 100);
+        brokers.start(victim);
         Awaitility.await()
                 .atMost(Duration.ofSeconds(10))
-                .until(() -> brokers.broker(rotten).disk().stats(0).corruptRanges() > 0);
-        brokers.start(sound.getFirst());
-        brokers.start(sound.getLast());
+                .until(() -> brokers.broker(victim).disk().stats(0).corruptRanges() > 0);
+        brokers.start(intact.getFirst());
+        brokers.start(intact.getLast());
         BrokerCalls.awaitReady(brokers);
-        awaitRepaired(rotten);
-        assertTrue(BrokerCalls.fetchAll(brokers, rotten, "t", 0).equals(written));
+        awaitRepaired(victim);
+        assertTrue(BrokerCalls.fetchAll(brokers, victim, "t", 0).equals(written));
         assertEquals(List.of(), brokers.fatal());
     }
 }

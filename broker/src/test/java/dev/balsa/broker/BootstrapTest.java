@@ -79,13 +79,13 @@ class BootstrapTest {
     }
 
     @Test
-    void allAddressesChangeAtOnce() throws Exception {
+    void survivesChangeOfAllAddresses() throws Exception {
         try (LocalBrokers before = started(directory, 4, 3)) {
             BrokerCalls.create(before, 1, "t", 1, 4);
-            BrokerCalls.produceSurely(before, 1, "t", 0, "before");
+            BrokerCalls.produceWithRetry(before, 1, "t", 0, "before");
             before.runningIds().forEach(before::stop);
             try (LocalBrokers after = started(directory, 4, 3)) {
-                BrokerCalls.produceSurely(after, 4, "t", 0, "after");
+                BrokerCalls.produceWithRetry(after, 4, "t", 0, "after");
                 assertEquals(List.of("before", "after"), BrokerCalls.fetchAll(after, 4, "t", 0));
             }
         }

@@ -34,7 +34,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.awaitility.Awaitility;
 
-/** What tests ask of brokers over their public API. */
+/** Public API calls shared by the broker tests. */
 final class BrokerCalls {
     private BrokerCalls() {}
 
@@ -46,7 +46,7 @@ final class BrokerCalls {
                         .allMatch(id -> brokers.broker(id).isReady()));
     }
 
-    /** As a client does: asks again when the broker does not know the controller's leader or its address yet. */
+    /** Retries like a client while the broker does not know the active controller or its address. */
     static CreateTopicResponse create(LocalBrokers brokers, int via, String name, int partitions, int factor) {
         CreateTopicRequest request = CreateTopicRequest.newBuilder()
                 .setName(name)
@@ -88,8 +88,8 @@ final class BrokerCalls {
                 .getResults(0);
     }
 
-    /** Tries until it is acknowledged; whatever failed before may be there as well. */
-    static Appended produceSurely(LocalBrokers brokers, int via, String topic, int partition, String value) {
+    /** Retries until acknowledged; failed attempts may leave duplicates. */
+    static Appended produceWithRetry(LocalBrokers brokers, int via, String topic, int partition, String value) {
         List<Appended> acknowledged = new ArrayList<>();
         Awaitility.await()
                 .atMost(Duration.ofSeconds(15))
@@ -129,7 +129,7 @@ final class BrokerCalls {
         }
     }
 
-    /** As while the controllers elect. */
+    /** Expected during a controller election. */
     static boolean isUnavailable(Throwable problem) {
         return Status.fromThrowable(problem).getCode() == Status.Code.UNAVAILABLE;
     }

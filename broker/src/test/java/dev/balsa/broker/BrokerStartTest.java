@@ -42,7 +42,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** How one broker starts, refuses to start, and what it shows of itself. */
+/** Startup, startup errors and exposed services of a single broker. */
 class BrokerStartTest {
     @TempDir
     Path directory;
@@ -60,10 +60,10 @@ class BrokerStartTest {
         }
     }
 
-    private void assertRefused(Map<String, String> options, String advice) {
-        Exception refused = assertThrows(Exception.class, () -> startAndStop(options));
-        assertTrue(refused instanceof IOException || refused instanceof ConfigException, () -> "a bug: " + refused);
-        assertTrue(String.valueOf(refused.getMessage()).contains(advice), refused::getMessage);
+    private void assertRejected(Map<String, String> options, String advice) {
+        Exception error = assertThrows(Exception.class, () -> startAndStop(options));
+        assertTrue(error instanceof IOException || error instanceof ConfigException, () -> "a bug: " + error);
+        assertTrue(String.valueOf(error.getMessage()).contains(advice), error::getMessage);
     }
 
     private static void awaitReady(Node broker) {
@@ -74,34 +74,34 @@ class BrokerStartTest {
     }
 
     @Test
-    void wrongConfigurationsAreRefusedAndChangeNothing() throws Exception {
+    void rejectsInvalidConfigurationsWithoutSideEffects() throws Exception {
         try (LocalBrokers brokers = new LocalBrokers(directory, 2, 1)) {
             Map<String, String> options = brokers.options(1);
             brokers.start(1);
             String clusterId = brokers.clusterId();
             brokers.stop(1);
             List<String> before = files();
-            assertRefused(with(options, "node.id", "2"), "formatted for broker 1");
-            assertRefused(with(options, "cluster.id", "other"), "formatted for cluster " + clusterId);
-            assertRefused(with(options, "process.roles", "broker"), "leaves out controller");
-            assertRefused(with(brokers.options(2), "process.roles", "controller,broker"), "names controller");
-            assertRefused(with(options, "log.dir", ""), "log.dir is not set");
-            assertRefused(with(options, "log.dirs", "/a,/b"), "log.dir and log.dirs are both set");
-            assertRefused(
+            assertRejected(with(options, "node.id", "2"), "formatted for broker 1");
+            assertRejected(with(options, "cluster.id", "other"), "formatted for cluster " + clusterId);
+            assertRejected(with(options, "process.roles", "broker"), "leaves out controller");
+            assertRejected(with(brokers.options(2), "process.roles", "controller,broker"), "names controller");
+            assertRejected(with(options, "log.dir", ""), "log.dir is not set");
+            assertRejected(with(options, "log.dirs", "/a,/b"), "log.dir and log.dirs are both set");
+            assertRejected(
                     with(
                             with(options, "controller.quorum.voters", ""),
                             "log.dir",
                             directory.resolve("nowhere").toString()),
                     "does not exist");
-            assertRefused(with(options, "peer.listener", "0.0.0.0:1"), "advertised.peer.listener");
-            assertRefused(
+            assertRejected(with(options, "peer.listener", "0.0.0.0:1"), "advertised.peer.listener");
+            assertRejected(
                     with(options, "listener", Objects.requireNonNull(options.get("peer.listener"))),
                     "use different ports");
-            assertRefused(with(options, "broker.session.timeout.ms", "600"), "at least twice");
-            assertRefused(with(options, "controller.addresses", "x@h:1"), "is not id@host:port");
-            assertRefused(with(options, "journal.file.bytes", "4194305"), "not a multiple");
-            assertRefused(with(options, "message.max.bytes", "3MiB"), "at least twice message.max.bytes");
-            assertRefused(with(options, "controller.quorum.voters", "1@h:1,1@h:2"), "repeats an id");
+            assertRejected(with(options, "broker.session.timeout.ms", "600"), "at least twice");
+            assertRejected(with(options, "controller.addresses", "x@h:1"), "is not id@host:port");
+            assertRejected(with(options, "journal.file.bytes", "4194305"), "not a multiple");
+            assertRejected(with(options, "message.max.bytes", "3MiB"), "at least twice message.max.bytes");
+            assertRejected(with(options, "controller.quorum.voters", "1@h:1,1@h:2"), "repeats an id");
             assertEquals(before, files());
         }
     }
@@ -122,28 +122,28 @@ class BrokerStartTest {
     }
 
     @Test
-    void aPortOrADirectoryInUseIsNamedAndNothingIsLeftBehind() throws Exception {
+    void reportsPortOrDirectoryInUseAndCleansUp() throws Exception {
         try (LocalBrokers brokers = new LocalBrokers(directory, 1, 1)) {
             Map<String, String> options = brokers.options(1);
             try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-                assertRefused(with(options, "listener", "127.0.0.1:" + taken.getLocalPort()), "cannot listen on");
-                assertRefused(with(options, "peer.listener", "127.0.0.1:" + taken.getLocalPort()), "cannot listen on");
+                assertRejected(with(options, "listener", "127.0.0.1:" + taken.getLocalPort()), "cannot listen on");
+                assertRejected(with(options, "peer.listener", "127.0.0.1:" + taken.getLocalPort()), "cannot listen on");
             }
             brokers.start(1);
-            assertRefused(options, "in use");
+            assertRejected(options, "in use");
             awaitReady(brokers.node(1));
         }
     }
 
     @Test
-    void aLostMetadataLogIsNotMadeAnew() throws Exception {
+    void lostMetadataLogIsNotRecreated() throws Exception {
         try (LocalBrokers brokers = new LocalBrokers(directory, 1, 1)) {
             awaitReady(brokers.start(1));
             brokers.stop(1);
             for (String part : List.of("journal", "topics")) {
                 delete(brokers.directory(1).resolve(part));
             }
-            assertRefused(brokers.options(1), "the metadata log is gone");
+            assertRejected(brokers.options(1), "the metadata log is gone");
         }
     }
 
@@ -156,7 +156,7 @@ class BrokerStartTest {
     }
 
     @Test
-    void aSingleBrokerServesAndShowsItself() throws Exception {
+    void singleBrokerServesHealthReflectionAndTopics() throws Exception {
         try (LocalBrokers brokers = new LocalBrokers(directory, 1, 1)) {
             awaitReady(brokers.start(1));
             ManagedChannel channel = brokers.channel(1);
@@ -190,33 +190,32 @@ class BrokerStartTest {
         }
     }
 
-    /** What only brokers may ask must not be reachable where clients connect. */
     @Test
     void internalServicesAreNotServedToClients() throws Exception {
         try (LocalBrokers brokers = new LocalBrokers(directory, 1, 1)) {
             brokers.start(1);
-            StatusRuntimeException refused = assertThrows(
+            StatusRuntimeException error = assertThrows(
                     StatusRuntimeException.class,
                     () -> ControllerServiceGrpc.newBlockingStub(brokers.channel(1))
                             .brokerHeartbeat(BrokerHeartbeatRequest.getDefaultInstance()));
-            assertEquals(Status.Code.UNIMPLEMENTED, refused.getStatus().getCode());
+            assertEquals(Status.Code.UNIMPLEMENTED, error.getStatus().getCode());
             assertTrue(services(brokers.channel(1)).stream().noneMatch(name -> name.contains("internal")));
         }
     }
 
     @Test
-    void aCallForAnotherClusterIsRefused() throws Exception {
+    void rejectsCallForAnotherCluster() throws Exception {
         try (LocalBrokers brokers = new LocalBrokers(directory, 1, 1)) {
             awaitReady(brokers.start(1));
-            StatusRuntimeException refused = assertThrows(
+            StatusRuntimeException error = assertThrows(
                     StatusRuntimeException.class,
                     () -> TopicServiceGrpc.newBlockingStub(brokers.channel(1))
                             .createTopic(CreateTopicRequest.newBuilder()
                                     .setName("t")
                                     .setClusterId("another")
                                     .build()));
-            assertEquals(Status.Code.FAILED_PRECONDITION, refused.getStatus().getCode());
-            assertTrue(String.valueOf(refused.getMessage()).contains("check the address"));
+            assertEquals(Status.Code.FAILED_PRECONDITION, error.getStatus().getCode());
+            assertTrue(String.valueOf(error.getMessage()).contains("check the address"));
         }
     }
 
@@ -229,11 +228,11 @@ class BrokerStartTest {
 
     private static List<String> services(ManagedChannel channel) throws Exception {
         CompletableFuture<List<String>> names = new CompletableFuture<>();
-        StreamObserver<ServerReflectionRequest> questions = ServerReflectionGrpc.newStub(channel)
+        StreamObserver<ServerReflectionRequest> requests = ServerReflectionGrpc.newStub(channel)
                 .serverReflectionInfo(new StreamObserver<>() {
                     @Override
-                    public void onNext(ServerReflectionResponse answer) {
-                        names.complete(answer.getListServicesResponse().getServiceList().stream()
+                    public void onNext(ServerReflectionResponse response) {
+                        names.complete(response.getListServicesResponse().getServiceList().stream()
                                 .map(ServiceResponse::getName)
                                 .toList());
                     }
@@ -246,10 +245,9 @@ class BrokerStartTest {
                     @Override
                     public void onCompleted() {}
                 });
-        questions.onNext(
-                ServerReflectionRequest.newBuilder().setListServices("").build());
+        requests.onNext(ServerReflectionRequest.newBuilder().setListServices("").build());
         List<String> found = names.get(5, TimeUnit.SECONDS);
-        questions.onCompleted();
+        requests.onCompleted();
         return found;
     }
 }

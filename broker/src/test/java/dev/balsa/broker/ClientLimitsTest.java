@@ -20,7 +20,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the listener for clients refuses, and what it tells them. */
+/** Connection and request size limits of the client listener. */
 class ClientLimitsTest {
     @TempDir
     Path directory;
@@ -50,33 +50,32 @@ class ClientLimitsTest {
     }
 
     @Test
-    void connectionsThatAreTooManyAreToldSo() throws Exception {
+    void rejectsExcessConnectionsWithReason() throws Exception {
         try (LocalBrokers brokers = new LocalBrokers(directory, 1, 1).option("max.connections", "2")) {
             brokers.start(1);
             Broker broker = brokers.broker(1);
             ManagedChannel first = connect(broker);
             metadata(first);
             metadata(connect(broker));
-            StatusRuntimeException refused =
-                    assertThrows(StatusRuntimeException.class, () -> metadata(connect(broker)));
-            assertTrue(String.valueOf(refused.getMessage()).contains("raise max.connections"), refused.getMessage());
+            StatusRuntimeException error = assertThrows(StatusRuntimeException.class, () -> metadata(connect(broker)));
+            assertTrue(String.valueOf(error.getMessage()).contains("raise max.connections"), error.getMessage());
             metadata(first);
             first.shutdownNow();
-            Awaitility.await("its place is free")
+            Awaitility.await("a free connection slot")
                     .ignoreExceptions()
                     .until(() -> !metadata(connect(broker)).getClusterId().isEmpty());
         }
     }
 
     @Test
-    void requestsThatNobodyHasAUseForAreRefused() throws Exception {
+    void rejectsOversizedRequests() throws Exception {
         try (LocalBrokers brokers = new LocalBrokers(directory, 1, 1)) {
             brokers.start(1);
             ManagedChannel channel = connect(brokers.broker(1));
-            StatusRuntimeException refused =
+            StatusRuntimeException error =
                     assertThrows(StatusRuntimeException.class, () -> metadata(channel, "x".repeat(2 << 20)));
-            assertEquals(Status.Code.INVALID_ARGUMENT, refused.getStatus().getCode());
-            assertTrue(String.valueOf(refused.getMessage()).contains("is larger than 1048576"), refused.getMessage());
+            assertEquals(Status.Code.INVALID_ARGUMENT, error.getStatus().getCode());
+            assertTrue(String.valueOf(error.getMessage()).contains("is larger than 1048576"), error.getMessage());
             metadata(channel);
         }
     }

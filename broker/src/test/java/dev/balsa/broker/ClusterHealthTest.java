@@ -44,7 +44,7 @@ class ClusterHealthTest {
         brokers.start(3, thirdDisk);
         BrokerCalls.awaitReady(brokers);
         BrokerCalls.create(brokers, 1, "t", 1, 3);
-        BrokerCalls.produceSurely(brokers, 1, "t", 0, "first");
+        BrokerCalls.produceWithRetry(brokers, 1, "t", 0, "first");
         awaitHealthy();
     }
 
@@ -128,7 +128,7 @@ class ClusterHealthTest {
                 3,
                 Fault.newBuilder()
                         .setDropMessages(DropMessages.newBuilder().setDirection(DropMessages.Direction.DIRECTION_OUT)));
-        long offset = BrokerCalls.produceSurely(brokers, 1, "t", 0, "second").getBaseOffset();
+        long offset = BrokerCalls.produceWithRetry(brokers, 1, "t", 0, "second").getBaseOffset();
 
         PartitionReplication partition = stub().describeReplication(
                         DescribeReplicationRequest.newBuilder().setTopic("t").build())
@@ -149,7 +149,7 @@ class ClusterHealthTest {
         awaitHealthy();
         brokers.kill(1);
 
-        BrokerCalls.produceSurely(brokers, 3, "t", 0, "last");
+        BrokerCalls.produceWithRetry(brokers, 3, "t", 0, "last");
         assertEquals("first", BrokerCalls.fetchAll(brokers, 3, "t", 0).getFirst());
         BrokerCalls.create(brokers, 3, "needs-the-controller-quorum", 1, 1);
     }

@@ -235,7 +235,7 @@ class ClusterRecoveryTest {
     /** Waits for a leader first, so that no retry writes the record twice. */
     private Appended produce(int via, String topic, int partition, String value) {
         admin.listOffset(new TopicPartition(topic, partition), new OffsetSpec.Latest());
-        return BrokerCalls.produceSurely(brokers, via, topic, partition, value);
+        return BrokerCalls.produceWithRetry(brokers, via, topic, partition, value);
     }
 
     private long producerId(int via) {

@@ -36,14 +36,14 @@ class DegradedClusterTest {
             eventually(() -> !BrokerCalls.metadata(brokers, 1).getBrokers(2).getAlive());
 
             BrokerCalls.create(brokers, 1, "t", 1, 3);
-            BrokerCalls.produceSurely(brokers, 1, "t", 0, "degraded");
+            BrokerCalls.produceWithRetry(brokers, 1, "t", 0, "degraded");
             commitOffset(brokers);
 
             brokers.start(3);
             eventually(() -> BrokerCalls.cluster(brokers, 1).getHealthy());
             brokers.kill(1);
             assertOffsetSurvives(brokers);
-            BrokerCalls.produceSurely(brokers, 3, "t", 0, "last");
+            BrokerCalls.produceWithRetry(brokers, 3, "t", 0, "last");
             assertEquals("degraded", BrokerCalls.fetchAll(brokers, 3, "t", 0).getFirst());
         }
     }

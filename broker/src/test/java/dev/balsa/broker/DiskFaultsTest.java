@@ -63,7 +63,7 @@ class DiskFaultsTest {
         for (int partition = 0; partition < PARTITIONS; partition++) {
             List<String> values = acknowledged.computeIfAbsent(partition, _ -> new ArrayList<>());
             String value = partition + ":" + values.size();
-            BrokerCalls.produceSurely(brokers, via, "t", partition, value);
+            BrokerCalls.produceWithRetry(brokers, via, "t", partition, value);
             values.add(value);
         }
     }
@@ -98,9 +98,9 @@ class DiskFaultsTest {
     }
 
     @Test
-    void aFullDiskGivesItsLeadershipsAwayAndTakesPartAgainWhenThereIsRoom() {
+    void fullDiskTransfersLeadershipAndResumesWhenSpaceIsFreed() {
         disk(1).full(true);
-        await("nothing is led where there is no room", () -> !leaders(2).contains(1));
+        await("the full broker leads no partition", () -> !leaders(2).contains(1));
         awaitStatus(2, 1, broker -> broker.getDisk().equals("READ_ONLY"));
         for (int i = 0; i < 10; i++) {
             writeToAll(2);
@@ -108,7 +108,7 @@ class DiskFaultsTest {
         assertReadable(3);
         disk(1).full(false);
         awaitStatus(2, 1, broker -> broker.getDisk().equals("OPEN"));
-        // It has to take part, or nothing is written without the third.
+        // Without broker 3, the quorum needs broker 1.
         brokers.kill(3);
         writeToAll(1);
         assertReadable(1);
@@ -116,18 +116,18 @@ class DiskFaultsTest {
     }
 
     @Test
-    void fullDisksEverywhereAreDefiniteRefusalsAndReadsGoOn() {
+    void allDisksFullRejectsWritesButServesReads() {
         for (int id = 1; id <= 3; id++) {
             disk(id).full(true);
         }
-        await("refused for want of room", () -> refusal(2, 0).equals("DISK_FULL"));
+        await("writes fail with DISK_FULL", () -> produceError(2, 0).equals("DISK_FULL"));
         assertReadable(2);
         int writtenBefore = BrokerCalls.fetchAll(brokers, 2, "t", 0).size();
         for (int i = 0; i < 20; i++) {
-            assertNotEquals("", refusal(2, 0));
+            assertNotEquals("", produceError(2, 0));
         }
         assertEquals(
-                writtenBefore, BrokerCalls.fetchAll(brokers, 2, "t", 0).size(), "what was refused was not written");
+                writtenBefore, BrokerCalls.fetchAll(brokers, 2, "t", 0).size(), "rejected records were not written");
         for (int id = 1; id <= 3; id++) {
             disk(id).full(false);
         }
@@ -136,21 +136,23 @@ class DiskFaultsTest {
         assertEquals(List.of(), brokers.fatal());
     }
 
-    /** Empty if it was written. */
-    private String refusal(int via, int partition) {
-        PartitionWriteResult result = BrokerCalls.produce(brokers, via, "t", partition, "refused?");
+    /** Produces a record and returns the error reason, or an empty string on success. */
+    private String produceError(int via, int partition) {
+        PartitionWriteResult result = BrokerCalls.produce(brokers, via, "t", partition, "probe");
         return result.hasAppended() ? "" : result.getError().getReason();
     }
 
     @Test
-    void aDiskThatDoesNotSyncEndsItsBrokerAndNothingElse() {
+    void fsyncFailureStopsOnlyItsBroker() {
         int failing = leaders(2).get(0);
         int other = failing % 3 + 1;
         disk(failing).failSyncs(brokers.directory(failing).resolve("journal"));
         writeToAll(other);
-        await("told", () -> brokers.fatal().size() == 1);
-        String told = brokers.fatal().getFirst();
-        assertTrue(told.startsWith("broker " + failing + ":") && told.contains("the journal cannot be written"), told);
+        await("a fatal error", () -> brokers.fatal().size() == 1);
+        String message = brokers.fatal().getFirst();
+        assertTrue(
+                message.startsWith("broker " + failing + ":") && message.contains("the journal cannot be written"),
+                message);
         assertNotNull(brokers.broker(failing).disk().failure());
         disk(failing).failSyncs(directory);
         writeToAll(other);
@@ -162,12 +164,12 @@ class DiskFaultsTest {
     }
 
     @Test
-    void aDiskThatHangsGivesLeadershipAway() {
+    void stalledDiskTransfersLeadership() {
         int slow = leaders(2).get(0);
         int other = slow % 3 + 1;
         disk(slow).hang();
         writeToAll(other);
-        await("nothing is led where nothing gets to disk", () -> !leaders(other).contains(slow));
+        await("the stalled broker leads no partition", () -> !leaders(other).contains(slow));
         disk(slow).release();
         writeToAll(slow);
         assertReadable(slow);

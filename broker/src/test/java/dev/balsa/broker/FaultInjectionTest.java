@@ -28,7 +28,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three brokers that break on request. */
+/** Injects faults into a three-broker cluster through the fault service. */
 class FaultInjectionTest {
     private static final long LONG_MS = 600_000;
 
@@ -38,7 +38,7 @@ class FaultInjectionTest {
     private LocalBrokers brokers;
 
     @BeforeEach
-    void make() throws Exception {
+    void createBrokers() throws Exception {
         brokers = new LocalBrokers(directory, 3, 3);
     }
 
@@ -54,7 +54,7 @@ class FaultInjectionTest {
         }
         BrokerCalls.awaitReady(brokers);
         BrokerCalls.create(brokers, 1, "t", 1, 3);
-        BrokerCalls.produceSurely(brokers, 1, "t", 0, "first");
+        BrokerCalls.produceWithRetry(brokers, 1, "t", 0, "first");
     }
 
     private FaultServiceGrpc.FaultServiceBlockingStub faults(int broker) {
@@ -81,7 +81,7 @@ class FaultInjectionTest {
         return broker % 3 + 1;
     }
 
-    /** Of what another broker knows, until it is somebody else. */
+    /** Waits until another broker's metadata shows a different leader. */
     private void awaitOtherLeaderThan(int broker) {
         Awaitility.await()
                 .atMost(Duration.ofSeconds(20))
@@ -90,25 +90,25 @@ class FaultInjectionTest {
     }
 
     @Test
-    void unlessItIsEnabledItIsRefusedWithWhatToDo() throws Exception {
+    void rejectsFaultsUnlessEnabled() throws Exception {
         start(false);
-        StatusRuntimeException refusal =
+        StatusRuntimeException rejection =
                 assertThrows(StatusRuntimeException.class, () -> inject(1, Fault.newBuilder(), 1));
-        assertEquals(Status.Code.PERMISSION_DENIED, refusal.getStatus().getCode());
-        assertTrue(String.valueOf(refusal.getMessage()).contains("fault.injection.enable=true"), refusal::toString);
+        assertEquals(Status.Code.PERMISSION_DENIED, rejection.getStatus().getCode());
+        assertTrue(String.valueOf(rejection.getMessage()).contains("fault.injection.enable=true"), rejection::toString);
         assertEquals(
                 "FAULT_INJECTION_OFF",
-                refusal.getTrailers() == null ? "" : refusal.getTrailers().get(GrpcErrors.REASON_TRAILER));
+                rejection.getTrailers() == null ? "" : rejection.getTrailers().get(GrpcErrors.REASON_TRAILER));
     }
 
     @Test
-    void aPausedLeaderIsReplacedAndComesBackWhenItsLeaseIsOver() throws Exception {
+    void pausedLeaderIsReplacedAndResumesAfterLease() throws Exception {
         start(true);
         int leader = leader(1);
         inject(leader, Fault.newBuilder().setPause(Pause.getDefaultInstance()), 4_000);
         awaitOtherLeaderThan(leader);
-        BrokerCalls.produceSurely(brokers, another(leader), "t", 0, "second");
-        // A call that came during the pause is answered behind it.
+        BrokerCalls.produceWithRetry(brokers, another(leader), "t", 0, "second");
+        // A call made during the pause completes after it.
         assertEquals(List.of("first", "second"), BrokerCalls.fetchAll(brokers, leader, "t", 0));
         ListFaultsResponse now = faults(leader).listFaults(ListFaultsRequest.getDefaultInstance());
         assertEquals(0, now.getFaultsCount());
@@ -117,7 +117,7 @@ class FaultInjectionTest {
     }
 
     @Test
-    void aLeaderThatNobodyHearsIsReplaced() throws Exception {
+    void leaderWithOutboundPartitionIsReplaced() throws Exception {
         start(true);
         int leader = leader(1);
         inject(
@@ -126,7 +126,7 @@ class FaultInjectionTest {
                         .setDropMessages(DropMessages.newBuilder().setDirection(DropMessages.Direction.DIRECTION_OUT)),
                 LONG_MS);
         awaitOtherLeaderThan(leader);
-        BrokerCalls.produceSurely(brokers, another(leader), "t", 0, "second");
+        BrokerCalls.produceWithRetry(brokers, another(leader), "t", 0, "second");
         assertEquals(
                 1,
                 faults(leader)
@@ -140,7 +140,7 @@ class FaultInjectionTest {
     }
 
     @Test
-    void aFullDiskAndAWrongClockAreSeenAndPass() throws Exception {
+    void fullDiskAndClockOffsetApplyUntilHealed() throws Exception {
         start(true);
         int leader = leader(1);
         long hourMs = 3_600_000;
@@ -149,15 +149,15 @@ class FaultInjectionTest {
                 Fault.newBuilder().setOffsetClock(OffsetClock.newBuilder().setOffsetMs(hourMs)),
                 LONG_MS);
         long appendedMs =
-                BrokerCalls.produceSurely(brokers, leader, "t", 0, "later").getAppendTimeMs();
+                BrokerCalls.produceWithRetry(brokers, leader, "t", 0, "later").getAppendTimeMs();
         assertTrue(appendedMs - System.currentTimeMillis() > hourMs / 2, () -> "appended at " + appendedMs);
         inject(leader, Fault.newBuilder().setFillDisk(FillDisk.getDefaultInstance()), LONG_MS);
         Awaitility.await()
                 .atMost(Duration.ofSeconds(20))
-                .until(() -> reason(BrokerCalls.produce(brokers, leader, "t", 0, "no room"))
+                .until(() -> reason(BrokerCalls.produce(brokers, leader, "t", 0, "disk full"))
                         .equals("DISK_FULL"));
         var _ = faults(leader).healFaults(HealFaultsRequest.getDefaultInstance());
-        BrokerCalls.produceSurely(brokers, leader, "t", 0, "room");
+        BrokerCalls.produceWithRetry(brokers, leader, "t", 0, "healed");
     }
 
     private static String reason(PartitionWriteResult result) {
@@ -165,11 +165,11 @@ class FaultInjectionTest {
     }
 
     @Test
-    void whatMakesNoSenseIsRefused() throws Exception {
+    void rejectsInvalidFaults() throws Exception {
         start(true);
-        StatusRuntimeException nothing =
+        StatusRuntimeException noFault =
                 assertThrows(StatusRuntimeException.class, () -> inject(1, Fault.newBuilder(), LONG_MS));
-        assertEquals(Status.Code.INVALID_ARGUMENT, nothing.getStatus().getCode());
+        assertEquals(Status.Code.INVALID_ARGUMENT, noFault.getStatus().getCode());
         StatusRuntimeException noLease = assertThrows(
                 StatusRuntimeException.class,
                 () -> inject(1, Fault.newBuilder().setPause(Pause.getDefaultInstance()), 0));

@@ -52,48 +52,48 @@ class GroupClusterTest {
     Path directory;
 
     @Test
-    void aGroupLivesThroughHandOverAndTheLossOfItsCoordinator() throws Exception {
+    void groupSurvivesRebalanceAndCoordinatorFailure() throws Exception {
         try (LocalBrokers brokers = started()) {
             GroupHeartbeatResponse alone = join(brokers, 1, "one");
             assertEquals(List.of(0, 1, 2, 3), partitions(alone));
 
-            // Held at the coordinator until there is news, which the second member brings.
-            Future<GroupHeartbeatResponse> held = GroupServiceGrpc.newFutureStub(brokers.channel(2))
+            // A long-poll heartbeat, which completes when the second member joins.
+            Future<GroupHeartbeatResponse> longPoll = GroupServiceGrpc.newFutureStub(brokers.channel(2))
                     .withDeadlineAfter(40, TimeUnit.SECONDS)
-                    .groupHeartbeat(beat("one", alone.getMemberEpoch())
+                    .groupHeartbeat(heartbeatRequest("one", alone.getMemberEpoch())
                             .setMaxWaitMs(30_000)
                             .build());
             GroupHeartbeatResponse second = join(brokers, 3, "two");
-            assertEquals(List.of(), partitions(second), "nothing is given that was not given up");
-            GroupHeartbeatResponse told = heldAnswer(held);
-            assertEquals(List.of(0, 1), partitions(told));
+            assertEquals(List.of(), partitions(second), "partitions are assigned only after revocation");
+            GroupHeartbeatResponse reduced = awaitResponse(longPoll);
+            assertEquals(List.of(0, 1), partitions(reduced));
 
-            commit(brokers, "one", told.getMemberEpoch(), 2, 7);
-            heartbeat(brokers, owning("one", told).build());
-            GroupHeartbeatResponse given =
-                    heartbeat(brokers, beat("two", second.getMemberEpoch()).build());
-            assertEquals(List.of(2, 3), partitions(given));
+            commit(brokers, "one", reduced.getMemberEpoch(), 2, 7);
+            heartbeat(brokers, owning("one", reduced).build());
+            GroupHeartbeatResponse assigned = heartbeat(
+                    brokers, heartbeatRequest("two", second.getMemberEpoch()).build());
+            assertEquals(List.of(2, 3), partitions(assigned));
             assertEquals(
                     "PARTITION_NOT_OWNED",
-                    commit(brokers, "one", told.getMemberEpoch(), 2, 9)
+                    commit(brokers, "one", reduced.getMemberEpoch(), 2, 9)
                             .getOffsets(0)
                             .getError()
                             .getReason());
             assertEquals(7, offset(brokers, 2));
-            commit(brokers, "two", given.getMemberEpoch(), 2, 11);
+            commit(brokers, "two", assigned.getMemberEpoch(), 2, 11);
 
             int coordinator = coordinator(brokers);
             brokers.kill(coordinator);
-            awaitCoordinatorBut(brokers, coordinator);
+            awaitCoordinatorOtherThan(brokers, coordinator);
             assertEquals(
-                    told.getMemberEpoch(),
-                    heartbeat(brokers, owning("one", told).build()).getMemberEpoch());
+                    reduced.getMemberEpoch(),
+                    heartbeat(brokers, owning("one", reduced).build()).getMemberEpoch());
             GroupHeartbeatResponse after =
-                    heartbeat(brokers, owning("two", given).build());
-            assertEquals(given.getMemberEpoch(), after.getMemberEpoch(), "nobody is rebalanced by a lost broker");
+                    heartbeat(brokers, owning("two", assigned).build());
+            assertEquals(assigned.getMemberEpoch(), after.getMemberEpoch(), "coordinator failover causes no rebalance");
             assertEquals(List.of(2, 3), partitions(after));
             assertEquals(11, offset(brokers, 2));
-            commit(brokers, "two", given.getMemberEpoch(), 2, 12);
+            commit(brokers, "two", assigned.getMemberEpoch(), 2, 12);
             assertEquals(12, offset(brokers, 2));
 
             brokers.start(coordinator);
@@ -102,8 +102,9 @@ class GroupClusterTest {
             assertEquals(
                     List.of(0, 1, 2, 3),
                     partitions(heartbeat(
-                            brokers, beat("two", given.getMemberEpoch()).build())));
-            history(describe(brokers));
+                            brokers,
+                            heartbeatRequest("two", assigned.getMemberEpoch()).build())));
+            assertHistory(describe(brokers));
             assertEquals(List.of(), brokers.fatal());
         }
     }
@@ -112,9 +113,9 @@ class GroupClusterTest {
     void lagResetsListingAndRemoval() throws Exception {
         try (LocalBrokers brokers = started()) {
             for (int i = 0; i < 5; i++) {
-                BrokerCalls.produceSurely(brokers, 1, TOPIC, 0, "letter " + i);
+                BrokerCalls.produceWithRetry(brokers, 1, TOPIC, 0, "letter " + i);
             }
-            commitSimply(brokers, 0, 2);
+            commitWithoutMember(brokers, 0, 2);
             GetGroupLagResponse lag = lag(brokers);
             assertEquals(3, lag.getLagRecords());
             assertEquals(5, lag.getPartitions(0).getHighWatermark());
@@ -122,19 +123,20 @@ class GroupClusterTest {
             assertTrue(lag.getLagMs() >= 0 && lag.getLagMs() < 60_000, () -> "age " + lag.getLagMs());
 
             assertEquals(0, reset(brokers, true).getOffsets(0).getNewOffset());
-            assertEquals(2, offset(brokers, 0), "a rehearsal changes nothing");
+            assertEquals(2, offset(brokers, 0), "a dry run changes nothing");
             ResetOffsetsResponse done = reset(brokers, false);
             assertEquals(2, done.getOffsets(0).getOldOffset());
             assertEquals(0, offset(brokers, 0));
 
             GroupHeartbeatResponse member = join(brokers, 2, "one");
             assertEquals("GROUP_NOT_EMPTY", reason(() -> reset(brokers, false)));
-            assertEquals("UNKNOWN_MEMBER", reason(() -> commitSimply(brokers, 0, 4)));
+            assertEquals("UNKNOWN_MEMBER", reason(() -> commitWithoutMember(brokers, 0, 4)));
             assertEquals("GROUP_NOT_EMPTY", reason(() -> delete(brokers)));
             assertEquals(
                     "FENCED_MEMBER_EPOCH",
                     reason(() -> heartbeat(
-                            brokers, beat("one", member.getMemberEpoch() + 1).build())));
+                            brokers,
+                            heartbeatRequest("one", member.getMemberEpoch() + 1).build())));
             leave(brokers, "one");
             assertEquals(
                     "UNKNOWN_MEMBER",
@@ -155,7 +157,7 @@ class GroupClusterTest {
                             .getTopicsList()
                             .stream()
                             .anyMatch(topic -> topic.getName().startsWith("__")),
-                    "users do not see the brokers' own topics");
+                    "internal topics are not listed");
         }
     }
 
@@ -169,19 +171,19 @@ class GroupClusterTest {
         return brokers;
     }
 
-    private static GroupHeartbeatRequest.Builder beat(String member, long epoch) {
+    private static GroupHeartbeatRequest.Builder heartbeatRequest(String member, long epoch) {
         return GroupHeartbeatRequest.newBuilder()
                 .setGroup(GROUP)
                 .setMemberId(member)
                 .setMemberEpoch(epoch);
     }
 
-    private static GroupHeartbeatRequest.Builder owning(String member, GroupHeartbeatResponse answer) {
-        return beat(member, answer.getMemberEpoch()).setOwned(answer.getAssignment());
+    private static GroupHeartbeatRequest.Builder owning(String member, GroupHeartbeatResponse response) {
+        return heartbeatRequest(member, response.getMemberEpoch()).setOwned(response.getAssignment());
     }
 
     private static GroupHeartbeatResponse join(LocalBrokers brokers, int via, String member) {
-        GroupHeartbeatRequest request = beat(member, 0)
+        GroupHeartbeatRequest request = heartbeatRequest(member, 0)
                 .setSubscription(GroupSubscription.newBuilder().addTopics(TOPIC))
                 .build();
         return retried(() -> GroupServiceGrpc.newBlockingStub(brokers.channel(via))
@@ -199,9 +201,9 @@ class GroupClusterTest {
         return brokers.runningIds().getFirst();
     }
 
-    /** As a client does: what may be tried again is. */
+    /** Retries retriable errors, like a client. */
     private static <T> T retried(Supplier<T> call) {
-        AtomicReference<T> answer = new AtomicReference<>();
+        AtomicReference<T> response = new AtomicReference<>();
         Awaitility.await()
                 .atMost(Duration.ofSeconds(15))
                 .pollDelay(Duration.ZERO)
@@ -210,21 +212,21 @@ class GroupClusterTest {
                         && List.of("NO_LEADER", "NOT_COORDINATOR", "LEADERSHIP_LOST", "")
                                 .contains(reason(status)))
                 .until(() -> {
-                    answer.set(call.get());
+                    response.set(call.get());
                     return true;
                 });
-        return answer.get();
+        return response.get();
     }
 
-    private static GroupHeartbeatResponse heldAnswer(Future<GroupHeartbeatResponse> held)
+    private static GroupHeartbeatResponse awaitResponse(Future<GroupHeartbeatResponse> longPoll)
             throws InterruptedException, ExecutionException {
-        Awaitility.await().atMost(Duration.ofSeconds(10)).until(held::isDone);
-        return held.get();
+        Awaitility.await().atMost(Duration.ofSeconds(10)).until(longPoll::isDone);
+        return longPoll.get();
     }
 
-    private static List<Integer> partitions(GroupHeartbeatResponse answer) {
+    private static List<Integer> partitions(GroupHeartbeatResponse response) {
         List<Integer> partitions = new ArrayList<>();
-        for (GroupPartitions topic : answer.getAssignment().getTopicsList()) {
+        for (GroupPartitions topic : response.getAssignment().getTopicsList()) {
             assertEquals(TOPIC, topic.getTopic());
             partitions.addAll(topic.getPartitionsList());
         }
@@ -249,7 +251,7 @@ class GroupClusterTest {
                         .build()));
     }
 
-    private static CommitOffsetsResponse commitSimply(LocalBrokers brokers, int partition, long offset) {
+    private static CommitOffsetsResponse commitWithoutMember(LocalBrokers brokers, int partition, long offset) {
         return retried(() -> OffsetServiceGrpc.newBlockingStub(brokers.channel(2))
                 .withDeadlineAfter(10, TimeUnit.SECONDS)
                 .commitOffsets(CommitOffsetsRequest.newBuilder()
@@ -280,7 +282,7 @@ class GroupClusterTest {
                 .getLeaderId());
     }
 
-    private static void awaitCoordinatorBut(LocalBrokers brokers, int gone) {
+    private static void awaitCoordinatorOtherThan(LocalBrokers brokers, int gone) {
         Awaitility.await().atMost(Duration.ofSeconds(15)).until(() -> coordinator(brokers) != gone);
     }
 
@@ -301,7 +303,7 @@ class GroupClusterTest {
                         .build()));
     }
 
-    private static void history(DescribeGroupResponse described) {
+    private static void assertHistory(DescribeGroupResponse described) {
         assertEquals(GroupState.GROUP_STATE_STABLE, described.getState());
         assertEquals(1, described.getMembersCount());
         assertEquals(3, described.getHistoryCount());
@@ -334,7 +336,7 @@ class GroupClusterTest {
 
     private static String reason(Supplier<?> call) {
         try {
-            return "answered " + call.get();
+            return "succeeded with " + call.get();
         } catch (StatusRuntimeException e) {
             return reason(e);
         }

@@ -17,7 +17,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The client library and a broker, between which a batch is under way for longer than its producer waits. */
+/** A batch stays in flight between client and broker for longer than the producer's delivery timeout. */
 class LateBatchTest {
     private static final String LATE = "late";
 
@@ -25,7 +25,7 @@ class LateBatchTest {
     Path directory;
 
     @Test
-    void whatArrivesAfterItsTimeIsNotWrittenBehindWhatFollowed() throws Exception {
+    void expiredBatchIsNotAppendedAfterLaterBatches() throws Exception {
         try (LocalBrokers brokers = new LocalBrokers(directory, 1, 1);
                 StallingRelay relay = new StallingRelay(brokers.clientPort(1), LATE)) {
             brokers.option("advertised.listener", relay.address()).start(1);
@@ -44,7 +44,7 @@ class LateBatchTest {
                 producer.send(new ProducerRecord<>("logs", "next")).get();
                 relay.endStall();
                 Awaitility.await()
-                        .until(() -> relay.lateAnswers().contains("PRODUCER_FENCED")
+                        .until(() -> relay.lateResponses().contains("PRODUCER_FENCED")
                                 || BrokerCalls.fetchAll(brokers, 1, "logs", 0).contains(LATE));
                 assertEquals(List.of("first", "next"), BrokerCalls.fetchAll(brokers, 1, "logs", 0));
             }

@@ -33,7 +33,7 @@ final class LocalBrokers implements AutoCloseable {
     private final int disks;
     private final List<Integer> controllers;
     private final PortBlock ports = PortBlock.reserve();
-    private final Map<String, String> more = new TreeMap<>();
+    private final Map<String, String> overrides = new TreeMap<>();
     private final Map<Integer, Node> running = new TreeMap<>();
     private final Map<Integer, ManagedChannel> channels = new ConcurrentHashMap<>();
     private final ConcurrentLinkedQueue<String> fatal = new ConcurrentLinkedQueue<>();
@@ -66,7 +66,7 @@ final class LocalBrokers implements AutoCloseable {
         return clientPort(id) + 1;
     }
 
-    /** Gives a broker that does not run an empty disk. */
+    /** Wipes the disk of a stopped broker. */
     void replaceDisk(int id) throws IOException {
         try (Stream<Path> files = Files.walk(directory(id))) {
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
@@ -75,12 +75,12 @@ final class LocalBrokers implements AutoCloseable {
         }
     }
 
-    /** All that a broker has on disk. */
+    /** The root of a broker's files. */
     Path directory(int id) {
         return directory.resolve("broker-" + id);
     }
 
-    /** Its data directories. */
+    /** The data directories of a broker. */
     List<Path> directories(int id) {
         return disks == 1
                 ? List.of(directory(id))
@@ -89,9 +89,9 @@ final class LocalBrokers implements AutoCloseable {
                         .toList();
     }
 
-    /** An option that all brokers started from now on get. */
+    /** Sets an option for all brokers started afterwards. */
     LocalBrokers option(String key, String value) {
-        more.put(key, value);
+        overrides.put(key, value);
         return this;
     }
 
@@ -118,7 +118,7 @@ final class LocalBrokers implements AutoCloseable {
                 controllers.stream()
                         .map(voter -> voter + "@127.0.0.1:" + peerPort(voter))
                         .collect(Collectors.joining(",")));
-        options.putAll(more);
+        options.putAll(overrides);
         return options;
     }
 
@@ -169,7 +169,7 @@ final class LocalBrokers implements AutoCloseable {
         return List.copyOf(running.keySet());
     }
 
-    /** As a killed process: says nothing to anybody. */
+    /** Stops a broker without a graceful shutdown, like SIGKILL. */
     void kill(int id) {
         broker(id).abort();
         stop(id);

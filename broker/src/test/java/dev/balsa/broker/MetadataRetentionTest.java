@@ -16,7 +16,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A metadata log that keeps little. */
+/** Retention of the metadata log. */
 class MetadataRetentionTest {
     @TempDir
     private Path directory;
@@ -32,7 +32,7 @@ class MetadataRetentionTest {
                 .orElseThrow();
     }
 
-    /** One more entry in the metadata log. */
+    /** Appends an entry to the metadata log. */
     private static void alter(LocalBrokers brokers, int retentionMs) {
         TopicServiceGrpc.newBlockingStub(brokers.channel(1))
                 .withDeadlineAfter(10, TimeUnit.SECONDS)
@@ -42,14 +42,14 @@ class MetadataRetentionTest {
                         .build());
     }
 
-    private static boolean knows(LocalBrokers brokers, int broker, String topic) {
+    private static boolean hasTopic(LocalBrokers brokers, int broker, String topic) {
         return BrokerCalls.metadata(brokers, broker).getTopicsList().stream()
                 .anyMatch(one -> one.getName().equals(topic));
     }
 
-    /** What it missed is gone from the logs, so it gets the image; with it the order to make the replicas that it missed. */
+    /** The missed entries are deleted, so the controller catches up through InstallSnapshot. */
     @Test
-    void aControllerThatWasAwayGetsTheImage() throws Exception {
+    void laggingControllerInstallsSnapshot() throws Exception {
         try (LocalBrokers brokers = new LocalBrokers(directory, 3, 3)
                 .option("log.retention.check.interval.ms", "50")
                 .option("metadata.log.segment.bytes", "4KiB")
@@ -59,32 +59,34 @@ class MetadataRetentionTest {
             }
             BrokerCalls.awaitReady(brokers);
             BrokerCalls.create(brokers, 1, "before", 1, 3);
-            Awaitility.await().atMost(Duration.ofSeconds(10)).until(() -> knows(brokers, 3, "before"));
+            Awaitility.await().atMost(Duration.ofSeconds(10)).until(() -> hasTopic(brokers, 3, "before"));
             long knownIndex = metadata(brokers, 3).getDurableIndex();
             brokers.kill(3);
             int changes = 0;
             while (metadata(brokers, 1).getFirstIndex() <= knownIndex + 1) {
-                assertTrue(changes++ < 2_000, "the metadata log does not get shorter");
+                assertTrue(changes++ < 2_000, "the metadata log is never truncated");
                 alter(brokers, changes);
             }
             BrokerCalls.create(brokers, 1, "after", 1, 2);
-            BrokerCalls.produceSurely(brokers, 1, "before", 0, "kept");
+            BrokerCalls.produceWithRetry(brokers, 1, "before", 0, "kept");
             brokers.start(3);
             Awaitility.await()
                     .atMost(Duration.ofSeconds(30))
                     .ignoreExceptions()
-                    .until(() -> knows(brokers, 3, "after"));
-            assertTrue(metadata(brokers, 3).getFirstIndex() > knownIndex + 1, "it has the entries in between");
+                    .until(() -> hasTopic(brokers, 3, "after"));
+            assertTrue(
+                    metadata(brokers, 3).getFirstIndex() > knownIndex + 1,
+                    "expected a snapshot instead of the missed entries");
             brokers.kill(2);
-            BrokerCalls.produceSurely(brokers, 3, "before", 0, "needed");
+            BrokerCalls.produceWithRetry(brokers, 3, "before", 0, "needed");
             BrokerCalls.create(brokers, 3, "decided-with-it", 1, 1);
-            // And after a restart it stands on what it was given.
+            // The installed snapshot survives a restart.
             brokers.kill(3);
             brokers.start(3);
             Awaitility.await()
                     .atMost(Duration.ofSeconds(30))
                     .ignoreExceptions()
-                    .until(() -> knows(brokers, 3, "decided-with-it"));
+                    .until(() -> hasTopic(brokers, 3, "decided-with-it"));
             assertEquals(List.of(), brokers.fatal());
         }
     }

@@ -76,7 +76,7 @@ class OldDataDirectoryTest {
                         admin.maintenance().describeFeatures().level());
                 assertEquals(
                         11,
-                        BrokerCalls.produceSurely(brokers, 1, "orders", 0, "new")
+                        BrokerCalls.produceWithRetry(brokers, 1, "orders", 0, "new")
                                 .getBaseOffset());
             }
             assertEquals(4, newestJournalFormat(data));

@@ -24,7 +24,9 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A broker whose disk was replaced is another replica: it gets everything again, and never votes as the one it was. */
+/**
+ * A broker with a replaced disk is a new replica: it replicates all data again and never votes under its old identity.
+ */
 class ReplacedDiskTest {
     private static final String TOPIC = "kept";
 
@@ -39,7 +41,7 @@ class ReplacedDiskTest {
     }
 
     @Test
-    void brokerWithAnEmptyDiskGetsItsReplicasAndItsSeatBack() throws Exception {
+    void wipedBrokerRegainsReplicasAndControllerVote() throws Exception {
         try (LocalBrokers brokers = new LocalBrokers(directory, 3, 3)) {
             for (int id = 1; id <= 3; id++) {
                 brokers.start(id);
@@ -47,7 +49,7 @@ class ReplacedDiskTest {
             BrokerCalls.awaitReady(brokers);
             BrokerCalls.create(brokers, 1, TOPIC, 1, 3);
             for (int i = 0; i < 20; i++) {
-                BrokerCalls.produceSurely(brokers, 1, TOPIC, 0, "v" + i);
+                BrokerCalls.produceWithRetry(brokers, 1, TOPIC, 0, "v" + i);
             }
             brokers.kill(3);
             brokers.replaceDisk(3);
@@ -58,9 +60,9 @@ class ReplacedDiskTest {
             });
             assertTrue(BrokerCalls.cluster(brokers, 3).getBrokersList().stream()
                     .allMatch(broker -> broker.getControllerVoter()));
-            // With another one gone, the new replica is needed for everything.
+            // With broker 2 down, every quorum needs the new replica.
             brokers.kill(2);
-            BrokerCalls.produceSurely(brokers, 3, TOPIC, 0, "last");
+            BrokerCalls.produceWithRetry(brokers, 3, TOPIC, 0, "last");
             List<String> read = BrokerCalls.fetchAll(brokers, 3, TOPIC, 0);
             for (int i = 0; i < 20; i++) {
                 assertEquals("v" + i, read.get(i));
@@ -71,8 +73,8 @@ class ReplacedDiskTest {
     }
 
     /**
-     * Broker 2 was away while records were acknowledged by 1 and 3; then 3 loses its disk and 1 is away. What is left must not
-     * elect anybody: 2 has not got the records, and 3 has forgotten them.
+     * Brokers 1 and 3 acknowledge records while 2 is down; then 3 loses its disk and 1 goes down. Brokers 2 and 3 must
+     * not elect a leader, since neither has the records.
      */
     @Test
     void emptyDiskDoesNotHelpToElectALeaderThatLacksRecords() throws Exception {
@@ -84,21 +86,21 @@ class ReplacedDiskTest {
                     .until(() -> !hasLeader(brokers, 2) && !hasLeader(brokers, 3));
             brokers.kill(2);
             brokers.kill(3);
-            // What the disks say of it: the peer never got far enough to ask for a vote, and the new replica gave none.
+            // The persisted state shows that broker 2 never passed PreVote and the new replica cast no vote.
             assertEquals(votes, votes(brokers, 2));
             votes(brokers, 3).forEach((group, state) -> assertNull(state.votedFor(), group + " voted: " + state));
             for (int id = 1; id <= 3; id++) {
                 brokers.start(id);
             }
-            BrokerCalls.produceSurely(brokers, 2, TOPIC, 0, "last");
+            BrokerCalls.produceWithRetry(brokers, 2, TOPIC, 0, "last");
             assertEquals(List.of("first", "second", "last"), BrokerCalls.fetchAll(brokers, 2, TOPIC, 0));
             assertEquals(List.of(), brokers.fatal());
         }
     }
 
-    /** The control: with the identity of the old disk the empty one votes, and what was acknowledged is lost. */
+    /** Negative control: with the old identity, the empty disk votes and acknowledged records are lost. */
     @Test
-    void withTheOldIdentityItWouldElectOne() throws Exception {
+    void forgedIdentityElectsStaleLeader() throws Exception {
         try (LocalBrokers brokers = new LocalBrokers(directory, 3, 3)) {
             leaveTwoThatLackTheRecords(brokers, true);
             Awaitility.await().atMost(Duration.ofSeconds(20)).until(() -> hasLeader(brokers, 2));
@@ -113,9 +115,9 @@ class ReplacedDiskTest {
         }
         BrokerCalls.awaitReady(brokers);
         BrokerCalls.create(brokers, 1, TOPIC, 1, 3);
-        BrokerCalls.produceSurely(brokers, 1, TOPIC, 0, "first");
+        BrokerCalls.produceWithRetry(brokers, 1, TOPIC, 0, "first");
         brokers.kill(2);
-        BrokerCalls.produceSurely(brokers, 1, TOPIC, 0, "second");
+        BrokerCalls.produceWithRetry(brokers, 1, TOPIC, 0, "second");
         brokers.kill(1);
         brokers.kill(3);
         Path identityFile = brokers.directory(3).resolve("balsa.properties");
@@ -144,7 +146,7 @@ class ReplacedDiskTest {
         }
     }
 
-    /** As the broker's own replicas say, the one of the metadata group among them. */
+    /** Whether any local replica, including that of the metadata group, knows a leader. */
     private static boolean hasLeader(LocalBrokers brokers, int broker) {
         return ClusterServiceGrpc.newBlockingStub(brokers.channel(broker))
                 .withDeadlineAfter(10, TimeUnit.SECONDS)

@@ -45,7 +45,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Topics that keep little: what goes, what readers are told, and how a replica comes back that was away meanwhile. */
+/** Topic retention: segment deletion, out-of-range reads, and catch-up of a replica that was down. */
 class RetentionTest {
     private static final String TOPIC = "short";
     private static final long PRODUCER = 4_711;
@@ -80,7 +80,7 @@ class RetentionTest {
                         .hasTopic());
     }
 
-    /** One record, numbered by its producer; tried until it is acknowledged, as idempotent producers do. */
+    /** Produces one record idempotently, retrying until it is acknowledged. */
     private static Appended produce(LocalBrokers brokers, int via, int sequence) {
         RecordBatchBuilder batch = new RecordBatchBuilder(RECORD_BYTES + 100);
         batch.append(1_000 + sequence, null, ByteBuffer.allocate(RECORD_BYTES).putInt(0, sequence), List.of());
@@ -108,7 +108,7 @@ class RetentionTest {
         return appended[0];
     }
 
-    /** Tried until there is an offset: a partition that was just created may have no leader yet. */
+    /** Retries, since a new partition may have no leader yet. */
     private static long offset(LocalBrokers brokers, int via, ListOffsetsPartition.Builder query) {
         ListOffsetsRequest request = ListOffsetsRequest.newBuilder()
                 .addPartitions(query.setTarget(BrokerCalls.target(TOPIC, 0)))
@@ -167,19 +167,18 @@ class RetentionTest {
     }
 
     @Test
-    void aReplicaThatWasAwayAcrossRetentionComesBackAndKnowsTheProducers() throws Exception {
+    void laggingReplicaInstallsSnapshotWithProducerState() throws Exception {
         try (LocalBrokers brokers = brokers(3)) {
             create(brokers, 3, Map.of("segment.bytes", "1MiB", "retention.bytes", "2MiB"));
             assertEquals(0, produce(brokers, 1, 0).getBaseOffset());
             int leader = leader(brokers, 1);
-            int away = leader % 3 + 1;
-            int other = away % 3 + 1;
-            // The topic's size of segments is an entry of its own, the third one. Records that come before share a
-            // larger segment.
+            int lagging = leader % 3 + 1;
+            int other = lagging % 3 + 1;
+            // Entry 3 sets the topic's segment size. Records before it share a larger segment.
             Awaitility.await()
                     .atMost(Duration.ofSeconds(15))
                     .until(() -> replica(brokers, leader).getCommitIndex() >= 3);
-            brokers.kill(away);
+            brokers.kill(lagging);
             int last = 60;
             for (int sequence = 1; sequence <= last; sequence++) {
                 assertEquals(sequence, produce(brokers, leader, sequence).getBaseOffset());
@@ -189,37 +188,38 @@ class RetentionTest {
                     .until(() -> !segments(brokers, leader).containsKey("0".repeat(20) + ".log"));
             assertTrue(segments(brokers, leader).keySet().stream().allMatch(name -> name.matches("\\d{20}\\.log")));
 
-            brokers.start(away);
+            brokers.start(lagging);
             long end = replica(brokers, leader).getLastIndex();
             Awaitility.await()
                     .atMost(Duration.ofSeconds(30))
                     .ignoreExceptions()
-                    .until(() -> replica(brokers, away).getStoredIndex() >= end);
-            assertFalse(segments(brokers, away).containsKey("0".repeat(20) + ".log"), "it began anew");
+                    .until(() -> replica(brokers, lagging).getStoredIndex() >= end);
+            assertFalse(
+                    segments(brokers, lagging).containsKey("0".repeat(20) + ".log"), "the log was reset by a snapshot");
             Awaitility.await().atMost(Duration.ofSeconds(15)).ignoreExceptions().until(() -> {
                 PartitionServiceGrpc.newBlockingStub(brokers.channel(other))
                         .withDeadlineAfter(5, TimeUnit.SECONDS)
                         .transferLeadership(TransferLeadershipRequest.newBuilder()
                                 .setTarget(BrokerCalls.target(TOPIC, 0))
-                                .setToBroker(away)
+                                .setToBroker(lagging)
                                 .build());
-                return leader(brokers, other) == away;
+                return leader(brokers, other) == lagging;
             });
             for (int sequence = last - 4; sequence <= last; sequence++) {
-                Appended again = produce(brokers, away, sequence);
-                assertTrue(again.getDuplicate(), "the replica that came back knows batch " + sequence);
+                Appended again = produce(brokers, lagging, sequence);
+                assertTrue(again.getDuplicate(), "the restarted replica deduplicates batch " + sequence);
                 assertEquals(sequence, again.getBaseOffset());
             }
-            assertEquals(last + 1, produce(brokers, away, last + 1).getBaseOffset());
+            assertEquals(last + 1, produce(brokers, lagging, last + 1).getBaseOffset());
             assertEquals(
                     replica(brokers, leader).getLogStartOffset(),
-                    replica(brokers, away).getLogStartOffset());
-            assertSameBytes(segments(brokers, away), segments(brokers, leader));
+                    replica(brokers, lagging).getLogStartOffset());
+            assertSameBytes(segments(brokers, lagging), segments(brokers, leader));
             assertEquals(List.of(), brokers.fatal());
         }
     }
 
-    /** Of closed segments that both have: the newest one of each is still written to. */
+    /** Compares the closed segments present on both brokers. */
     private static void assertSameBytes(Map<String, Path> one, Map<String, Path> other) throws IOException {
         List<String> both =
                 one.keySet().stream().filter(other::containsKey).sorted().toList();
@@ -230,7 +230,7 @@ class RetentionTest {
     }
 
     @Test
-    void expiredRecordsGoWithTheirFilesAndReadersAreToldWhatIsLeft() throws Exception {
+    void expiryDeletesSegmentsAndAdvancesLogStart() throws Exception {
         try (LocalBrokers brokers = brokers(1)) {
             create(brokers, 1, Map.of());
             assertEquals(

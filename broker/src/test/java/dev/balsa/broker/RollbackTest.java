@@ -184,7 +184,7 @@ class RollbackTest {
     }
 
     private void produce(int via, String value) {
-        BrokerCalls.produceSurely(brokers, via, "t", 0, value);
+        BrokerCalls.produceWithRetry(brokers, via, "t", 0, value);
     }
 
     private void backUp(int id) throws IOException {

@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
 
-/** The disk of the machine with room, syncs and patience as a test wants them. */
+/** The real file system, with injectable disk-full errors, fsync failures and fsync stalls. */
 final class ScriptedDisk extends ForwardingFileIo {
     private volatile boolean full;
     private volatile @Nullable Path failingSyncs;
@@ -20,17 +20,17 @@ final class ScriptedDisk extends ForwardingFileIo {
         super(new NioFileIo());
     }
 
-    /** From now on files do not grow, or do again. */
+    /** Sets whether writes that grow a file fail. */
     void full(boolean now) {
         full = now;
     }
 
-    /** From now on every sync below this directory fails. */
+    /** Makes every fsync under this directory fail. */
     void failSyncs(Path below) {
         failingSyncs = below;
     }
 
-    /** From now on syncs wait for {@link #release}. */
+    /** Blocks fsyncs until {@link #release}. */
     void hang() {
         hanging = new CountDownLatch(1);
     }

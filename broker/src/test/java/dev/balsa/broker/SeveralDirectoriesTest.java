@@ -48,7 +48,7 @@ class SeveralDirectoriesTest {
 
     private void write(String value) {
         for (int partition = 0; partition < PARTITIONS; partition++) {
-            BrokerCalls.produceSurely(brokers, brokers.runningIds().getLast(), "t", partition, value);
+            BrokerCalls.produceWithRetry(brokers, brokers.runningIds().getLast(), "t", partition, value);
         }
     }
 
@@ -69,7 +69,7 @@ class SeveralDirectoriesTest {
     }
 
     @Test
-    void replicasAreSpreadAndFoundAgainWhereTheyAre() throws Exception {
+    void replicasAreSpreadAndKeepTheirDirectoryAcrossRestart() throws Exception {
         List<Path> disks = brokers.directories(1);
         List<String> first = partitionsIn(disks.get(0));
         List<String> second = partitionsIn(disks.get(1));
@@ -90,19 +90,19 @@ class SeveralDirectoriesTest {
     }
 
     @Test
-    void eachDirectoryTellsOfItself() {
-        List<DataDirectoryStatus> told = ClusterServiceGrpc.newBlockingStub(brokers.channel(1))
+    void reportsStatusPerDirectory() {
+        List<DataDirectoryStatus> statuses = ClusterServiceGrpc.newBlockingStub(brokers.channel(1))
                 .withDeadlineAfter(10, TimeUnit.SECONDS)
                 .listDataDirectories(ListDataDirectoriesRequest.getDefaultInstance())
                 .getDirectoriesList();
         assertEquals(
                 brokers.directories(1).stream().map(Path::toString).toList(),
-                told.stream().map(DataDirectoryStatus::getPath).toList());
-        // The metadata group as well.
+                statuses.stream().map(DataDirectoryStatus::getPath).toList());
+        // Includes the metadata replica.
         assertEquals(
                 PARTITIONS + 1,
-                told.stream().mapToInt(DataDirectoryStatus::getReplicas).sum());
-        for (DataDirectoryStatus one : told) {
+                statuses.stream().mapToInt(DataDirectoryStatus::getReplicas).sum());
+        for (DataDirectoryStatus one : statuses) {
             assertEquals("OPEN", one.getState());
             assertEquals(0, one.getDamagedRanges());
             assertTrue(one.getSyncs() > 0 && one.getJournalBytes() >= 4096 * one.getSyncs(), one::toString);
@@ -112,16 +112,14 @@ class SeveralDirectoriesTest {
     }
 
     @Test
-    void aDirectoryThatIsNotThereIsNoFreshStart() throws Exception {
+    void missingDirectoryFailsStartup() throws Exception {
         brokers.kill(1);
         Path missing = brokers.directories(1).get(1);
         Path elsewhere = directory.resolve("unmounted");
         Files.move(missing, elsewhere);
-        IOException refused = assertThrows(IOException.class, () -> brokers.start(1));
-        assertTrue(
-                String.valueOf(refused.getMessage()).contains("put back the one that is missing"),
-                refused.getMessage());
-        // As an empty mount point.
+        IOException error = assertThrows(IOException.class, () -> brokers.start(1));
+        assertTrue(String.valueOf(error.getMessage()).contains("put back the one that is missing"), error.getMessage());
+        // Simulates an empty mount point.
         Files.createDirectory(missing);
         assertThrows(IOException.class, () -> brokers.start(1));
         write("b");
@@ -134,7 +132,7 @@ class SeveralDirectoriesTest {
     }
 
     @Test
-    void aSyncThatFailsInOneDirectoryEndsTheBroker() throws Exception {
+    void fsyncFailureInOneDirectoryStopsBroker() throws Exception {
         Path failing = brokers.directories(1).get(1);
         disk.failSyncs(failing);
         write("b");

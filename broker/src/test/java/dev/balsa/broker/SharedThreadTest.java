@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** When the groups' loop runs on the network's thread, and that neither starves the other there. */
+/** The Raft event loop can share Netty's thread without either starving the other. */
 @Timeout(20)
 class SharedThreadTest {
     private static final long EVENT_NANOS = 100_000;
@@ -44,7 +44,8 @@ class SharedThreadTest {
 
     @ParameterizedTest
     @CsvSource({"1, 1, balsa-net-", "1, 2, balsa-loop-", "2, 1, balsa-loop-"})
-    void onlyOneOfEachBecomeOneThread(int networkThreads, int loops, String expected) throws Exception {
+    void sharesThreadOnlyWithOneLoopAndOneNetworkThread(int networkThreads, int loops, String expected)
+            throws Exception {
         try (EventLoops network = EventLoops.withThreads(networkThreads);
                 MultiRaftHost host = host(network, loops, System::nanoTime)) {
             CompletableFuture<String> name = new CompletableFuture<>();
@@ -54,9 +55,9 @@ class SharedThreadTest {
         }
     }
 
-    /** Left to Netty, each of these connections would wait for a second. */
+    /** With Netty's default scheduling, each of these connections would wait for a second. */
     @Test
-    void socketsAreServedBesideALoopThatNeverRests() throws Exception {
+    void busyEventLoopDoesNotStarveSockets() throws Exception {
         try (EventLoops network = EventLoops.withThreads(1);
                 MultiRaftHost host = host(network, 1, System::nanoTime)) {
             SocketAddress address = listenAndHangUp(network);
@@ -67,7 +68,7 @@ class SharedThreadTest {
                     assertEquals(-1, socket.getInputStream().read());
                 }
             }
-            // A loop that has died would be no obstacle.
+            // Check that the event loop is still running, or the test would pass vacuously.
             CompletableFuture<Void> alive = new CompletableFuture<>();
             host.onMessages(List.of(), () -> alive.complete(null));
             alive.get();
@@ -88,7 +89,7 @@ class SharedThreadTest {
         }
     }
 
-    /** Takes its time once for each look at the sockets, as reading them does. */
+    /** Simulates the time spent reading sockets in each Netty iteration. */
     private static void pass(EventLoops network, int left, AtomicLong nowNanos, CompletableFuture<Long> endNanos) {
         nowNanos.addAndGet(NETWORK_PASS_NANOS);
         if (left == 1) {
@@ -121,7 +122,7 @@ class SharedThreadTest {
                 .localAddress();
     }
 
-    /** Without groups, on a disk in memory. */
+    /** A host without groups on an in-memory disk. */
     private static MultiRaftHost host(EventLoops network, int loops, MonotonicClock clock) throws IOException {
         CrashFs disk = new CrashFs(1);
         Path directory = Path.of("/data");

@@ -11,14 +11,14 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 
 /**
- * Stands between clients and a broker. A connection stalls in front of the packet that has a certain text in it, as if that one were lost
- * again and again; later it arrives, whatever its sender has done meanwhile. All other connections work.
+ * A TCP proxy that stalls a connection at the packet containing a given text, like repeated packet loss. The packet is
+ * delivered later, even if the client has disconnected. Other connections are unaffected.
  */
 final class StallingRelay implements AutoCloseable {
     private final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     private final List<Socket> sockets = new CopyOnWriteArrayList<>();
-    private final CountDownLatch over = new CountDownLatch(1);
-    private final StringBuffer lateAnswers = new StringBuffer();
+    private final CountDownLatch stallEnded = new CountDownLatch(1);
+    private final StringBuffer lateResponses = new StringBuffer();
     private final int brokerPort;
     private final String text;
 
@@ -28,19 +28,19 @@ final class StallingRelay implements AutoCloseable {
         Thread.ofVirtual().start(this::accept);
     }
 
-    /** Where clients connect. */
+    /** The address for clients. */
     String address() {
         return "127.0.0.1:" + listener.getLocalPort();
     }
 
-    /** The packet arrives. */
+    /** Delivers the stalled packet. */
     void endStall() {
-        over.countDown();
+        stallEnded.countDown();
     }
 
-    /** What the broker has said since on the connection that had stalled. */
-    String lateAnswers() {
-        return lateAnswers.toString();
+    /** The broker's output on the stalled connection since the stall ended. */
+    String lateResponses() {
+        return lateResponses.toString();
     }
 
     private void accept() {
@@ -49,8 +49,8 @@ final class StallingRelay implements AutoCloseable {
                 Socket client = keep(listener.accept());
                 Connection connection =
                         new Connection(client, keep(new Socket(InetAddress.getLoopbackAddress(), brokerPort)));
-                Thread.ofVirtual().start(connection::carryRequests);
-                Thread.ofVirtual().start(connection::carryAnswers);
+                Thread.ofVirtual().start(connection::forwardRequests);
+                Thread.ofVirtual().start(connection::forwardResponses);
             }
         } catch (IOException e) {
             // The test is over.
@@ -80,35 +80,35 @@ final class StallingRelay implements AutoCloseable {
             this.broker = broker;
         }
 
-        void carryRequests() {
+        void forwardRequests() {
             byte[] bytes = new byte[1 << 16];
             try {
                 InputStream requests = client.getInputStream();
                 for (int count = requests.read(bytes); count >= 0 && !isLate; count = requests.read(bytes)) {
                     if (read(bytes, count).contains(text)) {
-                        over.await();
+                        stallEnded.await();
                         isLate = true;
                     }
                     broker.getOutputStream().write(bytes, 0, count);
                 }
             } catch (IOException | InterruptedException e) {
-                // One of the two is gone.
+                // One side closed the connection.
             }
         }
 
-        void carryAnswers() {
+        void forwardResponses() {
             byte[] bytes = new byte[1 << 16];
             try {
-                InputStream answers = broker.getInputStream();
-                for (int count = answers.read(bytes); count >= 0; count = answers.read(bytes)) {
+                InputStream responses = broker.getInputStream();
+                for (int count = responses.read(bytes); count >= 0; count = responses.read(bytes)) {
                     if (isLate) {
-                        lateAnswers.append(read(bytes, count));
+                        lateResponses.append(read(bytes, count));
                     } else {
                         client.getOutputStream().write(bytes, 0, count);
                     }
                 }
             } catch (IOException e) {
-                // One of the two is gone.
+                // One side closed the connection.
             }
         }
 

@@ -149,7 +149,7 @@ class StateRebuildTest {
                                     brokers.directory(id).resolve("topics/orders-0/" + "0".repeat(20) + ".log"))));
             truncateLogs(brokers, 20);
             BrokerCalls.create(brokers, 1, "retained", 1, count);
-            BrokerCalls.produceSurely(brokers, 1, "retained", 0, "value");
+            BrokerCalls.produceWithRetry(brokers, 1, "retained", 0, "value");
             return brokers;
         } catch (Exception e) {
             brokers.close();

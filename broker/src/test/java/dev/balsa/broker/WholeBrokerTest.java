@@ -25,15 +25,15 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Whole brokers over real disks and sockets, spoken to with plain stubs. */
+/** End-to-end tests of brokers with real disks and sockets, using plain gRPC stubs. */
 class WholeBrokerTest {
     @TempDir
     Path directory;
 
-    /** Two loops have threads of their own on every machine. */
+    /** With two event loops, each has its own thread on any machine. */
     @ParameterizedTest(name = "raft.loops={0}")
     @ValueSource(strings = {"1", "2"})
-    void threeBrokersServeLoseOneGoOnAndTakeItBack(String loops) throws Exception {
+    void clusterSurvivesBrokerFailureAndRejoin(String loops) throws Exception {
         try (LocalBrokers brokers = new LocalBrokers(directory, 3, 3).option("raft.loops", loops)) {
             for (int id = 1; id <= 3; id++) {
                 brokers.start(id);
@@ -43,7 +43,8 @@ class WholeBrokerTest {
             assertEquals(6, created.getTopic().getPartitionsCount());
             Set<Integer> leaders = new HashSet<>();
             for (PartitionMetadata partition : created.getTopic().getPartitionsList()) {
-                assertEquals(partition.getReplicas(0), partition.getLeader().getLeaderId(), "the preferred one leads");
+                assertEquals(
+                        partition.getReplicas(0), partition.getLeader().getLeaderId(), "the preferred replica leads");
                 leaders.add(partition.getLeader().getLeaderId());
             }
             assertEquals(Set.of(1, 2, 3), leaders);
@@ -55,7 +56,7 @@ class WholeBrokerTest {
                     String value = partition + ":" + i;
                     assertEquals(
                             AckLevel.ACK_LEVEL_QUORUM,
-                            BrokerCalls.produceSurely(brokers, 1 + i % 3, "logs", partition, value)
+                            BrokerCalls.produceWithRetry(brokers, 1 + i % 3, "logs", partition, value)
                                     .getReached());
                     written.get(partition).add(value);
                 }
@@ -69,7 +70,7 @@ class WholeBrokerTest {
             int survivor = victim % 3 + 1;
             brokers.kill(victim);
             for (int partition = 0; partition < 6; partition++) {
-                BrokerCalls.produceSurely(brokers, survivor, "logs", partition, "after the kill");
+                BrokerCalls.produceWithRetry(brokers, survivor, "logs", partition, "after the kill");
             }
             Awaitility.await()
                     .atMost(Duration.ofSeconds(10))
@@ -79,12 +80,12 @@ class WholeBrokerTest {
             assertEquals(
                     6 + 1,
                     BrokerCalls.cluster(brokers, survivor).getUnderReplicatedCount(),
-                    "six partitions and the controllers' log");
+                    "six partitions and the metadata log");
 
             brokers.start(victim);
             BrokerCalls.awaitReady(brokers);
             for (int partition = 0; partition < 6; partition++) {
-                BrokerCalls.produceSurely(brokers, victim, "logs", partition, "after the return");
+                BrokerCalls.produceWithRetry(brokers, victim, "logs", partition, "after the return");
                 List<String> values = BrokerCalls.fetchAll(brokers, victim, "logs", partition);
                 assertEquals(written.get(partition), values.subList(0, 20));
                 assertEquals("after the return", values.getLast());
@@ -99,7 +100,7 @@ class WholeBrokerTest {
     }
 
     @Test
-    void everythingIsThereAfterAllBrokersWereKilled() throws Exception {
+    void dataSurvivesKillOfAllBrokers() throws Exception {
         try (LocalBrokers brokers = new LocalBrokers(directory, 3, 3)) {
             for (int id = 1; id <= 3; id++) {
                 brokers.start(id);
@@ -113,7 +114,7 @@ class WholeBrokerTest {
                     .initProducer(InitProducerRequest.getDefaultInstance())
                     .getProducerId();
             for (int i = 0; i < 30; i++) {
-                BrokerCalls.produceSurely(brokers, 1, "kept", i % 3, "v" + i);
+                BrokerCalls.produceWithRetry(brokers, 1, "kept", i % 3, "v" + i);
             }
             GetMetadataResponse before = BrokerCalls.metadata(brokers, 1);
             for (int id = 1; id <= 3; id++) {
@@ -124,7 +125,7 @@ class WholeBrokerTest {
             }
             BrokerCalls.awaitReady(brokers);
             for (int partition = 0; partition < 3; partition++) {
-                BrokerCalls.produceSurely(brokers, 2, "kept", partition, "again");
+                BrokerCalls.produceWithRetry(brokers, 2, "kept", partition, "again");
                 List<String> values = BrokerCalls.fetchAll(brokers, 3, "kept", partition);
                 for (int i = partition; i < 30; i += 3) {
                     assertTrue(values.contains("v" + i), "v" + i);
@@ -158,7 +159,7 @@ class WholeBrokerTest {
                         () -> created.getWarningsList().toString());
                 created.getTopic().getPartitionsList().forEach(partition -> used.addAll(partition.getReplicasList()));
                 for (int partition = 0; partition < 4; partition++) {
-                    BrokerCalls.produceSurely(brokers, 4, topic, partition, "x");
+                    BrokerCalls.produceWithRetry(brokers, 4, topic, partition, "x");
                     assertEquals(List.of("x"), BrokerCalls.fetchAll(brokers, 1 + partition, topic, partition));
                 }
             }
@@ -172,8 +173,8 @@ class WholeBrokerTest {
             assertFalse(cluster.getControllerId() == 4);
             brokers.kill(4);
             for (int partition = 0; partition < 4; partition++) {
-                BrokerCalls.produceSurely(brokers, 1, "rf3", partition, "y");
-                BrokerCalls.produceSurely(brokers, 1, "rf4", partition, "y");
+                BrokerCalls.produceWithRetry(brokers, 1, "rf3", partition, "y");
+                BrokerCalls.produceWithRetry(brokers, 1, "rf4", partition, "y");
             }
             assertEquals(List.of(), brokers.fatal());
         }

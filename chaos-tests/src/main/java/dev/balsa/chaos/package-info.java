@@ -1,4 +1,4 @@
-/** Starts real clusters, breaks them, and checks what they promised. */
+/** Starts real clusters, injects faults, and checks that their guarantees hold. */
 @NullMarked
 package dev.balsa.chaos;
 

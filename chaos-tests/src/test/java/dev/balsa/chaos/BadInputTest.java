@@ -41,7 +41,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What people and programs do wrong: each gets one line with what to do and the right exit code, and nothing on disk changes. */
+/** Invalid input produces a one-line error with a remedy and the right exit code, and changes nothing on disk. */
 @Timeout(120)
 class BadInputTest {
     private static final String TOPIC = "logs";
@@ -84,24 +84,28 @@ class BadInputTest {
 
     @Test
     void unknownTopic() throws IOException {
-        refused(NOT_FOUND, "UNKNOWN_TOPIC", cluster.balsa("topic", "describe", "nothing"));
-        refused(NOT_FOUND, "UNKNOWN_TOPIC", cluster.balsa("consume", "nothing", "--from", "earliest", "--until-end"));
-        refused(NOT_FOUND, "UNKNOWN_TOPIC", cluster.balsa("produce", "nothing"));
-        refused(NOT_FOUND, "UNKNOWN_TOPIC", cluster.balsa("topic", "delete", "nothing", "--yes"));
+        assertRejected(NOT_FOUND, "UNKNOWN_TOPIC", cluster.balsa("topic", "describe", "nothing"));
+        assertRejected(
+                NOT_FOUND, "UNKNOWN_TOPIC", cluster.balsa("consume", "nothing", "--from", "earliest", "--until-end"));
+        assertRejected(NOT_FOUND, "UNKNOWN_TOPIC", cluster.balsa("produce", "nothing"));
+        assertRejected(NOT_FOUND, "UNKNOWN_TOPIC", cluster.balsa("topic", "delete", "nothing", "--yes"));
     }
 
     @Test
     void partitionOutOfRange() throws IOException {
         CommandResult result = cluster.balsa("consume", TOPIC, "--partition", "7", "--from", "earliest", "--until-end");
-        refused(NOT_FOUND, "no partition 7", result);
-        refused(NOT_FOUND, "no partition 7", cluster.balsa("produce", TOPIC, "--partition", "7"));
-        refused(USAGE, "INVALID_PARTITIONS", cluster.balsa("topic", "add-partitions", TOPIC, "--partitions", "1"));
-        refused(USAGE, "INVALID_PARTITIONS", cluster.balsa("topic", "create", "many", "--partitions", "1000000"));
+        assertRejected(NOT_FOUND, "no partition 7", result);
+        assertRejected(NOT_FOUND, "no partition 7", cluster.balsa("produce", TOPIC, "--partition", "7"));
+        assertRejected(
+                USAGE, "INVALID_PARTITIONS", cluster.balsa("topic", "add-partitions", TOPIC, "--partitions", "1"));
+        assertRejected(
+                USAGE, "INVALID_PARTITIONS", cluster.balsa("topic", "create", "many", "--partitions", "1000000"));
     }
 
     @Test
     void replicationFactorOverBrokers() throws IOException {
-        refused(CONFLICT, "TOO_FEW_BROKERS", cluster.balsa("topic", "create", "wide", "--replication-factor", "4"));
+        assertRejected(
+                CONFLICT, "TOO_FEW_BROKERS", cluster.balsa("topic", "create", "wide", "--replication-factor", "4"));
     }
 
     @ParameterizedTest
@@ -109,13 +113,13 @@ class BadInputTest {
     void hostileNames(String name) throws IOException {
         String hostile = name.equals("300") ? "x".repeat(300) : name;
         CommandResult result = cluster.balsa("topic", "create", hostile);
-        refused(USAGE, "INVALID_NAME", result);
+        assertRejected(USAGE, "INVALID_NAME", result);
         assertTrue(result.errors().chars().allMatch(c -> c >= ' ' || c == '\n'), "control characters are escaped");
     }
 
     @Test
     void topicThatExists() throws IOException {
-        refused(CONFLICT, "TOPIC_EXISTS", cluster.balsa("topic", "create", TOPIC));
+        assertRejected(CONFLICT, "TOPIC_EXISTS", cluster.balsa("topic", "create", TOPIC));
     }
 
     @Test
@@ -127,36 +131,36 @@ class BadInputTest {
     }
 
     @Test
-    void aBatchWhoseChecksumIsWrong() {
+    void batchWithWrongChecksum() {
         byte[] batch = batch();
         batch[CRC_BYTE] ^= 1;
-        refused("CORRUPT_BATCH", write(batch));
+        assertRejected("CORRUPT_BATCH", write(batch));
     }
 
     @Test
-    void aBatchThatLiesAboutItsRecords() {
+    void batchWithWrongRecordCount() {
         byte[] batch = batch();
         batch[COUNT_BYTE] += 5;
-        // A liar keeps its checksum right.
+        // Recompute the checksum, so that only the record count is wrong.
         ByteBuffer.wrap(batch).putInt(CRC_BYTE, crcOf(batch));
-        refused("INVALID_RECORD", write(batch));
+        assertRejected("INVALID_RECORD", write(batch));
     }
 
     @Test
-    void aBatchCutShort() {
+    void truncatedBatch() {
         byte[] batch = batch();
-        refused("CORRUPT_BATCH", write(Arrays.copyOf(batch, batch.length - 3)));
+        assertRejected("CORRUPT_BATCH", write(Arrays.copyOf(batch, batch.length - 3)));
     }
 
     @Test
-    void anotherCluster() {
+    void wrongClusterId() {
         ProduceRequest request = ProduceRequest.newBuilder()
                 .setClusterId("another")
                 .addWrites(partitionWrite(batch()))
                 .build();
-        StatusRuntimeException refused = assertThrows(StatusRuntimeException.class, () -> stub().produce(request));
-        assertEquals(Status.Code.FAILED_PRECONDITION, refused.getStatus().getCode());
-        Metadata trailers = refused.getTrailers();
+        StatusRuntimeException rejection = assertThrows(StatusRuntimeException.class, () -> stub().produce(request));
+        assertEquals(Status.Code.FAILED_PRECONDITION, rejection.getStatus().getCode());
+        Metadata trailers = rejection.getTrailers();
         assertEquals(
                 "WRONG_CLUSTER",
                 trailers == null
@@ -189,7 +193,7 @@ class BadInputTest {
         assertTrue(result.errors().contains("error: "), result.errors());
     }
 
-    private static void refused(int exitCode, String what, CommandResult result) {
+    private static void assertRejected(int exitCode, String what, CommandResult result) {
         assertEquals(exitCode, result.exitCode(), result.errors());
         List<String> errors = result.errors()
                 .lines()
@@ -200,7 +204,7 @@ class BadInputTest {
         assertTrue(errors.getFirst().contains("; try: "), result.errors());
     }
 
-    private static void refused(String reason, PartitionError error) {
+    private static void assertRejected(String reason, PartitionError error) {
         assertEquals(reason, error.getReason(), error.getMessage());
         assertTrue(error.getDefinitelyNotWritten(), error.toString());
         assertTrue(!error.getMessage().isBlank());

@@ -25,12 +25,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Three broker processes, one of which has its data on a small file system that fails or is filled, under load. */
+/** Runs three broker processes under load, one of them on a small file system that fails or fills up. */
 @Timeout(180)
 class BrokerDiskTest {
     private static final String TOPIC = "logs";
     private static final int PARTITIONS = 6;
-    private static final int SICK = 1;
+    private static final int FAULTY_BROKER = 1;
     private static final int DISK_FAILED = 74;
     private static final long VOLUME_BYTES = 256L << 20;
     private static final List<String> OPTIONS = List.of("journal.file.bytes=8MiB", "journal.files=4");
@@ -38,7 +38,7 @@ class BrokerDiskTest {
 
     private ProcessCluster cluster;
     private LoopVolume volume;
-    private Process sick;
+    private Process faultyProcess;
     private BalsaAdmin admin;
     private KeyedLoad load;
 
@@ -52,15 +52,16 @@ class BrokerDiskTest {
         LoopVolume.removeLeftover(HOME.resolve("cluster/broker-1/data"));
         cluster = ProcessCluster.in(HOME, 3, OPTIONS);
         volume = LoopVolume.create(
-                HOME.resolve("disk.img"), cluster.brokerDirectory(SICK).resolve("data"), VOLUME_BYTES);
+                HOME.resolve("disk.img"), cluster.brokerDirectory(FAULTY_BROKER).resolve("data"), VOLUME_BYTES);
         cluster.up();
-        // As a child of this process, which can be asked for its exit code.
-        cluster.kill(SICK);
-        sick = cluster.start(SICK);
+        // Restart the broker as a child process, to get its exit code.
+        cluster.kill(FAULTY_BROKER);
+        faultyProcess = cluster.start(FAULTY_BROKER);
         admin = new BalsaAdmin(Map.of("bootstrap.servers", cluster.bootstrap()));
-        // Refused while the controller takes the sick one for gone; that it lives may be what it knew before the kill.
+        // Rejected while the controller considers the broker dead. Its liveness status may predate the kill, so retry
+        // instead.
         awaitSoon(
-                "the topic is made",
+                "the topic is created",
                 () -> cluster.balsa(
                                         "topic",
                                         "create",
@@ -76,7 +77,7 @@ class BrokerDiskTest {
         awaitMore(2_000);
     }
 
-    /** Also if the start failed half-way. */
+    /** Also handles a partially failed start. */
     @AfterEach
     void stop() throws IOException {
         try {
@@ -87,9 +88,9 @@ class BrokerDiskTest {
                 admin.close();
             }
         } finally {
-            if (sick != null) {
-                sick.destroyForcibly();
-                sick.onExit().join();
+            if (faultyProcess != null) {
+                faultyProcess.destroyForcibly();
+                faultyProcess.onExit().join();
             }
             cluster.close();
             if (volume != null) {
@@ -111,25 +112,26 @@ class BrokerDiskTest {
         awaitSoon(records + " more records", () -> load.acknowledgedCount() >= target);
     }
 
-    private boolean isSickDisk(String state) {
+    private boolean hasDiskState(String state) {
         return admin.describeCluster().brokers().stream()
-                .anyMatch(broker -> broker.id() == SICK && broker.disk().equals(state));
+                .anyMatch(
+                        broker -> broker.id() == FAULTY_BROKER && broker.disk().equals(state));
     }
 
     private void assertNothingIsMissing() throws Exception {
         load.finish();
         assertEquals(List.of(), load.failures());
         LogContents log = LogContents.read(cluster.bootstrap(), TOPIC, PARTITIONS);
-        assertEquals(List.of(), log.contradictions(load));
+        assertEquals(List.of(), log.violations(load));
     }
 
     @Test
-    void aDiskThatFailsEndsItsBrokerWithACodeOfItsOwn() throws Exception {
+    void brokerExitsWithDedicatedCodeOnDiskFailure() throws Exception {
         volume.cutPower();
-        assertTrue(sick.waitFor(30, TimeUnit.SECONDS), "the broker goes on with a disk that has failed");
-        assertEquals(DISK_FAILED, sick.exitValue());
-        String log = Files.readString(cluster.brokerDirectory(SICK).resolve("server.log"));
-        assertTrue(log.contains("the disk has failed and this broker exits with 74"), "its last words");
+        assertTrue(faultyProcess.waitFor(30, TimeUnit.SECONDS), "the broker must exit after a disk failure");
+        assertEquals(DISK_FAILED, faultyProcess.exitValue());
+        String log = Files.readString(cluster.brokerDirectory(FAULTY_BROKER).resolve("server.log"));
+        assertTrue(log.contains("the disk has failed and this broker exits with 74"), "the exit reason must be logged");
         awaitMore(2_000);
         volume.restorePower();
         cluster.up();
@@ -137,28 +139,28 @@ class BrokerDiskTest {
     }
 
     @Test
-    void aFullDiskIsLeftAloneUntilThereIsRoomAgain() throws Exception {
+    void fullDiskIsReadOnlyUntilSpaceIsFreed() throws Exception {
         Path filler = volume.mountPoint().resolve("filler");
         fill(filler);
-        awaitSoon("read-only", () -> isSickDisk("READ_ONLY"));
+        awaitSoon("read-only", () -> hasDiskState("READ_ONLY"));
         awaitSoon(
                 "leads nothing",
                 () -> admin.describeTopic(TOPIC).partitions().stream()
-                        .noneMatch(partition -> partition.leader() == SICK));
+                        .noneMatch(partition -> partition.leader() == FAULTY_BROKER));
         awaitMore(5_000);
-        assertTrue(sick.isAlive(), "a full disk is no reason to end");
+        assertTrue(faultyProcess.isAlive(), "the broker must survive a full disk");
 
         Files.delete(filler);
-        awaitSoon("open again", () -> isSickDisk("OPEN"));
-        // Now nothing is acknowledged without it.
+        awaitSoon("open again", () -> hasDiskState("OPEN"));
+        // Every quorum now needs the recovered broker.
         cluster.kill(3);
         awaitMore(2_000);
-        assertTrue(sick.isAlive(), "it has come back by itself");
+        assertTrue(faultyProcess.isAlive(), "the broker must recover without a restart");
         cluster.up();
         assertNothingIsMissing();
     }
 
-    /** To the last block. */
+    /** Fills the file system completely. */
     private static void fill(Path file) {
         byte[] zeros = new byte[1 << 20];
         IOException full = assertThrows(IOException.class, () -> {

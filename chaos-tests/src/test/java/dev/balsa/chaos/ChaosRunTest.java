@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.chaos.check.Anomaly;
-import dev.balsa.chaos.check.Judge;
-import dev.balsa.chaos.check.Judgement;
+import dev.balsa.chaos.check.CheckResult;
+import dev.balsa.chaos.check.HistoryChecker;
 import dev.balsa.chaos.history.HistoryFile;
 import dev.balsa.chaos.history.HistoryHeader;
 import dev.balsa.chaos.lab.LabSettings;
@@ -27,8 +27,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Every load there is against three brokers in a lab of their own. Under many kinds of faults nothing that was promised is
- * broken; where the disks lie, the judge notices. Another seed, or a longer run: {@code -Dbalsa.chaos.seed=N -Dbalsa.chaos.seconds=N}.
+ * Runs all workloads against a three-broker lab cluster. Guarantees must hold under mixed faults, and the checker must
+ * detect disks that skip fsync. For another seed or a longer run, use {@code -Dbalsa.chaos.seed=N
+ * -Dbalsa.chaos.seconds=N}.
  */
 @Timeout(value = 30, unit = java.util.concurrent.TimeUnit.MINUTES)
 class ChaosRunTest {
@@ -42,7 +43,7 @@ class ChaosRunTest {
     }
 
     @Test
-    void mixedFaultsBreakNoPromise() throws Exception {
+    void mixedFaultsViolateNoGuarantee() throws Exception {
         long seed = Long.getLong("balsa.chaos.seed", 29);
         long seconds = Long.getLong("balsa.chaos.seconds", 40);
         List<String> partitions = IntStream.range(0, PARTITIONS)
@@ -50,37 +51,37 @@ class ChaosRunTest {
                 .toList();
         Plan plan = PlanGenerator.generate(
                 seed, PlanOptions.of(seconds * 1_000, Nemesis.kinds(), partitions, List.of(RunOptions.GROUP)));
-        String again = "-Dtest=ChaosRunTest -Dbalsa.test.args=\"-Dbalsa.chaos.seed=" + seed + " -Dbalsa.chaos.seconds="
+        String replay = "-Dtest=ChaosRunTest -Dbalsa.test.args=\"-Dbalsa.chaos.seed=" + seed + " -Dbalsa.chaos.seconds="
                 + seconds + "\"";
-        Judgement judgement = run("mixed", plan, again, new HistoryHeader.Floor(2_000, 8));
-        assertEquals(List.of(), judgement.found(), again);
-        assertEquals(List.of(), judgement.voidReasons(), () -> "the run proves nothing: " + again);
+        CheckResult checkResult = run("mixed", plan, replay, new HistoryHeader.MinimumActivity(2_000, 8));
+        assertEquals(List.of(), checkResult.found(), replay);
+        assertEquals(List.of(), checkResult.voidReasons(), () -> "the run proves nothing: " + replay);
     }
 
-    /** The control: without it nobody would know whether the power cuts of all other tests cut anything. */
+    /** Negative control: shows that the power cuts of the other tests really drop unsynced data. */
     @Test
-    void disksThatLieAboutTheirSyncsAreFoundOut() throws Exception {
+    void detectsDataLossWhenFsyncIsSkipped() throws Exception {
         Plan plan = PlanText.parse(List.of(
                 "balsa-plan 1",
                 "seed 1",
                 "duration 8000ms",
                 "1 at 500ms for 7000ms lying-sync all",
                 "2 at 5000ms for 500ms power-cut all"));
-        Judgement judgement = run("lying", plan, "", new HistoryHeader.Floor(100, 2));
+        CheckResult checkResult = run("lying", plan, "", new HistoryHeader.MinimumActivity(100, 2));
         // Readers saw every record before it was lost.
         assertTrue(
-                judgement.found().stream().anyMatch(found -> found.anomaly() == Anomaly.UNREAD),
-                () -> judgement.outcome() + " " + judgement.voidReasons() + " " + judgement.found());
+                checkResult.found().stream().anyMatch(found -> found.anomaly() == Anomaly.UNREAD),
+                () -> checkResult.outcome() + " " + checkResult.voidReasons() + " " + checkResult.found());
     }
 
-    /** So many flipped bits that one of them is in what the journal has promised. */
+    /** Flips enough bits to hit the synced part of the journal. */
     @Test
-    void brokerThatRefusesToStartWithARottenJournalGetsAnEmptyDisk() throws Exception {
+    void brokerWithCorruptJournalGetsEmptyDisk() throws Exception {
         Plan plan = PlanText.parse(
                 List.of("balsa-plan 1", "seed 1", "duration 8000ms", "1 at 3000ms for 500ms bit-flip(30000) one(1)"));
-        Judgement judgement = run("rotten", plan, "", new HistoryHeader.Floor(100, 1));
-        assertEquals(List.of(), judgement.found());
-        assertEquals(List.of(), judgement.voidReasons());
+        CheckResult checkResult = run("rotten", plan, "", new HistoryHeader.MinimumActivity(100, 1));
+        assertEquals(List.of(), checkResult.found());
+        assertEquals(List.of(), checkResult.voidReasons());
         try (Stream<String> lines = Files.lines(HOME.resolve("rotten.jsonl"))) {
             assertEquals(
                     1,
@@ -90,7 +91,8 @@ class ChaosRunTest {
         }
     }
 
-    private static Judgement run(String name, Plan plan, String again, HistoryHeader.Floor floor) throws Exception {
+    private static CheckResult run(String name, Plan plan, String replay, HistoryHeader.MinimumActivity floor)
+            throws Exception {
         Path history = HOME.resolve(name + ".jsonl");
         new ChaosRun(
                         new RunOptions(
@@ -98,15 +100,15 @@ class ChaosRunTest {
                                 LabSettings.of(HOME.resolve(name), 3, NETWORK).shortLived(),
                                 plan,
                                 LoadKind.all(),
-                                again,
+                                replay,
                                 PARTITIONS,
                                 30,
                                 4_000,
                                 floor),
                         line -> System.out.println("chaos run " + name + ", seed " + plan.seed() + ": " + line))
                 .run(history);
-        Judgement judgement = Judge.judge(HistoryFile.open(history));
-        System.out.println("chaos run " + name + ", seed " + plan.seed() + ": " + judgement.figures());
-        return judgement;
+        CheckResult checkResult = HistoryChecker.check(HistoryFile.open(history));
+        System.out.println("chaos run " + name + ", seed " + plan.seed() + ": " + checkResult.statistics());
+        return checkResult;
     }
 }

@@ -30,12 +30,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code balsa group ...} and {@code balsa consume --group} against a broker that runs. */
+/** Tests {@code balsa group ...} and {@code balsa consume --group} against a running broker. */
 @Timeout(120)
 class GroupCommandsTest {
     private static final String TOPIC = "logs";
 
-    /** What one command printed and returned. */
+    /** A command's exit code and output. */
     private record Run(int exitCode, String output, String errors) {
         Run ok() {
             assertEquals(ExitCode.OK, exitCode, errors);
@@ -49,7 +49,7 @@ class GroupCommandsTest {
             return this;
         }
 
-        Run refuses(int code, String text) {
+        Run failsWith(int code, String text) {
             assertEquals(code, exitCode, output + errors);
             assertTrue(errors.contains(text), errors);
             return this;
@@ -97,7 +97,7 @@ class GroupCommandsTest {
         return new Run(exitCode, output.toString(), errors.toString());
     }
 
-    /** Records go to the standard output of the process, not to the command's own. */
+    /** Captures {@code System.out}, since records bypass the command's writer. */
     private List<String> consume(int records) {
         PrintStream before = System.out;
         ByteArrayOutputStream written = new ByteArrayOutputStream();
@@ -147,26 +147,26 @@ class GroupCommandsTest {
         balsa("group", "reset-offsets", "readers", "--to", "earliest", "--dry-run")
                 .ok()
                 .shows("logs-0", "nothing was changed");
-        balsa("group", "reset-offsets", "readers", "--to", "earliest").refuses(ExitCode.USAGE, "--yes");
+        balsa("group", "reset-offsets", "readers", "--to", "earliest").failsWith(ExitCode.USAGE, "--yes");
         balsa("group", "lag", "readers").ok().shows("total 5 records");
         balsa("group", "reset-offsets", "readers", "--topic", "logs:0", "--to", "12", "--yes")
                 .ok()
                 .shows("done");
         balsa("group", "lag", "readers").ok().shows("total 3 records");
-        assertEquals(offsets(0, 12, 15), consume(3), "reading goes on where it was set to");
+        assertEquals(offsets(0, 12, 15), consume(3), "consumption resumes at the reset offset");
         balsa("group", "reset-offsets", "readers", "--topic", "logs:1", "--to=-4", "--yes")
                 .ok();
         assertEquals(offsets(1, 6, 10), consume(4));
         balsa("group", "reset-offsets", "readers", "--to", "somewhere", "--yes")
-                .refuses(ExitCode.USAGE, "no place to set offsets to");
+                .failsWith(ExitCode.USAGE, "no place to set offsets to");
 
-        balsa("group", "delete", "readers").refuses(ExitCode.USAGE, "--yes");
+        balsa("group", "delete", "readers").failsWith(ExitCode.USAGE, "--yes");
         balsa("group", "describe", "readers").ok();
         balsa("group", "delete", "readers", "--yes").ok().shows("deleted readers");
-        balsa("group", "describe", "readers").refuses(ExitCode.NOT_FOUND, "readers");
-        balsa("group", "delete", "readers", "--yes").refuses(ExitCode.NOT_FOUND, "readers");
-        balsa("group", "lag", "readers").refuses(ExitCode.NOT_FOUND, "readers");
-        assertEquals(everything.size() + 5, consume(25).size(), "what it had committed is gone as well");
+        balsa("group", "describe", "readers").failsWith(ExitCode.NOT_FOUND, "readers");
+        balsa("group", "delete", "readers", "--yes").failsWith(ExitCode.NOT_FOUND, "readers");
+        balsa("group", "lag", "readers").failsWith(ExitCode.NOT_FOUND, "readers");
+        assertEquals(everything.size() + 5, consume(25).size(), "committed offsets are deleted with the group");
     }
 
     @Test
@@ -191,16 +191,17 @@ class GroupCommandsTest {
                     .ok()
                     .shows("nothing was changed");
             balsa("group", "reset-offsets", "readers", "--to", "earliest", "--yes")
-                    .refuses(ExitCode.CONFLICT, "members");
-            balsa("group", "delete", "readers", "--yes").refuses(ExitCode.CONFLICT, "members");
+                    .failsWith(ExitCode.CONFLICT, "members");
+            balsa("group", "delete", "readers", "--yes").failsWith(ExitCode.CONFLICT, "members");
         }
         balsa("group", "describe", "readers").ok().shows("away");
     }
 
     @Test
-    void whatAMemberCannotDoIsSaid() {
-        balsa("consume", TOPIC, "--group", "readers", "--partition", "0").refuses(ExitCode.USAGE, "members of a group");
+    void consumeRejectsOptionsIncompatibleWithGroup() {
+        balsa("consume", TOPIC, "--group", "readers", "--partition", "0")
+                .failsWith(ExitCode.USAGE, "members of a group");
         balsa("consume", TOPIC, "--group", "readers", "--from", "17")
-                .refuses(ExitCode.USAGE, "no beginning for a group");
+                .failsWith(ExitCode.USAGE, "no beginning for a group");
     }
 }

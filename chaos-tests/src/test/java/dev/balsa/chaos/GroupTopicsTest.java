@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Members of a group while there are too few partitions, while topics grow, and while topics go. */
+/** Tests consumer groups with more members than partitions, added partitions and deleted topics. */
 @Timeout(120)
 class GroupTopicsTest {
     private static final TopicPartition A0 = new TopicPartition("a", 0);
@@ -37,7 +37,7 @@ class GroupTopicsTest {
     private static final TopicPartition A2 = new TopicPartition("a", 2);
     private static final TopicPartition B0 = new TopicPartition("b", 0);
 
-    /** A consumer that writes down what it is given, what is taken from it, and what it reads. */
+    /** A consumer that records its revoked partitions and the values it reads. */
     private final class Member implements ConsumerRebalanceListener, AutoCloseable {
         private final BalsaConsumer<String, String> consumer = new BalsaConsumer<>(
                 Map.of(
@@ -48,7 +48,7 @@ class GroupTopicsTest {
                         "metadata.max.age.ms", "1000"),
                 new StringDeserializer(),
                 new StringDeserializer());
-        private final Set<TopicPartition> taken = new TreeSet<>();
+        private final Set<TopicPartition> revoked = new TreeSet<>();
         private final List<String> read = new ArrayList<>();
 
         Member(String... topics) {
@@ -56,7 +56,7 @@ class GroupTopicsTest {
             members.add(this);
         }
 
-        Set<TopicPartition> has() {
+        Set<TopicPartition> assignment() {
             return new TreeSet<>(consumer.assignment());
         }
 
@@ -69,12 +69,12 @@ class GroupTopicsTest {
 
         @Override
         public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
-            taken.addAll(partitions);
+            revoked.addAll(partitions);
         }
 
         @Override
         public void onPartitionsLost(Collection<TopicPartition> partitions) {
-            taken.addAll(partitions);
+            revoked.addAll(partitions);
         }
 
         @Override
@@ -127,55 +127,57 @@ class GroupTopicsTest {
     }
 
     @Test
-    void theSurplusWaitsAndTakesOver() throws Exception {
+    void idleMemberTakesOverFromLeavingMember() throws Exception {
         Member first = new Member("a");
-        until(() -> first.has().equals(Set.of(A0, A1)));
+        until(() -> first.assignment().equals(Set.of(A0, A1)));
         Member second = new Member("a");
-        until(() -> first.has().size() == 1 && second.has().size() == 1);
-        Set<TopicPartition> before = first.has();
-        first.taken.clear();
+        until(() -> first.assignment().size() == 1 && second.assignment().size() == 1);
+        Set<TopicPartition> before = first.assignment();
+        first.revoked.clear();
         Member third = new Member("a");
         until(() -> admin.groups().describe("readers", false).members().size() == 3);
         until(() -> admin.groups().describe("readers", false).state().equals("STABLE"));
-        assertEquals(Set.of(), third.has());
-        assertTrue(first.taken.isEmpty() && first.has().equals(before), "nobody gives up anything for it");
-        TopicPartition inherited = second.has().iterator().next();
+        assertEquals(Set.of(), third.assignment());
+        assertTrue(
+                first.revoked.isEmpty() && first.assignment().equals(before),
+                "no partition is revoked for the extra member");
+        TopicPartition inherited = second.assignment().iterator().next();
         second.close();
-        until(() -> third.has().equals(Set.of(inherited)));
+        until(() -> third.assignment().equals(Set.of(inherited)));
         produce(inherited, "for the third");
         until(() -> third.read.equals(List.of("for the third")));
-        assertTrue(first.taken.isEmpty());
+        assertTrue(first.revoked.isEmpty());
     }
 
     @Test
-    void newPartitionsAreReadWithoutAStopOfTheOthers() throws Exception {
+    void newPartitionsAreAssignedWithoutRevocation() throws Exception {
         Member first = new Member("a");
         Member second = new Member("a");
-        until(() -> first.has().size() == 1 && second.has().size() == 1);
-        Set<TopicPartition> before = first.has();
-        Set<TopicPartition> othersBefore = second.has();
-        first.taken.clear();
-        second.taken.clear();
+        until(() -> first.assignment().size() == 1 && second.assignment().size() == 1);
+        Set<TopicPartition> before = first.assignment();
+        Set<TopicPartition> othersBefore = second.assignment();
+        first.revoked.clear();
+        second.revoked.clear();
         admin.addPartitions("a", 3);
-        until(() -> first.has().contains(A2) || second.has().contains(A2));
+        until(() -> first.assignment().contains(A2) || second.assignment().contains(A2));
         produce(A2, "new");
         until(() -> first.read.contains("new") || second.read.contains("new"));
-        assertTrue(first.has().containsAll(before) && second.has().containsAll(othersBefore));
-        assertTrue(first.taken.isEmpty() && second.taken.isEmpty(), "nobody had to give up anything");
+        assertTrue(first.assignment().containsAll(before) && second.assignment().containsAll(othersBefore));
+        assertTrue(first.revoked.isEmpty() && second.revoked.isEmpty(), "no partition is revoked");
     }
 
     @Test
-    void whoseTopicIsDeletedGoesOnWithTheRest() throws Exception {
+    void memberKeepsReadingOtherTopicsAfterDeletion() throws Exception {
         Member member = new Member("a", "b");
-        until(() -> member.has().equals(Set.of(A0, A1, B0)));
+        until(() -> member.assignment().equals(Set.of(A0, A1, B0)));
         produce(A0, "before");
         until(() -> member.read.equals(List.of("before")));
         member.consumer.commitSync();
         admin.deleteTopic("b");
-        until(() -> member.has().equals(Set.of(A0, A1)));
+        until(() -> member.assignment().equals(Set.of(A0, A1)));
         produce(A1, "after");
         until(() -> member.read.equals(List.of("before", "after")));
-        assertEquals(Set.of(B0), member.taken);
+        assertEquals(Set.of(B0), member.revoked);
         broker.createTopic("b", 1);
         produce(B0, "of another topic");
         until(() -> member.read.equals(List.of("before", "after", "of another topic")));

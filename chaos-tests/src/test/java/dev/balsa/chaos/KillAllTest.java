@@ -13,7 +13,10 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** All brokers are killed at once under load and started again: everything acknowledged is there, and the producer goes on. */
+/**
+ * Kills all brokers simultaneously under load and restarts them. No acknowledged record is lost, and the producer
+ * continues.
+ */
 @Timeout(300)
 class KillAllTest {
     private static final String TOPIC = "logs";
@@ -40,8 +43,8 @@ class KillAllTest {
 
                 assertEquals(List.of(), load.failures());
                 LogContents log = LogContents.read(cluster.bootstrap(), TOPIC, PARTITIONS);
-                assertEquals(List.of(), log.contradictions(load));
-                assertEquals(load.sentCount(), log.size(), "every record must stand there once");
+                assertEquals(List.of(), log.violations(load));
+                assertEquals(load.sentCount(), log.size(), "every record must be stored exactly once");
                 assertEquals(List.of(), Replicas.differences(cluster, TOPIC, PARTITIONS));
             }
         }

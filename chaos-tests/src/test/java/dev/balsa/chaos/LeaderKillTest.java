@@ -16,9 +16,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * While records are produced with acks=all, the process that leads partition 0 is killed three times and revived by
- * {@code balsa up}: the producer ends with success, nothing acknowledged is missing, nothing is doubled, and the replicas
- * are byte-identical. The run is void if a kill hit no batch in flight.
+ * Kills the leader of partition 0 three times under acks=all load, restarting it with {@code balsa up}. The producer
+ * succeeds, no record is lost or duplicated, and the replicas are byte-identical. The run is void if no batch was in
+ * flight at a kill.
  */
 @Timeout(300)
 class LeaderKillTest {
@@ -28,7 +28,7 @@ class LeaderKillTest {
     private static final long RECORDS_BETWEEN = 5_000;
 
     @Test
-    void killedLeadersLoseAndDoubleNothing() throws Exception {
+    void killingLeadersCausesNoLossOrDuplicates() throws Exception {
         try (ProcessCluster cluster =
                 ProcessCluster.in(Path.of("target/chaos/leader-kill").toAbsolutePath(), 3, Settings.SMALL_JOURNAL)) {
             cluster.up();
@@ -50,8 +50,8 @@ class LeaderKillTest {
                 assertEquals(List.of(), load.failures(), "the producer must end with success");
                 assertEquals(load.sentCount(), load.acknowledgedCount(), "every record must be acknowledged");
                 LogContents log = LogContents.read(cluster.bootstrap(), TOPIC, PARTITIONS);
-                assertEquals(List.of(), log.contradictions(load));
-                assertEquals(load.sentCount(), log.size(), "every record must stand there once");
+                assertEquals(List.of(), log.violations(load));
+                assertEquals(load.sentCount(), log.size(), "every record must be stored exactly once");
                 assertEquals(List.of(), Replicas.differences(cluster, TOPIC, PARTITIONS));
             }
         }

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import dev.balsa.chaos.check.Anomaly;
-import dev.balsa.chaos.check.Judge;
-import dev.balsa.chaos.check.Judgement;
+import dev.balsa.chaos.check.CheckResult;
+import dev.balsa.chaos.check.HistoryChecker;
 import dev.balsa.chaos.check.Verdict;
 import dev.balsa.chaos.cluster.ProcessCluster;
 import dev.balsa.chaos.history.HistoryEvent;
@@ -28,14 +28,17 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Every load at a cluster that nobody breaks, but for clients that crash: the judge has something to judge in each, and is silent. */
+/**
+ * Runs all workloads with client crashes as the only fault. Each must give the checker enough operations and no
+ * anomalies.
+ */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 class LoadTest {
     private static final Path HOME = Path.of("target/chaos/load").toAbsolutePath();
     private static final int PARTITIONS = 3;
 
     @Test
-    void everyLoadIsJudgedAndNothingIsFound() throws Exception {
+    void everyWorkloadIsCheckedAndPasses() throws Exception {
         Files.createDirectories(HOME);
         Path file = HOME.resolve("history.jsonl");
         try (ProcessCluster cluster = ProcessCluster.in(HOME, 3, List.of())) {
@@ -46,9 +49,9 @@ class LoadTest {
                 run(cluster, history, file);
             }
         }
-        Judgement judgement = Judge.judge(HistoryFile.open(file));
-        assertEquals(List.of(), judgement.found());
-        assertEquals(List.of(), judgement.voidReasons());
+        CheckResult checkResult = HistoryChecker.check(HistoryFile.open(file));
+        assertEquals(List.of(), checkResult.found());
+        assertEquals(List.of(), checkResult.voidReasons());
         for (Anomaly anomaly : List.of(
                 Anomaly.NONLINEAR_REGISTER,
                 Anomaly.OFFSET_REGRESS,
@@ -56,7 +59,7 @@ class LoadTest {
                 Anomaly.DUPLICATE,
                 Anomaly.HIGH_WATERMARK_REGRESS,
                 Anomaly.READ_PAST_HIGH_WATERMARK)) {
-            assertInstanceOf(Verdict.Absent.class, verdict(judgement, anomaly), anomaly::text);
+            assertInstanceOf(Verdict.Absent.class, verdict(checkResult, anomaly), anomaly::text);
         }
         assertEquals(Set.of("topic", "leader", "replicas"), changes(file));
     }
@@ -70,7 +73,7 @@ class LoadTest {
                 "",
                 "",
                 false,
-                new HistoryHeader.Floor(1_000, 0),
+                new HistoryHeader.MinimumActivity(1_000, 0),
                 HistoryHeader.Limits.DEFAULT);
     }
 
@@ -78,15 +81,15 @@ class LoadTest {
         try (Load load = new Load(LoadKind.all(), cluster.bootstrap(), history, "load", PARTITIONS, 20, "load-group")) {
             history.event(new HistoryEvent.PhaseBegan(Phase.QUIET));
             load.start();
-            long beganNanos = System.nanoTime();
+            long startNanos = System.nanoTime();
             for (int pick = 0; pick < 20; pick++) {
                 load.crash(pick);
             }
-            // Longer than the session of a member that has vanished, and until the slowest load counts for the judge.
+            // Outlast a crashed member's session, and wait until the slowest workload has enough operations to check.
             Awaitility.await()
                     .pollInterval(1, TimeUnit.SECONDS)
                     .atMost(1, TimeUnit.MINUTES)
-                    .until(() -> System.nanoTime() - beganNanos > TimeUnit.SECONDS.toNanos(12) && slowest(file) >= 10);
+                    .until(() -> System.nanoTime() - startNanos > TimeUnit.SECONDS.toNanos(12) && slowest(file) >= 10);
             load.stop();
             history.event(new HistoryEvent.PhaseBegan(Phase.FINAL_READ));
             load.readAll(60_000);
@@ -114,19 +117,19 @@ class LoadTest {
                 .count();
     }
 
-    /** The part of a line that says whose it is. */
+    /** Returns the process field of a history line. */
     private static String process(String line) {
         return line.substring(line.indexOf("\"p\":"), line.indexOf(",\"type\""));
     }
 
-    private static Verdict verdict(Judgement judgement, Anomaly anomaly) {
-        return judgement.verdicts().stream()
+    private static Verdict verdict(CheckResult checkResult, Anomaly anomaly) {
+        return checkResult.verdicts().stream()
                 .filter(verdict -> verdict.anomaly() == anomaly)
                 .findFirst()
                 .orElseThrow();
     }
 
-    /** The first words of what was changed with success. */
+    /** Returns the kinds of admin operations that succeeded. */
     private static Set<String> changes(Path file) throws Exception {
         Set<Long> succeeded = new HashSet<>();
         HistoryFile.open(file).forEach(line -> {
@@ -136,9 +139,9 @@ class LoadTest {
         });
         Set<String> changes = new HashSet<>();
         HistoryFile.open(file).forEach(line -> {
-            if (line.event() instanceof HistoryEvent.Invoked asked
-                    && asked.request() instanceof Request.Admin(String what)
-                    && succeeded.contains(asked.operation())) {
+            if (line.event() instanceof HistoryEvent.Invoked invoked
+                    && invoked.request() instanceof Request.Admin(String what)
+                    && succeeded.contains(invoked.operation())) {
                 changes.add(what.startsWith("set ") ? "topic" : what.split(" ", -1)[0]);
             }
         });

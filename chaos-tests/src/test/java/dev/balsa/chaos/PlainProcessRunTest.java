@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.chaos.check.Anomaly;
-import dev.balsa.chaos.check.Judge;
-import dev.balsa.chaos.check.Judgement;
+import dev.balsa.chaos.check.CheckResult;
+import dev.balsa.chaos.check.HistoryChecker;
 import dev.balsa.chaos.check.Verdict;
 import dev.balsa.chaos.history.HistoryFile;
 import dev.balsa.chaos.history.HistoryHeader;
@@ -60,11 +60,11 @@ class PlainProcessRunTest {
                 2,
                 10,
                 2_000,
-                new HistoryHeader.Floor(100, faults.length));
+                new HistoryHeader.MinimumActivity(100, faults.length));
         Path history = HOME.resolve(name + ".jsonl");
         new ChaosRun(options, System.out::println).run(history);
 
-        Judgement result = Judge.judge(HistoryFile.open(history));
+        CheckResult result = HistoryChecker.check(HistoryFile.open(history));
         System.out.println(Banner.of(result));
         assertEquals(List.of(), result.found());
         assertEquals(List.of(), result.voidReasons());

@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.chaos.cluster.SingleBroker;
 import dev.balsa.chaos.disk.LoopVolume;
-import dev.balsa.chaos.disk.LyingFiles;
-import dev.balsa.chaos.disk.StoppableFiles;
+import dev.balsa.chaos.disk.NoSyncFileIo;
+import dev.balsa.chaos.disk.PausableFileIo;
 import dev.balsa.chaos.verify.LogContents;
 import dev.balsa.chaos.workload.Acknowledgements;
 import dev.balsa.chaos.workload.KeyedLoad;
@@ -25,17 +25,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Pictures of the disk of a broker that runs, each taken at some moment and each as a power cut at that moment would have left it: a broker
- * starts with every one of them unaided and has everything that was acknowledged before the picture was begun.
+ * Takes crash images of a running broker's disk at random times. A broker must recover from each without intervention,
+ * with every record acknowledged before the image was taken.
  *
- * <p>More than the build takes: {@code mvn -o verify -pl chaos-tests -am -Dtest=PowerCutImagesTest -Dsurefire.failIfNoSpecifiedTests=false
- * -Dbalsa.test.args="-Dbalsa.chaos.images=1000"}.
+ * <p>For a longer run: {@code mvn -o verify -pl chaos-tests -am -Dtest=PowerCutImagesTest
+ * -Dsurefire.failIfNoSpecifiedTests=false -Dbalsa.test.args="-Dbalsa.chaos.images=1000"}.
  */
 @Timeout(3_600)
 class PowerCutImagesTest {
     private static final int IMAGES = Integer.getInteger("balsa.chaos.images", 60);
     private static final long SEED = Long.getLong("balsa.chaos.seed", 20_260_401L);
-    private static final int IMAGES_A_RUN = 10;
+    private static final int IMAGES_PER_RUN = 10;
     private static final String TOPIC = "logs";
     private static final int PARTITIONS = 6;
     private static final long VOLUME_BYTES = 192L << 20;
@@ -43,7 +43,7 @@ class PowerCutImagesTest {
 
     private final SplittableRandom random = new SplittableRandom(SEED);
 
-    private record Picture(LoopVolume volume, Path directory, Acknowledgements acknowledged) {}
+    private record CrashImage(LoopVolume volume, Path directory, Acknowledgements acknowledged) {}
 
     @BeforeAll
     static void requireLoopVolumes() {
@@ -51,57 +51,57 @@ class PowerCutImagesTest {
     }
 
     @Test
-    void everyPictureStartsAndHasWhatWasAcknowledged() throws Exception {
+    void everyCrashImageRecoversAcknowledgedRecords() throws Exception {
         int taken = 0;
         long records = 0;
         while (taken < IMAGES) {
-            for (Picture picture : pictures(Math.min(IMAGES_A_RUN, IMAGES - taken), new NioFileIo())) {
-                try (LoopVolume volume = picture.volume();
-                        SingleBroker broker = SingleBroker.start(picture.directory(), new NioFileIo())) {
+            for (CrashImage crashImage : takeCrashImages(Math.min(IMAGES_PER_RUN, IMAGES - taken), new NioFileIo())) {
+                try (LoopVolume volume = crashImage.volume();
+                        SingleBroker broker = SingleBroker.start(crashImage.directory(), new NioFileIo())) {
                     LogContents log = LogContents.read(broker.bootstrap(), TOPIC, PARTITIONS);
                     assertEquals(
                             List.of(),
-                            log.contradictions(picture.acknowledged()),
-                            "picture " + taken + " of seed " + SEED + " on " + volume.mountPoint());
+                            log.violations(crashImage.acknowledged()),
+                            "crash image " + taken + " of seed " + SEED + " on " + volume.mountPoint());
                     records += log.size();
                 }
                 taken++;
             }
         }
-        System.out.println("Pictures: " + taken + " of seed " + SEED + ", " + records + " records read, none lost");
+        System.out.println("Crash images: " + taken + " of seed " + SEED + ", " + records + " records read, none lost");
         assertTrue(records > taken * 100L, "void: too few records");
     }
 
-    /** The control: on a disk whose syncs do nothing the same pictures show loss. */
+    /** Negative control: crash images must show data loss if fsync is a no-op. */
     @Test
-    void aDiskThatLiesAboutSyncsIsSeenToLose() throws Exception {
+    void detectsDataLossWhenFsyncIsSkipped() throws Exception {
         int lost = 0;
-        for (Picture picture : pictures(4, new LyingFiles())) {
-            try (LoopVolume _ = picture.volume()) {
-                lost += isWhole(picture) ? 0 : 1;
+        for (CrashImage crashImage : takeCrashImages(4, new NoSyncFileIo())) {
+            try (LoopVolume _ = crashImage.volume()) {
+                lost += isIntact(crashImage) ? 0 : 1;
             }
         }
-        assertTrue(lost > 0, "syncs that do nothing lose nothing: the pictures are none of a power cut");
+        assertTrue(lost > 0, "no data was lost without fsync, so the images do not model a power cut");
     }
 
-    private static boolean isWhole(Picture picture) {
-        try (SingleBroker broker = SingleBroker.start(picture.directory(), new NioFileIo())) {
+    private static boolean isIntact(CrashImage crashImage) {
+        try (SingleBroker broker = SingleBroker.start(crashImage.directory(), new NioFileIo())) {
             return LogContents.read(broker.bootstrap(), TOPIC, PARTITIONS)
-                    .contradictions(picture.acknowledged())
+                    .violations(crashImage.acknowledged())
                     .isEmpty();
-        } catch (IOException | RuntimeException | AssertionError refusedOrGone) {
+        } catch (IOException | RuntimeException | AssertionError failure) {
             return false;
         }
     }
 
-    /** Starts a broker on a new file system, puts it under load and takes pictures. */
-    private List<Picture> pictures(int count, FileIo files) throws Exception {
-        List<Picture> pictures = new ArrayList<>();
-        StoppableFiles stoppable = new StoppableFiles(files);
+    /** Starts a broker on a new file system and takes crash images under load. */
+    private List<CrashImage> takeCrashImages(int count, FileIo files) throws Exception {
+        List<CrashImage> crashImages = new ArrayList<>();
+        PausableFileIo pausable = new PausableFileIo(files);
         Path mountPoint = HOME.resolve("disk");
         try (LoopVolume volume = LoopVolume.create(HOME.resolve("disk.img"), mountPoint, VOLUME_BYTES)) {
             Path directory = mountPoint.resolve("broker");
-            try (SingleBroker broker = SingleBroker.start(directory, stoppable)) {
+            try (SingleBroker broker = SingleBroker.start(directory, pausable)) {
                 broker.createTopic(TOPIC, PARTITIONS);
                 try (KeyedLoad load = new KeyedLoad(broker.bootstrap(), TOPIC, PARTITIONS, 24)) {
                     load.start();
@@ -111,17 +111,17 @@ class PowerCutImagesTest {
                                 .pollInterval(Duration.ofMillis(1))
                                 .until(() -> load.acknowledgedCount() >= target);
                         Acknowledgements acknowledged = load.acknowledgedSoFar();
-                        Path copied = HOME.resolve("picture-" + i);
-                        Path image = HOME.resolve("picture-" + i + ".img");
-                        LoopVolume copy = stoppable.whileStopped(() -> volume.copy(image, copied));
-                        pictures.add(new Picture(copy, copied.resolve("broker"), acknowledged));
+                        Path copied = HOME.resolve("image-" + i);
+                        Path image = HOME.resolve("image-" + i + ".img");
+                        LoopVolume copy = pausable.whilePaused(() -> volume.copy(image, copied));
+                        crashImages.add(new CrashImage(copy, copied.resolve("broker"), acknowledged));
                     }
                     load.finish();
                     assertEquals(List.of(), load.failures());
                 }
             }
         }
-        assertFalse(pictures.isEmpty());
-        return pictures;
+        assertFalse(crashImages.isEmpty());
+        return crashImages;
     }
 }

@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * The power of all brokers is cut at once, each having its own file system, under load: after it is back, everything that was
- * acknowledged with acks=all is there. Unlike after a kill, whatever was not synced is really gone.
+ * Cuts the power of all brokers simultaneously under load, each on its own file system. Every record acknowledged with
+ * acks=all must survive. Unlike a kill, a power cut loses unsynced data.
  */
 @Timeout(300)
 class PowerCutTest {
@@ -32,7 +32,7 @@ class PowerCutTest {
     private static final long VOLUME_BYTES = 768L << 20;
     private static final long RECORDS_BETWEEN = 10_000;
     private static final List<String> OPTIONS = Stream.concat(
-                    Settings.SMALL_JOURNAL.stream(), Stream.of(BrokerDisk.LOSES_WHAT_IS_NOT_SYNCED))
+                    Settings.SMALL_JOURNAL.stream(), Stream.of(BrokerDisk.BUFFERED_JOURNAL_OPTION))
             .toList();
     private static final Path HOME = Path.of("target/chaos/power-cut").toAbsolutePath();
 
@@ -70,7 +70,7 @@ class PowerCutTest {
 
                 assertEquals(List.of(), load.failures());
                 LogContents log = LogContents.read(cluster.bootstrap(), TOPIC, PARTITIONS);
-                assertEquals(List.of(), log.contradictions(load));
+                assertEquals(List.of(), log.violations(load));
                 assertEquals(List.of(), Replicas.differences(cluster, TOPIC, PARTITIONS));
             }
         } finally {
@@ -80,7 +80,7 @@ class PowerCutTest {
         }
     }
 
-    /** The disks stop first: what a broker does between losing its disk and dying must not matter. */
+    /** Stops the disks first, so that a broker cannot write anything more before it is killed. */
     private static void cutPower(ProcessCluster cluster, List<LoopVolume> volumes) throws IOException {
         List<ProcessHandle> processes = new ArrayList<>();
         for (int id = 1; id <= BROKERS; id++) {

@@ -21,18 +21,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * While records are produced with acks=all, leadership is handed over, a partition moves to a fourth broker and off its first
- * one, and a broker loses its disk: no request fails, nothing acknowledged is missing, nothing is doubled.
+ * Under acks=all load, transfers leadership, reassigns a replica to a fourth broker, and wipes a broker's disk. No
+ * request fails, and no record is lost or duplicated.
  */
 @Timeout(300)
 class ReplicaMoveTest {
     private static final String TOPIC = "moving";
     private static final int PARTITIONS = 2;
-    private static final int HANDOVERS = 3;
+    private static final int LEADER_TRANSFERS = 3;
     private static final long RECORDS_BETWEEN = 3_000;
 
     @Test
-    void movesLoseAndDoubleNothing() throws Exception {
+    void reassignmentCausesNoLossOrDuplicates() throws Exception {
         try (ProcessCluster cluster =
                 ProcessCluster.in(Path.of("target/chaos/replica-move").toAbsolutePath(), 4, Settings.SMALL_JOURNAL)) {
             cluster.up();
@@ -41,7 +41,7 @@ class ReplicaMoveTest {
             try (KeyedLoad load = new KeyedLoad(cluster.bootstrap(), TOPIC, PARTITIONS, 60);
                     BalsaAdmin admin = new BalsaAdmin(Map.of("bootstrap.servers", cluster.bootstrap()))) {
                 load.start();
-                for (int i = 0; i < HANDOVERS; i++) {
+                for (int i = 0; i < LEADER_TRANSFERS; i++) {
                     awaitProgress(load, load.acknowledgedCount() + RECORDS_BETWEEN);
                     cluster.balsa("partition", "transfer-leader", TOPIC, "0").expectSuccess();
                 }
@@ -72,8 +72,8 @@ class ReplicaMoveTest {
                 assertEquals(List.of(), load.failures(), "the producer must end with success");
                 assertEquals(load.sentCount(), load.acknowledgedCount(), "every record must be acknowledged");
                 LogContents log = LogContents.read(cluster.bootstrap(), TOPIC, PARTITIONS);
-                assertEquals(List.of(), log.contradictions(load));
-                assertEquals(load.sentCount(), log.size(), "every record must stand there once");
+                assertEquals(List.of(), log.violations(load));
+                assertEquals(load.sentCount(), log.size(), "every record must be stored exactly once");
             }
         }
     }

@@ -25,7 +25,7 @@ final class Replicas {
                     .atMost(Duration.ofSeconds(60))
                     .pollInterval(Duration.ofMillis(200))
                     .ignoreExceptions()
-                    .until(() -> areEven(cluster, admin, topic));
+                    .until(() -> haveConverged(cluster, admin, topic));
         }
         List<String> differences = new ArrayList<>();
         for (int partition = 0; partition < partitions; partition++) {
@@ -40,15 +40,15 @@ final class Replicas {
         return differences;
     }
 
-    private static boolean areEven(ProcessCluster cluster, BalsaAdmin admin, String topic) {
+    private static boolean haveConverged(ProcessCluster cluster, BalsaAdmin admin, String topic) {
         Map<TopicPartition, Long> commits = new TreeMap<>();
         for (int id = 1; id <= cluster.brokers(); id++) {
             for (ReplicaDescription replica : admin.listReplicas(cluster.endpoint(id), topic)) {
                 Long known = commits.putIfAbsent(replica.partition(), replica.commitIndex());
-                boolean isEven = (known == null || known == replica.commitIndex())
+                boolean hasConverged = (known == null || known == replica.commitIndex())
                         && replica.storedIndex() == replica.commitIndex()
                         && replica.lastIndex() == replica.commitIndex();
-                if (!isEven) {
+                if (!hasConverged) {
                     return false;
                 }
             }

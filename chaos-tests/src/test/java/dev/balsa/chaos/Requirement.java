@@ -9,18 +9,18 @@ import java.util.List;
 import org.junit.jupiter.api.Assumptions;
 
 /**
- * What a test needs from the machine. At a laptop that cannot offer it the test is skipped, visibly; where
- * {@code -Dbalsa.chaos.require} names it, as in CI, a machine without it fails: a green run there never means "skipped".
+ * Machine capabilities that a test requires. A missing capability skips the test, unless {@code -Dbalsa.chaos.require}
+ * lists it, as in CI, in which case the test fails.
  */
 public final class Requirement {
     private Requirement() {}
 
-    /** Images that can be mounted and lose their power. */
+    /** Requires loop volumes that support power cuts. */
     public static void loop(Path home) {
         check("loop", Capability.missingForPowerCuts(home.resolve("capability")));
     }
 
-    /** Everything a cluster in a lab of its own needs. */
+    /** Requires all capabilities of a lab cluster. */
     public static void lab(Path home) {
         check("lab", LabCapability.missing(home.resolve("capability")));
     }
@@ -30,7 +30,7 @@ public final class Requirement {
                 List.of(System.getProperty("balsa.chaos.require", "").split(",", -1));
         assertTrue(
                 missing.isEmpty() || !required.contains(name),
-                "this machine has to offer " + name + ", but: " + missing);
+                "this machine must support " + name + ", but: " + missing);
         Assumptions.assumeTrue(missing.isEmpty(), "no " + name + " here: " + missing);
     }
 }

@@ -15,22 +15,22 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** {@code balsa up} brings back what is missing. */
+/** Tests that {@code balsa up} restarts stopped brokers. */
 @Tag("long")
 @Timeout(120)
 class ReviveTest {
     @Test
-    void aBrokerThatEndsWhenUpHasFoundItRunningIsStartedAgain() throws Exception {
+    void upRestartsBrokerThatExitsAfterBeingSeenAlive() throws Exception {
         Path home = Path.of("target/chaos/revive").toAbsolutePath();
         try (ProcessCluster cluster = ProcessCluster.in(home, 1, Settings.SMALL_JOURNAL)) {
             cluster.up();
-            // It is there and does not answer, like one that was killed and has not given back all its memory yet.
+            // The process exists but does not respond, like a killed process that is still releasing its memory.
             cluster.pause(1);
             Path profile = home.resolve("profile.properties");
             Files.delete(profile);
             try (ExecutorService executor = Executors.newSingleThreadExecutor()) {
                 Future<CommandResult> up = executor.submit(cluster::up);
-                // Written when it has looked who runs.
+                // The profile is written after `up` has checked which brokers are running.
                 await().atMost(Duration.ofSeconds(60)).until(() -> Files.exists(profile));
                 cluster.kill(1);
                 up.get();

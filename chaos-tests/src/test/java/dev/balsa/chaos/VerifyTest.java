@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import picocli.CommandLine;
 
-/** Clusters of somebody else: verified, broken where they allow it, and left as they were. */
+/** Tests that {@code balsa verify} checks an existing cluster, injects faults only if allowed, and cleans up. */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 class VerifyTest {
     private static final Path HOME = Path.of("target/chaos/verify").toAbsolutePath();
@@ -25,13 +25,13 @@ class VerifyTest {
     private final StringWriter out = new StringWriter();
 
     @Test
-    void aClusterThatAllowsItIsBrokenAndKeepsItsPromises() throws Exception {
+    void verifiesWithFaultsWhenInjectionIsEnabled() throws Exception {
         try (ProcessCluster cluster =
                 ProcessCluster.in(HOME.resolve("on"), 3, List.of("fault.injection.enable=true"))) {
             cluster.up();
             String bootstrap = cluster.bootstrap();
             Path output = HOME.resolve("on/report");
-            // About one replica a second is moved, and with fewer than ten moves the run proves nothing.
+            // There is about one reassignment per second, and a run with fewer than ten is void.
             assertEquals(
                     ExitCode.OK,
                     run("verify", "-b", bootstrap, "--seconds", "24", "--seed", "3", "--output", output.toString()),
@@ -55,7 +55,7 @@ class VerifyTest {
     }
 
     @Test
-    void aClusterThatForbidsItIsVerifiedAsItIs() throws Exception {
+    void verifiesWithoutFaultsWhenInjectionIsDisabled() throws Exception {
         try (ProcessCluster cluster = ProcessCluster.in(HOME.resolve("off"), 1, List.of())) {
             cluster.up();
             String bootstrap = cluster.bootstrap();
@@ -66,7 +66,7 @@ class VerifyTest {
                     ExitCode.OK, run("verify", "-b", bootstrap, "--seconds", "10", "--output", output), out::toString);
             assertTrue(out.toString().contains("no faults are injected: broker 1"), out::toString);
             assertNothingIsLeft(cluster);
-            // Nothing is sent, so nothing is proven.
+            // No records are sent, so the run is void.
             assertEquals(
                     2,
                     run("verify", "-b", bootstrap, "--seconds", "10", "--load", "admin", "--output", output),

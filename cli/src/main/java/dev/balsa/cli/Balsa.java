@@ -40,7 +40,7 @@ import picocli.CommandLine.HelpCommand;
             HelpCommand.class
         },
         commandListHeading = "%nCommands:%n",
-        footer = {"", "First steps: balsa up, then do what it says."})
+        footer = {"", "Getting started: run balsa up to start a local cluster."})
 public final class Balsa {
     private Balsa() {}
 
@@ -48,10 +48,10 @@ public final class Balsa {
         System.exit(commandLine().execute(arguments));
     }
 
-    /** The whole command tree, ready to execute; tests run it in their own process. */
+    /** Builds the command tree. Tests execute it in-process. */
     public static CommandLine commandLine() {
         ErrorReport errors = new ErrorReport();
-        return HelpOption.everywhere(new CommandLine(new Balsa())
+        return HelpOption.addToAll(new CommandLine(new Balsa())
                 .setExecutionExceptionHandler(errors)
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 .setUsageHelpAutoWidth(true));

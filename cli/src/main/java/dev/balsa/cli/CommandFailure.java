@@ -1,14 +1,14 @@
 package dev.balsa.cli;
 
-/** Ends a command with one line of what happened, one of what to do, and an exit code. */
+/** Aborts a command with an error message, a suggested remedy and an exit code. */
 public final class CommandFailure extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     private final int exitCode;
     private final String advice;
 
-    public CommandFailure(int exitCode, String what, String advice) {
-        super(what);
+    public CommandFailure(int exitCode, String message, String advice) {
+        super(message);
         this.exitCode = exitCode;
         this.advice = advice;
     }
@@ -17,12 +17,12 @@ public final class CommandFailure extends RuntimeException {
         return exitCode;
     }
 
-    /** What to do next, as a sentence fragment that follows "try: ". */
+    /** The remedy, as a sentence fragment that follows "try: ". */
     public String advice() {
         return advice;
     }
 
-    /** Everything a person needs, as one line. */
+    /** The error message and the remedy on one line. */
     public String line() {
         return "error: " + getMessage() + "; try: " + advice;
     }

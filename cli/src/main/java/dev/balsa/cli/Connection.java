@@ -6,23 +6,24 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** Which cluster a command speaks to: {@code --bootstrap}, else {@code $BALSA_BOOTSTRAP}, else the profile of {@code balsa up}. */
+/**
+ * Connection options. The cluster address comes from {@code --bootstrap}, else {@code $BALSA_BOOTSTRAP}, else the
+ * profile written by {@code balsa up}.
+ */
 public final class Connection {
     @Option(
             names = {"-b", "--bootstrap"},
             paramLabel = "HOST:PORT,...",
-            description =
-                    "Some brokers of the cluster (default: $BALSA_BOOTSTRAP, else the cluster of the last balsa up).")
+            description = "Bootstrap brokers (default: $BALSA_BOOTSTRAP, else the cluster of the last balsa up).")
     private @Nullable String bootstrap;
 
     @Option(
             names = {"-X", "--client-config"},
             paramLabel = "KEY=VALUE",
-            description =
-                    "An option of the client underneath, by Kafka's name, for example compression.type=lz4; may be repeated.")
+            description = "Client option, named as in Kafka, for example compression.type=lz4; may be repeated.")
     private Map<String, String> configs = new LinkedHashMap<>();
 
-    /** What a client of this cluster is configured with. */
+    /** Returns the client configuration for this cluster. */
     public Map<String, String> options() throws IOException {
         Map<String, String> options = new LinkedHashMap<>();
         options.put("bootstrap.servers", bootstrap());
@@ -44,6 +45,8 @@ public final class Connection {
             return fromProfile;
         }
         throw new CommandFailure(
-                ExitCode.UNAVAILABLE, "no cluster is known", "balsa up, or name a broker with --bootstrap HOST:PORT");
+                ExitCode.UNAVAILABLE,
+                "no cluster address is configured",
+                "balsa up, or specify a broker with --bootstrap HOST:PORT");
     }
 }

@@ -5,11 +5,11 @@ import picocli.CommandLine;
 import picocli.CommandLine.IExecutionExceptionHandler;
 import picocli.CommandLine.ParseResult;
 
-/** Prints one line about whatever ended a command. */
+/** Prints a one-line error for the exception that aborted a command. */
 final class ErrorReport implements IExecutionExceptionHandler {
     @Override
     public int handleExecutionException(Exception problem, CommandLine command, ParseResult parsed) {
-        CommandFailure failure = Explanations.of(problem);
+        CommandFailure failure = ErrorMapper.of(problem);
         PrintWriter err = command.getErr();
         err.println(failure.line());
         err.flush();

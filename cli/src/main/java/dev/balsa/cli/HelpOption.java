@@ -4,12 +4,12 @@ import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** {@code --help} for every command, so that nobody has to know that some explain themselves by {@code balsa help} only. */
+/** Adds {@code --help} to every command. */
 public final class HelpOption {
     private HelpOption() {}
 
-    /** Adds it to whatever does not have it, and returns the same tree. */
-    public static CommandLine everywhere(CommandLine command) {
+    /** Adds the option to each command in the tree that lacks it, and returns the same tree. */
+    public static CommandLine addToAll(CommandLine command) {
         CommandSpec spec = command.getCommandSpec();
         if (spec.findOption("--help") == null) {
             spec.addOption(OptionSpec.builder("-h", "--help")
@@ -17,7 +17,7 @@ public final class HelpOption {
                     .description("Show this help message and exit.")
                     .build());
         }
-        command.getSubcommands().values().forEach(HelpOption::everywhere);
+        command.getSubcommands().values().forEach(HelpOption::addToAll);
         return command;
     }
 }

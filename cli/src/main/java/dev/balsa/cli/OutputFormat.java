@@ -2,7 +2,7 @@ package dev.balsa.cli;
 
 import picocli.CommandLine.Option;
 
-/** How a command writes its answer. */
+/** The {@code --output} option. */
 public final class OutputFormat {
     enum Kind {
         TABLE,
@@ -12,7 +12,7 @@ public final class OutputFormat {
     @Option(
             names = {"-o", "--output"},
             paramLabel = "table|json",
-            description = "Table for people, or one JSON document (default: ${DEFAULT-VALUE}).",
+            description = "Output format (default: ${DEFAULT-VALUE}).",
             defaultValue = "table")
     private Kind kind = Kind.TABLE;
 

@@ -10,8 +10,8 @@ import java.util.Properties;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What commands use when they are given no address: written by {@code balsa up}. It stands in {@code $BALSA_PROFILE}, else in
- * {@code profile.properties} of {@code $BALSA_STATE}.
+ * The default cluster for commands without an address, written by {@code balsa up}. Stored in {@code $BALSA_PROFILE},
+ * else in {@code $BALSA_STATE/profile.properties}.
  */
 public final class Profile {
     private static final String BOOTSTRAP = "bootstrap.servers";
@@ -25,7 +25,7 @@ public final class Profile {
         this.values = values;
     }
 
-    /** Reads the profile of this environment; an absent one is empty. */
+    /** Loads the profile; a missing file yields an empty one. */
     public static Profile load(Map<String, String> environment) throws IOException {
         Path file = file(environment);
         Properties values = new Properties();
@@ -37,7 +37,7 @@ public final class Profile {
         return new Profile(file, values);
     }
 
-    /** Where clusters and the profile live by default. */
+    /** The default directory for local clusters and the profile. */
     public static Path stateDirectory(Map<String, String> environment) {
         String state = environment.get("BALSA_STATE");
         return state != null && !state.isBlank() ? Path.of(state) : Path.of(System.getProperty("user.home"), ".balsa");
@@ -67,7 +67,7 @@ public final class Profile {
             Files.createDirectories(parent);
         }
         try (Writer out = Files.newBufferedWriter(file)) {
-            values.store(out, "The cluster that balsa commands speak to; written by balsa up");
+            values.store(out, "Default cluster for balsa commands; written by balsa up");
         }
     }
 }

@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** Columns that line up, for people. */
+/** A text table with aligned columns. */
 public final class Table {
     private final List<String[]> rows = new ArrayList<>();
 

@@ -7,38 +7,40 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** Where a command writes: what was asked for to standard output, everything else to standard error. */
+/** Command output: results go to standard output, everything else to standard error. */
 @Command
 public final class Terminal {
     @Spec(Spec.Target.MIXEE)
     private @Nullable CommandSpec command;
 
-    /** One line of the answer. */
+    /** Prints a line to standard output. */
     public void line(String text) {
         PrintWriter out = spec().commandLine().getOut();
         out.println(text);
         out.flush();
     }
 
-    /** One line about how it is going, for people who watch. */
+    /** Prints a progress line to standard error. */
     public void progress(String text) {
         PrintWriter err = spec().commandLine().getErr();
         err.println(text);
         err.flush();
     }
 
-    /** Asks a person before something that cannot be undone; without one the command ends and names the option to give. */
-    // On JDK 22 and later there always is a console, but it may not be a person's.
+    /** Prompts before an irreversible action. Without a terminal, fails and names the option that skips the prompt. */
+    // Since JDK 22, a non-null console is not necessarily a terminal.
     @SuppressWarnings("SystemConsoleNull")
     public void confirm(String question, String option) {
         Console console = System.console();
         if (console == null || !console.isTerminal()) {
             throw new CommandFailure(
-                    ExitCode.USAGE, "nobody is there to confirm this", "the same command with " + option);
+                    ExitCode.USAGE,
+                    "cannot prompt for confirmation without a terminal",
+                    "the same command with " + option);
         }
-        String answer = console.readLine("%s [y/N] ", question);
-        if (answer == null || !answer.strip().equalsIgnoreCase("y")) {
-            throw new CommandFailure(ExitCode.FAILED, "nothing was done", "answer y, or give " + option);
+        String input = console.readLine("%s [y/N] ", question);
+        if (input == null || !input.strip().equalsIgnoreCase("y")) {
+            throw new CommandFailure(ExitCode.FAILED, "cancelled, nothing was changed", "enter y, or pass " + option);
         }
     }
 

@@ -1,6 +1,6 @@
 /**
- * The {@code balsa} command: arguments in, tables and exit codes out. Everything it knows of a cluster comes through
- * {@code dev.balsa.client}; it must not hold logic that a program using the client could want too.
+ * The {@code balsa} command line. It accesses a cluster only through {@code dev.balsa.client}; logic that other client
+ * applications could use belongs there.
  */
 @NullMarked
 package dev.balsa.cli;

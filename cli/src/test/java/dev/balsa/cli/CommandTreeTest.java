@@ -15,7 +15,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 import picocli.CommandLine;
 
 class CommandTreeTest {
-    /** What one execution printed and returned. */
     private record Run(int exitCode, String output, String errors) {}
 
     static Stream<String> commands() {
@@ -32,7 +31,7 @@ class CommandTreeTest {
 
     @ParameterizedTest
     @MethodSource("commands")
-    void everyCommandSaysWhatItIsFor(String path) {
+    void everyCommandHasDescription(String path) {
         CommandLine command = Balsa.commandLine();
         for (String name : path.isEmpty() ? new String[0] : path.split(" ")) {
             command = command.getSubcommands().get(name);
@@ -42,7 +41,7 @@ class CommandTreeTest {
 
     @ParameterizedTest
     @MethodSource("commands")
-    void everyCommandAnswersHelp(String path) {
+    void everyCommandSupportsHelp(String path) {
         for (String option : new String[] {"--help", "-h"}) {
             Run run = run((path + " " + option).strip().split(" ", -1));
             assertEquals(ExitCode.OK, run.exitCode(), run.errors());
@@ -58,7 +57,7 @@ class CommandTreeTest {
     }
 
     @Test
-    void noClusterIsOneLineWithWhatToDo() {
+    void unreachableClusterPrintsOneLineWithRemedy() {
         Run run = run("topic", "list", "--bootstrap", "127.0.0.1:1", "-X", "default.api.timeout.ms=300");
         assertEquals(ExitCode.UNAVAILABLE, run.exitCode(), run.errors());
         assertEquals(1, run.errors().lines().count(), run.errors());
@@ -66,7 +65,7 @@ class CommandTreeTest {
     }
 
     @Test
-    void aConfigurationWithUnknownKeysIsRefusedWithASuggestion() {
+    void rejectsUnknownConfigKeyWithSuggestion() {
         Run run = run("server", "check-config", "--override", "node.idd=1");
         assertEquals(ExitCode.USAGE, run.exitCode());
         assertTrue(run.errors().contains("node.id"), run.errors());

@@ -27,7 +27,7 @@ final class KafkaSink implements RecordSink {
         int sizeBytes = value.length + (key == null ? 0 : key.length);
         var _ = producer.send(
                 new ProducerRecord<>(topic, key, value),
-                (metadata, failure) -> acknowledgements.ended(dueNanos, sizeBytes, failure));
+                (metadata, failure) -> acknowledgements.onCompletion(dueNanos, sizeBytes, failure));
     }
 
     @Override

@@ -34,7 +34,7 @@ final class KafkaSource implements RecordSource {
     @Override
     public void poll(Duration timeout, Visitor visitor) {
         for (ConsumerRecord<byte[], byte[]> record : consumer.poll(timeout)) {
-            visitor.value(record.key() == null ? 0 : record.key().length, record.value());
+            visitor.onRecord(record.key() == null ? 0 : record.key().length, record.value());
         }
     }
 

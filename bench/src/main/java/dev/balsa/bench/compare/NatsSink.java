@@ -43,7 +43,7 @@ final class NatsSink implements RecordSink {
         permits.acquireUninterruptibly();
         next = (next + 1) % partitions;
         var _ = streams.publishAsync(NatsCluster.subject(topic, next), value).whenComplete((stored, failure) -> {
-            acknowledgements.ended(dueNanos, value.length, failure == null ? null : new IOException(failure));
+            acknowledgements.onCompletion(dueNanos, value.length, failure == null ? null : new IOException(failure));
             permits.release();
         });
     }

@@ -10,7 +10,7 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.partition.Acks;
 import dev.balsa.broker.testing.Batches;
-import dev.balsa.broker.testing.ReplicaWorld;
+import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.broker.topic.PartitionId;
 import dev.balsa.common.record.ProducerStamp;
 import dev.balsa.raft.GroupId;
@@ -25,7 +25,7 @@ class FrontEndTest implements RequestContext, LeaderLookup {
     private static final PartitionId REMOTE = new PartitionId("logs", 0);
     private static final LeaderAddress REMOTE_LEADER = new LeaderAddress(2, "broker2:9092", 5);
 
-    private final ReplicaWorld world = new ReplicaWorld();
+    private final ReplicaFixture world = new ReplicaFixture();
     private final ClientMemory budgets = ClientMemory.withDefaults();
     private final MemoryAccount account = new MemoryAccount(budgets, new ClientMemory.Shares());
     private final PartitionRouter router = new PartitionRouter(1, this, world.replicas);

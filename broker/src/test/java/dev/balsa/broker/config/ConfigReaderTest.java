@@ -49,7 +49,7 @@ class ConfigReaderTest {
     }
 
     @Test
-    void noNameStandsTwice() {
+    void optionNamesAreUnique() {
         Set<String> names = new HashSet<>();
         Set<String> variables = new HashSet<>();
         for (ConfigKey<?> key : BrokerKeys.ALL) {
@@ -76,7 +76,7 @@ class ConfigReaderTest {
     }
 
     @Test
-    void allProblemsAreNamedAtOnceWithWhatToDo() throws IOException {
+    void reportsAllErrorsWithRemedies() throws IOException {
         Path file = directory.resolve("broker.properties");
         Files.writeString(file, "num.partition=2\njournal.files=1\nlistener=9092\nzzz=1\nlog.dir=a\nlog.dir=b\n");
         List<String> problems = problems(new ConfigReader().file(file));
@@ -91,7 +91,7 @@ class ConfigReaderTest {
     }
 
     @Test
-    void unreadableFilesAreNamed() throws IOException {
+    void reportsUnreadableFiles() throws IOException {
         assertTrue(problems(new ConfigReader().file(directory.resolve("none")))
                 .getFirst()
                 .contains("there is no configuration file"));
@@ -104,7 +104,7 @@ class ConfigReaderTest {
     }
 
     @Test
-    void mistypedVariablesWarnAndForeignOnesAreLeftAlone() throws ConfigException {
+    void warnsOnlyAboutMistypedVariables() throws ConfigException {
         ConfigReader reader = new ConfigReader()
                 .environment(Map.of("BALSA_JOURNAL_FILE", "9", "BALSA_BOOTSTRAP", "h:1", "HOME", "/"));
         reader.read();
@@ -120,7 +120,7 @@ class ConfigReaderTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "x", "-1", "1MB", "1023", "99999999999999999999", "9999999999GiB", "1.5MiB"})
-    void wrongSizesAreRefused(String text) {
+    void rejectsInvalidSizes(String text) {
         assertEquals(
                 1,
                 problems(new ConfigReader().overrides(Map.of("message.max.bytes", text)))
@@ -135,7 +135,7 @@ class ConfigReaderTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", ":1", "h:", "h", "h:65536", "h:-1", "h:x", "::1:5", "[h]:5", "a b:5", "u@h:5", "h/x:5"})
-    void wrongEndpointsAreRefused(String text) {
+    void rejectsInvalidEndpoints(String text) {
         assertThrows(IllegalArgumentException.class, () -> Endpoint.parse(text));
     }
 
@@ -155,7 +155,7 @@ class ConfigReaderTest {
     }
 
     @Test
-    void controllersAreReadAsTheyWereWritten() {
+    void controllerVotersRoundTrip() {
         String text = "3@127.0.0.1:9192:00000000-0000-0001-0000-000000000002";
         ControllerVoter voter = ControllerVoter.parse(text);
         assertEquals(text, voter.toString());

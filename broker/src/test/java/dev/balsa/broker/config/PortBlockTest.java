@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 class PortBlockTest {
     @Test
-    void nobodyElseGetsABlockThatIsHeld() throws IOException {
+    void blocksAreExclusive() throws IOException {
         int first;
         try (PortBlock one = PortBlock.reserve();
                 PortBlock other = PortBlock.reserve()) {
@@ -19,12 +19,12 @@ class PortBlockTest {
             assertTrue(Math.abs(first - other.first()) >= PortBlock.SIZE, first + " and " + other.first());
         }
         try (PortBlock again = PortBlock.reserve()) {
-            assertTrue(again.first() <= first, "given back with its end");
+            assertTrue(again.first() <= first, "closing releases the block");
         }
     }
 
     @Test
-    void aBlockWithAPortInUseIsLeftAlone() throws IOException {
+    void skipsBlockWithPortInUse() throws IOException {
         int first;
         try (PortBlock block = PortBlock.reserve()) {
             first = block.first();

@@ -65,39 +65,39 @@ class CommandEvaluatorTest {
         return new CreateTopic(name, partitions, replicationFactor, Map.of(), false);
     }
 
-    private CommandResult carryOut(ControllerCommand command) throws FailureException {
+    private CommandResult execute(ControllerCommand command) throws FailureException {
         Decision decision = evaluator.evaluate(image, command);
         image = new ImageBuilder(image).applyAll(decision.records()).image();
         return decision.result();
     }
 
     private void register(BrokerRegistration broker) throws FailureException {
-        carryOut(new RegisterBroker(broker));
+        execute(new RegisterBroker(broker));
     }
 
-    private void assertRefused(ErrorReason reason, ControllerCommand command) {
-        FailureException refused = assertThrows(FailureException.class, () -> evaluator.evaluate(image, command));
-        assertEquals(reason, refused.failure().reason(), refused.failure().message());
-        assertTrue(refused.failure().definitelyNotWritten());
+    private void assertRejected(ErrorReason reason, ControllerCommand command) {
+        FailureException error = assertThrows(FailureException.class, () -> evaluator.evaluate(image, command));
+        assertEquals(reason, error.failure().reason(), error.failure().message());
+        assertTrue(error.failure().definitelyNotWritten());
     }
 
     @Test
-    void aTopicGetsItsPartitionsAndAnIdOfItsOwn() throws FailureException {
-        CommandResult.TopicChanged made =
-                assertInstanceOf(CommandResult.TopicChanged.class, carryOut(topic("logs", 6, 3)));
-        assertEquals(image.topic("logs"), made.topic());
-        assertEquals(6, made.topic().partitions().size());
-        assertTrue(made.warnings().isEmpty());
-        carryOut(new DeleteTopic("logs"));
-        carryOut(topic("logs", 6, 3));
+    void createsTopicWithUniqueId() throws FailureException {
+        CommandResult.TopicChanged result =
+                assertInstanceOf(CommandResult.TopicChanged.class, execute(topic("logs", 6, 3)));
+        assertEquals(image.topic("logs"), result.topic());
+        assertEquals(6, result.topic().partitions().size());
+        assertTrue(result.warnings().isEmpty());
+        execute(new DeleteTopic("logs"));
+        execute(topic("logs", 6, 3));
         TopicImage again = requireNonNull(image.topic("logs"));
-        assertNotEquals(made.topic().id(), again.id());
+        assertNotEquals(result.topic().id(), again.id());
         assertEquals(7, again.partitions().getFirst().group().value());
     }
 
     @Test
-    void defaultsAreOnePartitionOnThreeBrokersOrAsManyAsThereAre() throws FailureException {
-        carryOut(topic("a", 0, 0));
+    void defaultsToOnePartitionAndUpToThreeReplicas() throws FailureException {
+        execute(topic("a", 0, 0));
         assertEquals(3, requireNonNull(image.topic("a")).replicationFactor());
         assertEquals(1, requireNonNull(image.topic("a")).partitions().size());
 
@@ -108,8 +108,8 @@ class CommandEvaluatorTest {
                         .evaluate(MetadataImage.EMPTY, new RegisterBroker(broker(1, 1)))
                         .records())
                 .image();
-        CommandResult made = alone.evaluate(one, topic("b", 0, 0)).result();
-        assertEquals(1, ((CommandResult.TopicChanged) made).topic().replicationFactor());
+        CommandResult result = alone.evaluate(one, topic("b", 0, 0)).result();
+        assertEquals(1, ((CommandResult.TopicChanged) result).topic().replicationFactor());
         // The other two controllers are known to exist: the default must not silently become 1 because they start
         // slowly.
         assertEquals(
@@ -124,56 +124,56 @@ class CommandEvaluatorTest {
     void riskyReplicationFactorsWarn(int replicationFactor, int warnings) throws FailureException {
         register(broker(4, 4));
         alive.add(4);
-        CommandResult made = carryOut(topic("t", 1, replicationFactor));
-        assertEquals(warnings, ((CommandResult.TopicChanged) made).warnings().size());
+        CommandResult result = execute(topic("t", 1, replicationFactor));
+        assertEquals(warnings, ((CommandResult.TopicChanged) result).warnings().size());
     }
 
     @Test
     void aNameThatCollidesInMetricsWarns() throws FailureException {
-        carryOut(topic("a.b", 1, 3));
-        CommandResult made = carryOut(topic("a_b", 1, 3));
-        assertEquals(1, ((CommandResult.TopicChanged) made).warnings().size());
+        execute(topic("a.b", 1, 3));
+        CommandResult result = execute(topic("a_b", 1, 3));
+        assertEquals(1, ((CommandResult.TopicChanged) result).warnings().size());
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", ".", "..", "../x", "a/b", "a\u0000b", "__internal", "\u00e4"})
-    void hostileNamesAreRefused(String name) {
-        assertRefused(ErrorReason.INVALID_NAME, topic(name, 1, 1));
-        assertRefused(ErrorReason.INVALID_NAME, new DeleteTopic(name));
-        assertRefused(ErrorReason.INVALID_NAME, new AddPartitions(name, 2));
-        assertRefused(ErrorReason.INVALID_NAME, topic("x".repeat(300), 1, 1));
+    void rejectsMaliciousNames(String name) {
+        assertRejected(ErrorReason.INVALID_NAME, topic(name, 1, 1));
+        assertRejected(ErrorReason.INVALID_NAME, new DeleteTopic(name));
+        assertRejected(ErrorReason.INVALID_NAME, new AddPartitions(name, 2));
+        assertRejected(ErrorReason.INVALID_NAME, topic("x".repeat(300), 1, 1));
     }
 
     @Test
-    void impossibleTopicsAreRefused() throws FailureException {
-        carryOut(topic("there", 2, 3));
-        assertRefused(ErrorReason.TOPIC_EXISTS, topic("there", 1, 1));
-        assertRefused(ErrorReason.INVALID_PARTITIONS, topic("t", -1, 1));
-        assertRefused(ErrorReason.INVALID_PARTITIONS, topic("t", 2_001, 1));
-        assertRefused(ErrorReason.INVALID_REPLICATION_FACTOR, topic("t", 1, -1));
-        assertRefused(ErrorReason.INVALID_REPLICATION_FACTOR, topic("t", 1, 8));
-        assertRefused(ErrorReason.TOO_FEW_BROKERS, topic("t", 1, 4));
-        assertRefused(ErrorReason.INVALID_CONFIG, new CreateTopic("t", 1, 1, Map.of("retention.ms", "-2"), false));
-        assertRefused(ErrorReason.UNKNOWN_TOPIC, new DeleteTopic("nowhere"));
-        assertRefused(ErrorReason.UNKNOWN_TOPIC, new AddPartitions("nowhere", 2));
+    void rejectsInvalidTopicCommands() throws FailureException {
+        execute(topic("there", 2, 3));
+        assertRejected(ErrorReason.TOPIC_EXISTS, topic("there", 1, 1));
+        assertRejected(ErrorReason.INVALID_PARTITIONS, topic("t", -1, 1));
+        assertRejected(ErrorReason.INVALID_PARTITIONS, topic("t", 2_001, 1));
+        assertRejected(ErrorReason.INVALID_REPLICATION_FACTOR, topic("t", 1, -1));
+        assertRejected(ErrorReason.INVALID_REPLICATION_FACTOR, topic("t", 1, 8));
+        assertRejected(ErrorReason.TOO_FEW_BROKERS, topic("t", 1, 4));
+        assertRejected(ErrorReason.INVALID_CONFIG, new CreateTopic("t", 1, 1, Map.of("retention.ms", "-2"), false));
+        assertRejected(ErrorReason.UNKNOWN_TOPIC, new DeleteTopic("nowhere"));
+        assertRejected(ErrorReason.UNKNOWN_TOPIC, new AddPartitions("nowhere", 2));
     }
 
     @Test
-    void optionsAreKeptInOneFormAndChangedAsAWhole() throws FailureException {
-        carryOut(new CreateTopic("t", 1, 1, Map.of("segment.bytes", "2MiB", "retention.ms", " 60000 "), false));
+    void optionsAreNormalizedAndAlteredAtomically() throws FailureException {
+        execute(new CreateTopic("t", 1, 1, Map.of("segment.bytes", "2MiB", "retention.ms", " 60000 "), false));
         assertEquals(Map.of("segment.bytes", "2097152", "retention.ms", "60000"), configs());
-        carryOut(new AlterTopic("t", Map.of("retention.bytes", "1GiB"), List.of("segment.bytes", "segment.ms"), false));
+        execute(new AlterTopic("t", Map.of("retention.bytes", "1GiB"), List.of("segment.bytes", "segment.ms"), false));
         assertEquals(Map.of("retention.bytes", "1073741824", "retention.ms", "60000"), configs());
 
         AlterTopic half = new AlterTopic("t", Map.of("retention.ms", "1", "segment.bytes", "1"), List.of(), false);
-        assertRefused(ErrorReason.INVALID_CONFIG, half);
-        assertRefused(
+        assertRejected(ErrorReason.INVALID_CONFIG, half);
+        assertRejected(
                 ErrorReason.INVALID_CONFIG,
                 new AlterTopic("t", Map.of("retention.ms", "1"), List.of("retention.ms"), false));
-        assertRefused(ErrorReason.UNKNOWN_TOPIC, new AlterTopic("nowhere", Map.of(), List.of(), false));
+        assertRejected(ErrorReason.UNKNOWN_TOPIC, new AlterTopic("nowhere", Map.of(), List.of(), false));
         AlterTopic same = new AlterTopic("t", Map.of("retention.ms", "60000"), List.of("segment.ms"), false);
         assertTrue(evaluator.evaluate(image, same).records().isEmpty(), "nothing changes");
-        carryOut(new AlterTopic("t", Map.of("retention.ms", "7"), List.of(), true));
+        execute(new AlterTopic("t", Map.of("retention.ms", "7"), List.of(), true));
         assertEquals(Map.of("retention.bytes", "1073741824", "retention.ms", "60000"), configs());
     }
 
@@ -183,21 +183,20 @@ class CommandEvaluatorTest {
 
     @ParameterizedTest
     @CsvSource({"retention.sm,did you mean retention.ms?", "cleanup.policy,valid options are retention.ms"})
-    void anUnknownOptionIsNamedWithTheOneThatMayHaveBeenMeant(String key, String advice) {
+    void rejectsUnknownOptionWithSuggestion(String key, String advice) {
         for (ControllerCommand command : List.of(
                 new CreateTopic("t", 1, 1, Map.of(key, "1"), false),
                 new AlterTopic("t", Map.of(key, "1"), List.of(), false),
                 new AlterTopic("t", Map.of(), List.of(key), false))) {
-            FailureException refused = assertThrows(FailureException.class, () -> {
+            FailureException error = assertThrows(FailureException.class, () -> {
                 if (image.topic("t") == null && command instanceof AlterTopic) {
-                    carryOut(topic("t", 1, 1));
+                    execute(topic("t", 1, 1));
                 }
                 evaluator.evaluate(image, command);
             });
-            assertEquals(ErrorReason.INVALID_CONFIG, refused.failure().reason());
+            assertEquals(ErrorReason.INVALID_CONFIG, error.failure().reason());
             assertTrue(
-                    refused.failure().message().contains(advice),
-                    refused.failure().message());
+                    error.failure().message().contains(advice), error.failure().message());
         }
     }
 
@@ -206,8 +205,8 @@ class CommandEvaluatorTest {
         alive.remove(2);
         register(new BrokerRegistration(4, new UUID(4, 4), "h:4", "p:4", "", true));
         alive.add(4);
-        assertRefused(ErrorReason.TOO_FEW_BROKERS, topic("t", 1, 4));
-        carryOut(topic("t", 10, 2));
+        assertRejected(ErrorReason.TOO_FEW_BROKERS, topic("t", 1, 4));
+        execute(topic("t", 10, 2));
         requireNonNull(image.topic("t"))
                 .partitions()
                 .forEach(partition -> partition
@@ -217,12 +216,12 @@ class CommandEvaluatorTest {
 
     @Test
     void partitionsAreAddedNeverRemoved() throws FailureException {
-        carryOut(topic("t", 2, 2));
+        execute(topic("t", 2, 2));
         TopicImage before = requireNonNull(image.topic("t"));
-        assertRefused(ErrorReason.INVALID_PARTITIONS, new AddPartitions("t", 2));
-        assertRefused(ErrorReason.INVALID_PARTITIONS, new AddPartitions("t", 1));
-        assertRefused(ErrorReason.INVALID_PARTITIONS, new AddPartitions("t", -5));
-        carryOut(new AddPartitions("t", 5));
+        assertRejected(ErrorReason.INVALID_PARTITIONS, new AddPartitions("t", 2));
+        assertRejected(ErrorReason.INVALID_PARTITIONS, new AddPartitions("t", 1));
+        assertRejected(ErrorReason.INVALID_PARTITIONS, new AddPartitions("t", -5));
+        execute(new AddPartitions("t", 5));
         TopicImage after = requireNonNull(image.topic("t"));
         assertEquals(5, after.partitions().size());
         assertEquals(before.partitions(), after.partitions().subList(0, 2));
@@ -230,7 +229,7 @@ class CommandEvaluatorTest {
     }
 
     @Test
-    void checkingChangesNothing() throws FailureException {
+    void validateOnlyWritesNoRecords() throws FailureException {
         Decision decision = evaluator.evaluate(image, new CreateTopic("t", 3, 2, Map.of(), true));
         assertTrue(decision.records().isEmpty());
         assertEquals(
@@ -244,12 +243,12 @@ class CommandEvaluatorTest {
     }
 
     @Test
-    void aBrokerIdBelongsToOneLivingDataDirectory() throws FailureException {
+    void rejectsNewIncarnationOfLiveBroker() throws FailureException {
         assertTrue(evaluator
                 .evaluate(image, new RegisterBroker(broker(1, 1)))
                 .records()
                 .isEmpty());
-        assertRefused(ErrorReason.INVALID_CONFIG, new RegisterBroker(broker(1, 99)));
+        assertRejected(ErrorReason.INVALID_CONFIG, new RegisterBroker(broker(1, 99)));
         alive.remove(1);
         register(broker(1, 99));
         assertEquals(new UUID(1, 99), requireNonNull(image.broker(1)).incarnation());
@@ -257,136 +256,140 @@ class CommandEvaluatorTest {
 
     @Test
     void producerIdBlocksDoNotOverlap() throws FailureException {
-        CommandResult.ProducerIds first = (CommandResult.ProducerIds) carryOut(new AllocateProducerIds(1));
-        CommandResult.ProducerIds second = (CommandResult.ProducerIds) carryOut(new AllocateProducerIds(2));
+        CommandResult.ProducerIds first = (CommandResult.ProducerIds) execute(new AllocateProducerIds(1));
+        CommandResult.ProducerIds second = (CommandResult.ProducerIds) execute(new AllocateProducerIds(2));
         assertEquals(1, first.firstProducerId());
         assertEquals(first.firstProducerId() + first.count(), second.firstProducerId());
-        assertRefused(ErrorReason.UNKNOWN_BROKER, new AllocateProducerIds(77));
+        assertRejected(ErrorReason.UNKNOWN_BROKER, new AllocateProducerIds(77));
     }
 
     @Test
-    void theClusterHasABoundOfPartitions() throws FailureException {
+    void enforcesClusterPartitionLimit() throws FailureException {
         for (int i = 0; i < 10; i++) {
-            carryOut(topic("t" + i, 2_000, 1));
+            execute(topic("t" + i, 2_000, 1));
         }
-        assertRefused(ErrorReason.INVALID_PARTITIONS, topic("more", 1, 1));
-        assertRefused(ErrorReason.INVALID_PARTITIONS, new AddPartitions("t1", 2_000));
+        assertRejected(ErrorReason.INVALID_PARTITIONS, topic("more", 1, 1));
+        assertRejected(ErrorReason.INVALID_PARTITIONS, new AddPartitions("t1", 2_000));
     }
 
     private PartitionImage onlyPartition() {
         return requireNonNull(image.topic("logs")).partitions().getFirst();
     }
 
-    private static ReassignPartition move(Integer... brokers) {
+    private static ReassignPartition reassign(Integer... brokers) {
         return new ReassignPartition("logs", 0, List.of(brokers), false);
     }
 
     @Test
-    void aMoveIsDecidedAndEndsWithTheLeadersReport() throws FailureException {
+    void reassignmentCompletesOnLeaderReport() throws FailureException {
         register(broker(4, 4));
         alive.add(4);
-        carryOut(topic("logs", 1, 3));
+        execute(topic("logs", 1, 3));
         List<ReplicaId> before = onlyPartition().replicas();
-        carryOut(move(2, 3, 4));
-        assertEquals(before, onlyPartition().replicas(), "only the group itself can say who votes");
+        execute(reassign(2, 3, 4));
+        assertEquals(before, onlyPartition().replicas(), "only the leader's report changes the replicas");
         assertEquals(List.of(2, 3, 4), onlyPartition().target());
-        List<ReplicaId> wanted = image.targetReplicas(onlyPartition());
+        List<ReplicaId> target = image.targetReplicas(onlyPartition());
 
-        carryOut(new ReportReplicas(onlyPartition().group(), onlyPartition().assignmentEpoch(), before));
-        assertEquals(List.of(2, 3, 4), onlyPartition().target(), "a report of before changes nothing");
-        carryOut(new ReportReplicas(onlyPartition().group(), onlyPartition().assignmentEpoch(), wanted));
-        assertEquals(wanted, onlyPartition().replicas());
+        execute(new ReportReplicas(onlyPartition().group(), onlyPartition().assignmentEpoch(), before));
+        assertEquals(List.of(2, 3, 4), onlyPartition().target(), "a stale report changes nothing");
+        execute(new ReportReplicas(onlyPartition().group(), onlyPartition().assignmentEpoch(), target));
+        assertEquals(target, onlyPartition().replicas());
         assertEquals(List.of(), onlyPartition().target());
         assertTrue(evaluator
                 .evaluate(
                         image,
                         new ReportReplicas(
-                                onlyPartition().group(), onlyPartition().assignmentEpoch(), wanted))
+                                onlyPartition().group(), onlyPartition().assignmentEpoch(), target))
                 .records()
                 .isEmpty());
         assertTrue(evaluator
-                .evaluate(image, new ReportReplicas(new GroupId(77), 0, wanted))
+                .evaluate(image, new ReportReplicas(new GroupId(77), 0, target))
                 .records()
                 .isEmpty());
     }
 
     @Test
-    void aReplacedDiskMakesEveryReplicaOfItsBrokerWantedAnew() throws FailureException {
-        carryOut(topic("logs", 1, 3));
+    void replacedDiskUpdatesTargetAssignment() throws FailureException {
+        execute(topic("logs", 1, 3));
         alive.remove(3);
         register(broker(3, 99));
-        ReplicaId anew = new ReplicaId(3, new UUID(3, 99));
-        assertTrue(image.targetReplicas(onlyPartition()).contains(anew));
+        ReplicaId replacement = new ReplicaId(3, new UUID(3, 99));
+        assertTrue(image.targetReplicas(onlyPartition()).contains(replacement));
         assertTrue(onlyPartition().replicas().contains(new ReplicaId(3, new UUID(3, 3))));
         assertEquals(
-                Configuration.EMPTY, onlyPartition().configurationFor(anew), "it votes for nobody before it is told");
-        carryOut(new ReportReplicas(
+                Configuration.EMPTY,
+                onlyPartition().configurationFor(replacement),
+                "a new replica starts without a configuration");
+        execute(new ReportReplicas(
                 onlyPartition().group(), onlyPartition().assignmentEpoch(), image.targetReplicas(onlyPartition())));
-        assertTrue(onlyPartition().replicas().contains(anew));
+        assertTrue(onlyPartition().replicas().contains(replacement));
         assertEquals(
                 Configuration.EMPTY,
                 onlyPartition().configurationFor(onlyPartition().replicas().getFirst()));
     }
 
     @Test
-    void aMoveThatCannotBeIsRefused() throws FailureException {
-        carryOut(topic("logs", 1, 3));
+    void rejectsInvalidReassignments() throws FailureException {
+        execute(topic("logs", 1, 3));
         register(new BrokerRegistration(5, new UUID(5, 5), "h:5", "p:5", "", true));
         register(broker(6, 6));
-        assertRefused(ErrorReason.UNKNOWN_TOPIC, new ReassignPartition("none", 0, List.of(1), false));
-        assertRefused(ErrorReason.UNKNOWN_PARTITION, new ReassignPartition("logs", 1, List.of(1), false));
-        assertRefused(ErrorReason.UNKNOWN_PARTITION, new ReassignPartition("logs", -1, List.of(1), false));
-        assertRefused(ErrorReason.INVALID_REPLICATION_FACTOR, move());
-        assertRefused(ErrorReason.INVALID_REPLICATION_FACTOR, move(1, 1));
-        assertRefused(ErrorReason.UNKNOWN_BROKER, move(1, 9));
-        assertRefused(ErrorReason.UNKNOWN_BROKER, move(1, 5));
-        assertRefused(ErrorReason.TOO_FEW_BROKERS, move(1, 6));
+        assertRejected(ErrorReason.UNKNOWN_TOPIC, new ReassignPartition("none", 0, List.of(1), false));
+        assertRejected(ErrorReason.UNKNOWN_PARTITION, new ReassignPartition("logs", 1, List.of(1), false));
+        assertRejected(ErrorReason.UNKNOWN_PARTITION, new ReassignPartition("logs", -1, List.of(1), false));
+        assertRejected(ErrorReason.INVALID_REPLICATION_FACTOR, reassign());
+        assertRejected(ErrorReason.INVALID_REPLICATION_FACTOR, reassign(1, 1));
+        assertRejected(ErrorReason.UNKNOWN_BROKER, reassign(1, 9));
+        assertRejected(ErrorReason.UNKNOWN_BROKER, reassign(1, 5));
+        assertRejected(ErrorReason.TOO_FEW_BROKERS, reassign(1, 6));
         assertTrue(evaluator
                 .evaluate(image, new ReassignPartition("logs", 0, List.of(1, 2), true))
                 .records()
                 .isEmpty());
     }
 
-    /** An abandoned move may have made voters of its replicas; deleting them with the wish would delete what they acknowledged. */
+    /**
+     * Replicas of a cancelled reassignment may already be voters; deleting them early could lose acknowledged records.
+     */
     @Test
-    void replicasOfAnAbandonedMoveStayUntilTheLeaderSaysThatTheyAreNoVoters() throws FailureException {
+    void cancelledReassignmentKeepsReplicasUntilLeaderReport() throws FailureException {
         for (int id = 4; id <= 6; id++) {
             register(broker(id, id));
             alive.add(id);
         }
-        carryOut(topic("logs", 1, 3));
-        List<Integer> home = onlyPartition().brokers();
-        List<Integer> away = List.of(1, 2, 3, 4, 5, 6).stream()
-                .filter(id -> !home.contains(id))
+        execute(topic("logs", 1, 3));
+        List<Integer> original = onlyPartition().brokers();
+        List<Integer> others = List.of(1, 2, 3, 4, 5, 6).stream()
+                .filter(id -> !original.contains(id))
                 .toList();
-        carryOut(new ReassignPartition("logs", 0, away, false));
+        execute(new ReassignPartition("logs", 0, others, false));
         int abandoned = onlyPartition().assignmentEpoch();
-        List<ReplicaId> there = image.targetReplicas(onlyPartition());
-        carryOut(new ReassignPartition("logs", 0, home, false));
-        assertTrue(image.placedReplicas(onlyPartition()).containsAll(there));
-        List<ReplicaId> back = image.targetReplicas(onlyPartition());
+        List<ReplicaId> cancelledTarget = image.targetReplicas(onlyPartition());
+        execute(new ReassignPartition("logs", 0, original, false));
+        assertTrue(image.placedReplicas(onlyPartition()).containsAll(cancelledTarget));
+        List<ReplicaId> restored = image.targetReplicas(onlyPartition());
         assertTrue(
                 evaluator
-                        .evaluate(image, new ReportReplicas(onlyPartition().group(), abandoned - 1, back))
+                        .evaluate(image, new ReportReplicas(onlyPartition().group(), abandoned - 1, restored))
                         .records()
                         .isEmpty(),
-                "said before the move began: the group has been elsewhere since");
-        carryOut(new ReportReplicas(onlyPartition().group(), onlyPartition().assignmentEpoch(), back));
-        assertEquals(back, image.placedReplicas(onlyPartition()));
+                "the report predates the reassignment");
+        execute(new ReportReplicas(onlyPartition().group(), onlyPartition().assignmentEpoch(), restored));
+        assertEquals(restored, image.placedReplicas(onlyPartition()));
     }
 
     @Test
     void brokerThatIsDownFillsTheLastPlaceWhileAMajorityIsAlive() throws FailureException {
         alive.remove(1);
         CommandResult.TopicChanged created =
-                assertInstanceOf(CommandResult.TopicChanged.class, carryOut(topic("t", 1, 0)));
-        carryOut(new AddPartitions("t", 2));
+                assertInstanceOf(CommandResult.TopicChanged.class, execute(topic("t", 1, 0)));
+        execute(new AddPartitions("t", 2));
         assertEquals(List.of("broker 1 is down: the topic is under-replicated until it returns"), created.warnings());
         assertEquals(List.of(List.of(2, 3, 1), List.of(3, 2, 1)), assignment("t"));
 
         alive.remove(2);
-        assertRefused(ErrorReason.TOO_FEW_BROKERS, topic("u", 1, 3));
-        assertRefused(ErrorReason.TOO_FEW_BROKERS, topic("u", 1, 2));
+        assertRejected(ErrorReason.TOO_FEW_BROKERS, topic("u", 1, 3));
+        assertRejected(ErrorReason.TOO_FEW_BROKERS, topic("u", 1, 2));
     }
 
     @Test
@@ -406,14 +409,14 @@ class CommandEvaluatorTest {
 
     @Test
     void recoveryDoesNotLowerTheDefaultReplicationFactor() throws FailureException {
-        carryOut(new ControllerCommand.FenceDirectories(
+        execute(new ControllerCommand.FenceDirectories(
                 List.of(broker(2, 2).replicaId(), broker(3, 3).replicaId())));
-        assertRefused(ErrorReason.TOO_FEW_BROKERS, topic("t", 1, 0));
+        assertRejected(ErrorReason.TOO_FEW_BROKERS, topic("t", 1, 0));
 
         alive.remove(2);
         register(new BrokerRegistration(2, new UUID(2, 20), "h:2", "p:2", "", false, FeatureRange.SUPPORTED));
         alive.add(2);
-        carryOut(topic("t", 1, 0));
+        execute(topic("t", 1, 0));
         assertEquals(3, requireNonNull(image.topic("t")).replicationFactor());
     }
 
@@ -427,8 +430,8 @@ class CommandEvaluatorTest {
 
     @Test
     void onlyInternalTopicsGrowAndOnlyToThreeReplicas() throws FailureException {
-        carryOut(new ControllerCommand.CreateInternalTopic("__groups", 1, 1));
-        carryOut(topic("t", 1, 1));
+        execute(new ControllerCommand.CreateInternalTopic("__groups", 1, 1));
+        execute(topic("t", 1, 1));
         register(new BrokerRegistration(9, new UUID(9, 9), "h:9", "p:9", "", true));
         for (int id : List.of(1, 2, 4, 5)) {
             register(broker(id, id));

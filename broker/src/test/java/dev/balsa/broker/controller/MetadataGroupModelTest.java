@@ -16,7 +16,7 @@ import dev.balsa.broker.metadata.MetadataPublisher;
 import dev.balsa.broker.statemachine.RecordEntryFactory;
 import dev.balsa.broker.store.MemoryStateStore;
 import dev.balsa.broker.testing.ManualClock;
-import dev.balsa.broker.testing.NoMoves;
+import dev.balsa.broker.testing.NoReassignment;
 import dev.balsa.broker.testing.TestRetention;
 import dev.balsa.broker.testing.TestState;
 import dev.balsa.raft.log.Entry;
@@ -35,9 +35,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Random commands, elections, lost tails, deposed leaders that go on for a while, and restarts that lose what was not
- * flushed. Whatever was acknowledged is there, whatever was refused for good never is, ids are never given out twice, and
- * all replicas end with equal images.
+ * Randomized test with commands, elections, log truncation, stale leaders and crashes that lose unflushed state.
+ * Acknowledged commands must persist, definitely rejected ones must have no effect, ids must be unique, and all
+ * replicas must converge.
  */
 class MetadataGroupModelTest {
     private static final int REPLICAS = 3;
@@ -52,19 +52,19 @@ class MetadataGroupModelTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
-    void whatWasAnsweredIsTrue(long seed) throws Exception {
-        World world = new World(seed);
+    void responsesMatchFinalState(long seed) throws Exception {
+        Cluster cluster = new Cluster(seed);
         for (int step = 0; step < 400; step++) {
-            world.step();
+            cluster.step();
         }
-        world.settle();
-        world.check();
+        cluster.settle();
+        cluster.check();
     }
 
-    /** A command under way and what its caller was told. */
-    private record Asked(String topic, CompletableFuture<CommandReply> reply) {}
+    /** A submitted command and its response. */
+    private record Submission(String topic, CompletableFuture<CommandReply> reply) {}
 
-    private static final class World {
+    private static final class Cluster {
         private final long seed;
         private final Random random;
         private final InstantSource wallClock = InstantSource.fixed(Instant.ofEpochMilli(5));
@@ -73,7 +73,7 @@ class MetadataGroupModelTest {
         private final MemoryStateStore[] stores = new MemoryStateStore[REPLICAS];
         private final MetadataPublisher[] publishers = new MetadataPublisher[REPLICAS];
         private final List<Entry> committedLog = new ArrayList<>();
-        private final List<Asked> created = new ArrayList<>();
+        private final List<Submission> created = new ArrayList<>();
         private final Set<Long> producerIds = new HashSet<>();
         private final Set<String> deleted = new HashSet<>();
         private int leader = -1;
@@ -81,7 +81,7 @@ class MetadataGroupModelTest {
         private int topics;
         private long ids;
 
-        World(long seed) throws IOException {
+        Cluster(long seed) throws IOException {
             this.seed = seed;
             this.random = new Random(seed);
             for (int i = 0; i < REPLICAS; i++) {
@@ -104,7 +104,7 @@ class MetadataGroupModelTest {
                     wallClock,
                     () -> 0,
                     status -> {},
-                    new NoMoves(),
+                    new NoReassignment(),
                     new TestRetention().ports(new ManualClock()),
                     Runnable::run,
                     reason -> {
@@ -116,20 +116,20 @@ class MetadataGroupModelTest {
         }
 
         void step() throws IOException {
-            int dice = random.nextInt(40);
-            if (dice == 0 || leader < 0) {
+            int roll = random.nextInt(40);
+            if (roll == 0 || leader < 0) {
                 elect(random.nextInt(REPLICAS));
-            } else if (dice == 1) {
+            } else if (roll == 1) {
                 restart(random.nextInt(REPLICAS));
-            } else if (dice <= 3) {
+            } else if (roll <= 3) {
                 stores[random.nextInt(REPLICAS)].flush();
-            } else if (dice <= 12) {
+            } else if (roll <= 12) {
                 commitSome();
-            } else if (dice <= 18) {
+            } else if (roll <= 18) {
                 follow(random.nextInt(REPLICAS));
             } else {
-                // Mostly the leader; the others refuse, save those that do not know yet that they are deposed.
-                ask(random.nextInt(3) > 0 ? leader : random.nextInt(REPLICAS));
+                // Usually the leader; other replicas reject the command unless they are stale leaders.
+                submitCommand(random.nextInt(3) > 0 ? leader : random.nextInt(REPLICAS));
             }
             for (ScriptedGroup group : groups) {
                 group.run();
@@ -137,7 +137,7 @@ class MetadataGroupModelTest {
             }
         }
 
-        /** The winner has everything committed and perhaps more of the old leader's tail; the old one does not know yet. */
+        /** The winner has all committed entries and part of the uncommitted tail. The old leader is not notified. */
         private void elect(int winner) {
             if (winner == leader) {
                 return;
@@ -166,7 +166,7 @@ class MetadataGroupModelTest {
             }
             List<Entry> log = groups[leader].log;
             int upTo = committedLog.size() + random.nextInt(log.size() - committedLog.size() + 1);
-            // Raft commits entries of older terms only together with one of the own term (paper, figure 8).
+            // Raft commits entries of older terms only with one of the current term (paper, figure 8).
             if (upTo <= committedLog.size() || log.get(upTo - 1).term() != term) {
                 return;
             }
@@ -179,8 +179,8 @@ class MetadataGroupModelTest {
                 return;
             }
             groups[i].follow(term, groups[leader].self, List.copyOf(committedLog));
-            long behind = committedLog.size() - groups[i].committed;
-            groups[i].commit(groups[i].committed + (behind == 0 ? 0 : random.nextLong(behind + 1)));
+            long lag = committedLog.size() - groups[i].committed;
+            groups[i].commit(groups[i].committed + (lag == 0 ? 0 : random.nextLong(lag + 1)));
         }
 
         private void restart(int i) throws IOException {
@@ -195,12 +195,12 @@ class MetadataGroupModelTest {
             start(i);
         }
 
-        private void ask(int i) {
-            MetadataGroup asked = replicas[i];
+        private void submitCommand(int i) {
+            MetadataGroup target = replicas[i];
             String name = "t" + random.nextInt(topics + 1);
             switch (random.nextInt(5)) {
                 case 0 -> {
-                    var _ = asked.submit(
+                    var _ = target.submit(
                             new RegisterBroker(new BrokerRegistration(
                                     random.nextInt(REPLICAS),
                                     new UUID(9, 9),
@@ -211,28 +211,28 @@ class MetadataGroupModelTest {
                             1);
                 }
                 case 1 -> {
-                    var _ = asked.submit(new AllocateProducerIds(random.nextInt(REPLICAS)), 1)
+                    var _ = target.submit(new AllocateProducerIds(random.nextInt(REPLICAS)), 1)
                             .thenAccept(this::takeProducerIds);
                 }
                 case 2 -> {
                     deleted.add(name);
-                    var _ = asked.submit(new DeleteTopic(name), 1);
+                    var _ = target.submit(new DeleteTopic(name), 1);
                 }
                 case 3 -> {
-                    var _ = asked.submit(new AddPartitions(name, 1 + random.nextInt(6)), 1);
+                    var _ = target.submit(new AddPartitions(name, 1 + random.nextInt(6)), 1);
                 }
                 default -> {
                     String fresh = "t" + topics++;
                     int partitions = 1 + random.nextInt(3);
-                    created.add(
-                            new Asked(fresh, asked.submit(new CreateTopic(fresh, partitions, 1, Map.of(), false), 1)));
+                    created.add(new Submission(
+                            fresh, target.submit(new CreateTopic(fresh, partitions, 1, Map.of(), false), 1)));
                 }
             }
         }
 
         private void takeProducerIds(CommandReply given) {
             CommandResult.ProducerIds block = (CommandResult.ProducerIds) given.result();
-            assertTrue(producerIds.add(block.firstProducerId()), "seed " + seed + ": given out twice");
+            assertTrue(producerIds.add(block.firstProducerId()), "seed " + seed + ": producer ids allocated twice");
         }
 
         void settle() {
@@ -259,26 +259,26 @@ class MetadataGroupModelTest {
                         image, TestState.image(stores[i], groups[i].self).load(), "seed " + seed + ": stored " + i);
             }
             int acknowledged = 0;
-            for (Asked asked : created) {
-                if (!asked.reply().isDone()) {
+            for (Submission target : created) {
+                if (!target.reply().isDone()) {
                     continue;
                 }
-                boolean isThere = image.topic(asked.topic()) != null;
-                if (!asked.reply().isCompletedExceptionally()) {
+                boolean exists = image.topic(target.topic()) != null;
+                if (!target.reply().isCompletedExceptionally()) {
                     acknowledged++;
                     assertTrue(
-                            isThere || deleted.contains(asked.topic()),
-                            "seed " + seed + ": " + asked.topic() + " was acknowledged and is gone");
-                } else if (isDefinite(asked)) {
-                    assertFalse(isThere, "seed " + seed + ": " + asked.topic() + " was refused for good and is there");
+                            exists || deleted.contains(target.topic()),
+                            "seed " + seed + ": " + target.topic() + " was acknowledged and is gone");
+                } else if (isDefinite(target)) {
+                    assertFalse(exists, "seed " + seed + ": " + target.topic() + " was definitely rejected but exists");
                 }
             }
-            assertTrue(acknowledged > 0, "seed " + seed + " acknowledged nothing: the test tests nothing");
+            assertTrue(acknowledged > 0, "seed " + seed + " acknowledged nothing, so the test is vacuous");
         }
 
-        private static boolean isDefinite(Asked asked) {
-            return asked.reply().exceptionNow() instanceof FailureException refused
-                    && refused.failure().definitelyNotWritten();
+        private static boolean isDefinite(Submission target) {
+            return target.reply().exceptionNow() instanceof FailureException error
+                    && error.failure().definitelyNotWritten();
         }
     }
 }

@@ -18,7 +18,7 @@ import dev.balsa.broker.statemachine.Checkpoint;
 import dev.balsa.broker.statemachine.RecordEntryFactory;
 import dev.balsa.broker.store.MemoryStateStore;
 import dev.balsa.broker.testing.ManualClock;
-import dev.balsa.broker.testing.NoMoves;
+import dev.balsa.broker.testing.NoReassignment;
 import dev.balsa.broker.testing.TestRetention;
 import dev.balsa.broker.testing.TestState;
 import dev.balsa.common.record.ProducerStamp;
@@ -70,7 +70,7 @@ class MetadataGroupTest {
                 wallClock,
                 () -> nowNanos,
                 status -> {},
-                new NoMoves(),
+                new NoReassignment(),
                 retention.ports(new ManualClock()),
                 task -> worker.execute(task),
                 fatal::add);
@@ -80,7 +80,7 @@ class MetadataGroupTest {
     }
 
     @BeforeEach
-    void leads() {
+    void becomeLeader() {
         group.lead(1);
     }
 
@@ -111,7 +111,7 @@ class MetadataGroupTest {
     @Test
     void commandsWaitForTheTermsFirstCommitAndThenForTheirOwn() throws Exception {
         CompletableFuture<CommandReply> reply = submit(register());
-        assertEquals(1, group.log.size(), "nothing is decided before everything older is known to be committed");
+        assertEquals(1, group.log.size(), "commands wait for the term's first commit");
         assertEquals(0, controller.leadingTerm());
         commitAll();
         assertEquals(1, controller.leadingTerm());
@@ -123,14 +123,14 @@ class MetadataGroupTest {
     }
 
     @Test
-    void commandsSeeWhatIsNotYetCommitted() throws Exception {
+    void commandsSeeUncommittedState() throws Exception {
         commitAll();
         var _ = submit(register());
         CompletableFuture<CommandReply> first = submit(topic("a"));
         CompletableFuture<CommandReply> second = submit(topic("a"));
         CompletableFuture<CommandReply> third = submit(topic("b"));
         assertEquals(4, group.log.size());
-        assertFalse(second.isDone(), "that the topic exists is not true before it is committed");
+        assertFalse(second.isDone(), "TOPIC_EXISTS waits until the creation is committed");
         commitAll();
         assertEquals(3, first.get().metadataVersion());
         assertEquals(ErrorReason.TOPIC_EXISTS, failureOf(second).reason());
@@ -139,7 +139,7 @@ class MetadataGroupTest {
     }
 
     @Test
-    void losingTheLeadershipLeavesAppendedCommandsUnknownAndWaitingOnesUndone() {
+    void leadershipLossIsIndefiniteOnlyForAppendedCommands() {
         commitAll();
         var _ = submit(register());
         CompletableFuture<CommandReply> appended = submit(topic("a"));
@@ -153,7 +153,7 @@ class MetadataGroupTest {
     }
 
     @Test
-    void anUncommittedOverlayIsForgottenWithItsTerm() throws Exception {
+    void termChangeDiscardsUncommittedState() throws Exception {
         commitAll();
         var _ = submit(register());
         commitAll();
@@ -181,7 +181,7 @@ class MetadataGroupTest {
     }
 
     @Test
-    void answersThatWriteNothingNeedAMajorityBehindTheLeader() throws Exception {
+    void readOnlyResultsRequireReadIndex() throws Exception {
         commitAll();
         group.confirmed = false;
         CompletableFuture<CommandReply> unknownTopic = submit(new ControllerCommand.DeleteTopic("a"));
@@ -196,7 +196,7 @@ class MetadataGroupTest {
     }
 
     @Test
-    void nothingWaitsForEver() {
+    void commandsTimeOut() {
         CompletableFuture<CommandReply> waiting = submit(register());
         nowNanos += 31 * SECOND;
         group.tick(nowNanos);
@@ -208,7 +208,7 @@ class MetadataGroupTest {
         group.tick(nowNanos);
         assertEquals(ErrorReason.COMMIT_TIMEOUT, failureOf(appended).reason());
         commitAll();
-        assertTrue(publisher.image().brokers().containsKey(1), "unknown is unknown: it was committed after all");
+        assertTrue(publisher.image().brokers().containsKey(1), "a timed-out command can still commit");
     }
 
     @Test
@@ -220,7 +220,7 @@ class MetadataGroupTest {
     }
 
     @Test
-    void aReplicaThatCannotSaveEndsTheBroker() {
+    void checkpointFailureStopsBroker() {
         commitAll();
         memory.failWrites();
         var _ = submit(register());
@@ -231,7 +231,7 @@ class MetadataGroupTest {
     }
 
     @Test
-    void anEntryThatIsNotFactsEndsTheBroker() {
+    void undecodableEntryStopsBroker() {
         commitAll();
         group.follow(2, null, List.copyOf(group.log));
         RecordBatchBuilder junk = new RecordBatchBuilder(100);
@@ -243,7 +243,7 @@ class MetadataGroupTest {
     }
 
     @Test
-    void aRestartGoesOnFromWhatWasKept() throws Exception {
+    void restartResumesFromCheckpoint() throws Exception {
         commitAll();
         var _ = submit(register());
         commitAll();
@@ -259,7 +259,7 @@ class MetadataGroupTest {
     }
 
     @Test
-    void theLeaderGivesUpWhatTheImageHasTakenIn() {
+    void leaderAdvancesLogStartPastAppliedEntries() {
         retention.policy(new RetentionPolicy(RetentionPolicy.UNLIMITED, 1_000, 1_000, Long.MAX_VALUE));
         group.run();
         group.commit(group.log.size());
@@ -274,7 +274,7 @@ class MetadataGroupTest {
         group.segments.maintenance().plan(new RetentionPlan(0, 9));
         controller.listener().onTick(nowNanos + 60 * SECOND);
         group.run();
-        assertEquals(2, group.log.size() - group.committed, "nothing more before that has been committed");
+        assertEquals(2, group.log.size() - group.committed, "no further entries until these are committed");
         group.commit(group.log.size());
         assertEquals(group.committed, publisher.image().version(), "control entries count as applied");
     }

@@ -61,18 +61,18 @@ class ReplicaPlacementTest {
     /** The first follower is the first to campaign when the leader's process dies. */
     @ParameterizedTest
     @CsvSource({"3,3", "4,4", "5,5"})
-    void whatABrokerLeadsFallsToAllOthersWhenItDies(int brokers, int replicationFactor) {
+    void failoverSpreadsLeadershipEvenly(int brokers, int replicationFactor) {
         List<List<ReplicaId>> placed =
                 place(MetadataImage.EMPTY, brokers(brokers), 4 * brokers * (brokers - 1), replicationFactor);
         for (int dead = 1; dead <= brokers; dead++) {
-            int[] heirs = new int[brokers + 1];
+            int[] successors = new int[brokers + 1];
             for (List<ReplicaId> replicas : placed) {
                 if (replicas.getFirst().brokerId() == dead) {
-                    heirs[replicas.get(1).brokerId()]++;
+                    successors[replicas.get(1).brokerId()]++;
                 }
             }
-            heirs[dead] = 4;
-            assertEquals(0, spread(heirs), () -> "heirs " + Arrays.toString(heirs));
+            successors[dead] = 4;
+            assertEquals(0, spread(successors), () -> "successors " + Arrays.toString(successors));
         }
     }
 

@@ -28,8 +28,8 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One replica of a group whose elections, commits and losses a test decides. Runs in the test's thread: tasks and answers
- * wait until {@link #run}.
+ * A Raft replica whose elections, commits and truncations are driven by the test. Single-threaded: tasks and callbacks
+ * are queued until {@link #run}.
  */
 final class ScriptedGroup implements RaftGroup {
     final ReplicaId self;
@@ -63,7 +63,7 @@ final class ScriptedGroup implements RaftGroup {
         return Objects.requireNonNull(listener);
     }
 
-    /** Does what waits; answers may bring more. */
+    /** Runs tasks until the queue is empty. */
     void run() {
         for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
             task.run();
@@ -89,10 +89,10 @@ final class ScriptedGroup implements RaftGroup {
     }
 
     void commit(long index) {
-        List<Entry> news = List.copyOf(log.subList((int) committed, (int) index));
+        List<Entry> newlyCommitted = List.copyOf(log.subList((int) committed, (int) index));
         committed = index;
-        if (!news.isEmpty()) {
-            listener().onCommitted(news);
+        if (!newlyCommitted.isEmpty()) {
+            listener().onCommitted(newlyCommitted);
         }
     }
 

@@ -8,7 +8,7 @@ import dev.balsa.broker.metadata.MetadataDelta;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.PartitionAssignment;
-import dev.balsa.broker.metadata.RandomFacts;
+import dev.balsa.broker.metadata.RandomMetadataRecords;
 import dev.balsa.broker.metadata.ReplicaTask;
 import dev.balsa.broker.statemachine.Checkpoint;
 import dev.balsa.broker.store.MemoryStateStore;
@@ -41,10 +41,10 @@ class StoredImageTest {
     @TempDir
     Path directory;
 
-    private static MetadataImage apply(StoredImage store, MetadataImage image, List<MetadataRecord> facts)
+    private static MetadataImage apply(StoredImage store, MetadataImage image, List<MetadataRecord> records)
             throws IOException {
         ImageBuilder builder =
-                new ImageBuilder(image).version(image.version() + 1).applyAll(facts);
+                new ImageBuilder(image).version(image.version() + 1).applyAll(records);
         MetadataDelta delta = builder.delta();
         TestState.save(store, delta);
         return delta.image();
@@ -53,24 +53,24 @@ class StoredImageTest {
     @ParameterizedTest
     @ValueSource(longs = {31, 32, 33})
     void aReopenedImageIsTheSame(long seed) throws IOException {
-        RandomFacts random = new RandomFacts(new Random(seed));
+        RandomMetadataRecords random = new RandomMetadataRecords(new Random(seed));
         MetadataImage image = MetadataImage.EMPTY;
-        for (int life = 0; life < 3; life++) {
+        for (int restart = 0; restart < 3; restart++) {
             try (RocksStateStore rocks = RocksStateStore.open(new NioFileIo(), directory)) {
                 StoredImage store = TestState.image(rocks, SELF);
-                assertEquals(image, store.load(), "seed " + seed + " life " + life);
+                assertEquals(image, store.load(), "seed " + seed + " restart " + restart);
                 for (int round = 0; round < 100; round++) {
                     image = apply(store, image, random.next(image));
                 }
-                assertEquals(image, store.load(), "seed " + seed + " life " + life);
+                assertEquals(image, store.load(), "seed " + seed + " restart " + restart);
             }
         }
     }
 
-    /** The files of a running database are what a dead process leaves behind. */
+    /** A copy of an open database's files serves as a crash image. */
     @Test
     void aCrashLeavesAPrefixFromWhichReplayLeadsToTheSameImage() throws IOException {
-        RandomFacts random = new RandomFacts(new Random(41));
+        RandomMetadataRecords random = new RandomMetadataRecords(new Random(41));
         List<List<MetadataRecord>> log = new ArrayList<>();
         MetadataImage image = MetadataImage.EMPTY;
         Path live = directory.resolve("live");
@@ -78,9 +78,9 @@ class StoredImageTest {
         try (RocksStateStore rocks = RocksStateStore.open(new NioFileIo(), live)) {
             StoredImage store = TestState.image(rocks, SELF);
             for (int round = 0; round < 200; round++) {
-                List<MetadataRecord> facts = random.next(image);
-                log.add(facts);
-                image = apply(store, image, facts);
+                List<MetadataRecord> records = random.next(image);
+                log.add(records);
+                image = apply(store, image, records);
                 if (round == 120) {
                     rocks.flush();
                 }
@@ -90,7 +90,7 @@ class StoredImageTest {
         try (RocksStateStore rocks = RocksStateStore.open(new NioFileIo(), dead)) {
             StoredImage store = TestState.image(rocks, SELF);
             MetadataImage survived = store.load();
-            assertEquals(121, survived.version(), "what was flushed, whole, and nothing after it");
+            assertEquals(121, survived.version(), "exactly the flushed state survives");
             for (int i = (int) survived.version(); i < log.size(); i++) {
                 survived = apply(store, survived, log.get(i));
             }
@@ -101,9 +101,9 @@ class StoredImageTest {
 
     @ParameterizedTest
     @ValueSource(longs = {51, 52, 53, 54})
-    void tasksOutliveACrashTogetherWithTheFactsThatAskForThem(long seed) throws IOException {
+    void tasksArePersistedAtomicallyWithTheirRecords(long seed) throws IOException {
         Random random = new Random(seed);
-        RandomFacts facts = new RandomFacts(random);
+        RandomMetadataRecords records = new RandomMetadataRecords(random);
         List<List<MetadataRecord>> log = new ArrayList<>();
         List<Map<GroupId, ReplicaTask>> tasksAt = new ArrayList<>(List.of(Map.of()));
         MemoryStateStore memory = new MemoryStateStore();
@@ -111,7 +111,7 @@ class StoredImageTest {
         MetadataImage image = MetadataImage.EMPTY;
         TreeMap<GroupId, ReplicaTask> expected = new TreeMap<>();
         for (int round = 0; round < 60; round++) {
-            log.add(facts.next(image));
+            log.add(records.next(image));
             Set<GroupId> before = placedHere(image);
             image = apply(store, image, log.getLast());
             Set<GroupId> after = placedHere(image);
@@ -129,9 +129,9 @@ class StoredImageTest {
     }
 
     @Test
-    void onlyTheTaskThatWasDoneIsForgotten() throws IOException {
+    void onlyCompletedTaskIsRemoved() throws IOException {
         StoredImage store = TestState.image(new MemoryStateStore(), SELF);
-        RandomFacts random = new RandomFacts(new Random(61));
+        RandomMetadataRecords random = new RandomMetadataRecords(new Random(61));
         MetadataImage image = MetadataImage.EMPTY;
         while (store.tasks().isEmpty()) {
             image = apply(store, image, random.next(image));
@@ -141,7 +141,10 @@ class StoredImageTest {
         apply(store, image, List.of(new MetadataRecord.TopicDeleted(placed.topicId())));
 
         store.taskDone(group, ReplicaTask.CREATE);
-        assertEquals(ReplicaTask.DELETE, store.tasks().get(group), "the deletion came while the creation was reported");
+        assertEquals(
+                ReplicaTask.DELETE,
+                store.tasks().get(group),
+                "completing the creation must not clear a later deletion");
         store.taskDone(group, ReplicaTask.DELETE);
         assertFalse(store.tasks().containsKey(group));
     }
@@ -172,7 +175,7 @@ class StoredImageTest {
     void aLateCheckpointCoversManyEntriesAndRevivesNoFinishedTask(long seed) throws IOException {
         MemoryStateStore memory = new MemoryStateStore();
         StoredImage store = TestState.image(memory, SELF);
-        RandomFacts random = new RandomFacts(new Random(seed));
+        RandomMetadataRecords random = new RandomMetadataRecords(new Random(seed));
         MetadataImage image = MetadataImage.EMPTY;
         for (int index = 1; index <= 300; index++) {
             MetadataDelta delta = new ImageBuilder(image)

@@ -11,7 +11,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** The registry and the wire contract list the same reasons, and none promises what cannot be known. */
+/** The error reasons match the wire protocol, and none reports an unknown outcome as definite. */
 class ErrorReasonTest {
     @Test
     void everyReasonOfTheContractIsRegisteredOnce() {

@@ -28,7 +28,7 @@ class ActiveFaultsTest {
     }
 
     @Test
-    void aFaultHealsItselfWhenItsLeaseIsOver() {
+    void faultHealsWhenLeaseExpires() {
         faults.inject(new Fault.Pause(), 50);
         Awaitility.await().until(() -> !faults.isPaused());
         assertEquals(List.of(), faults.active());
@@ -36,7 +36,7 @@ class ActiveFaultsTest {
     }
 
     @Test
-    void whoWaitsForASyncGoesOnWhenTheFaultIsHealed() throws InterruptedException {
+    void healingUnblocksFsync() throws InterruptedException {
         Lease lease = faults.inject(new Fault.Pause(), LONG_MS);
         Thread syncing = Thread.ofVirtual().start(faults::failsSync);
         Awaitility.await().until(() -> lease.hits() > 0);
@@ -46,7 +46,7 @@ class ActiveFaultsTest {
     }
 
     @Test
-    void messagesAreDroppedOneWayAndOfSomePeersOnly() {
+    void dropsMessagesByDirectionAndPeer() {
         faults.inject(new Fault.DropMessages(Set.of(2), 100, Fault.Direction.OUT), LONG_MS);
         assertTrue(faults.drops(2, Fault.Direction.OUT));
         assertFalse(faults.drops(2, Fault.Direction.IN));
@@ -54,7 +54,7 @@ class ActiveFaultsTest {
     }
 
     @Test
-    void somePercentAreSomePercent() {
+    void dropsConfiguredPercentage() {
         Lease lease = faults.inject(new Fault.DropMessages(Set.of(), 30, Fault.Direction.BOTH), LONG_MS);
         for (int i = 0; i < 10_000; i++) {
             var _ = faults.drops(1, Fault.Direction.IN);
@@ -63,7 +63,7 @@ class ActiveFaultsTest {
     }
 
     @Test
-    void theWallClockIsOffBySoMuchAndOnlyMeanwhile() {
+    void clockOffsetAppliesUntilHealed() {
         InstantSource clock = faults.clock(InstantSource.fixed(Instant.EPOCH));
         Lease lease = faults.inject(new Fault.OffsetClock(-5_000), LONG_MS);
         assertEquals(Instant.EPOCH.minusSeconds(5), clock.instant());
@@ -72,7 +72,7 @@ class ActiveFaultsTest {
     }
 
     @Test
-    void theProcessEndsAMomentAfterTheAnswer() {
+    void killFaultTerminatesProcess() {
         faults.inject(new Fault.KillSelf(), LONG_MS);
         Awaitility.await().until(() -> deaths.get() == 1);
     }

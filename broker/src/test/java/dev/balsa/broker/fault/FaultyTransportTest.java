@@ -58,7 +58,7 @@ class FaultyTransportTest {
         faults.close();
     }
 
-    /** Told apart by its group. */
+    /** The group id identifies the message. */
     private static List<GroupMessage> message(long group) {
         ReplicaId one = new ReplicaId(1, new UUID(0, 1));
         ReplicaId two = new ReplicaId(2, new UUID(0, 2));
@@ -75,7 +75,7 @@ class FaultyTransportTest {
     }
 
     @Test
-    void whatIsDroppedIsReportedAndTheNetworkGetsItsSignToGoOn() {
+    void droppedMessagesAreReportedAndReleaseBackpressure() {
         faults.inject(new Fault.DropMessages(Set.of(2), 100, Fault.Direction.BOTH), LONG_MS);
         AtomicInteger taken = new AtomicInteger();
         transport.send(2, message(1));
@@ -88,7 +88,7 @@ class FaultyTransportTest {
     }
 
     @Test
-    void whatIsDelayedKeepsItsOrderAlsoWhenTheDelayEnds() {
+    void delayedMessagesStayOrderedAfterHealing() {
         Lease lease = faults.inject(new Fault.DelayMessages(Set.of(), 100), LONG_MS);
         for (long i = 0; i < 50; i++) {
             transport.send(2, message(i));

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import org.junit.jupiter.api.Test;
 
 class GroupTopicTest {
-    /** Groups stand where this says; another outcome would lose all of them. */
+    /** The hash determines where groups are stored; changing it would lose them. */
     @Test
     void theHashIsFixed() {
         assertEquals(5, GroupTopic.partitionOf("", 16));

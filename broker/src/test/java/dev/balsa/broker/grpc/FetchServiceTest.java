@@ -11,7 +11,7 @@ import dev.balsa.broker.partition.Acks;
 import dev.balsa.broker.partition.CheckedBatch;
 import dev.balsa.broker.partition.PartitionSettings;
 import dev.balsa.broker.testing.Batches;
-import dev.balsa.broker.testing.ReplicaWorld;
+import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.common.record.BatchRecord;
 import dev.balsa.common.record.CompressionType;
 import dev.balsa.common.record.PayloadCompressor;
@@ -47,7 +47,7 @@ import org.junit.jupiter.api.Test;
 /** Unary fetch and offset lookups: record formats, long polling, limits, forwarding and errors. */
 class FetchServiceTest {
     private final GrpcFixture rpc = newFixture();
-    private final ReplicaWorld world = rpc.world;
+    private final ReplicaFixture world = rpc.world;
 
     @BeforeEach
     void lead() {
@@ -71,7 +71,7 @@ class FetchServiceTest {
     @Test
     void responsesAreTruncatedToAvailableMemory() throws IOException {
         int batchBytes = Batches.plain("a").sizeBytes();
-        try (GrpcFixture small = new GrpcFixture(new ReplicaWorld(), ClientMemory.of(1 << 20, batchBytes, 1 << 20))) {
+        try (GrpcFixture small = new GrpcFixture(new ReplicaFixture(), ClientMemory.of(1 << 20, batchBytes, 1 << 20))) {
             small.world.group.leadReady(1);
             RecordedCall<FetchRequest, FetchResponse> two = new RecordedCall<>();
             append(small.world, Batches.plain("a"));
@@ -194,7 +194,7 @@ class FetchServiceTest {
     @Test
     void waitingFetchHoldsNoMemory() throws IOException {
         int batchBytes = Batches.plain("a").sizeBytes();
-        try (GrpcFixture small = new GrpcFixture(new ReplicaWorld(), ClientMemory.of(1 << 20, batchBytes, 1 << 20))) {
+        try (GrpcFixture small = new GrpcFixture(new ReplicaFixture(), ClientMemory.of(1 << 20, batchBytes, 1 << 20))) {
             small.world.group.leadReady(1);
             append(small.world, Batches.plain("a"));
             RecordedCall<FetchRequest, FetchResponse> waits = new RecordedCall<>();
@@ -247,10 +247,10 @@ class FetchServiceTest {
         append(Batches.plain("a"));
         RecordedCall<FetchRequest, FetchResponse> call =
                 fetch(request(0).setConsistency(FetchConsistency.FETCH_CONSISTENCY_LINEARIZABLE));
-        world.group.quorumHeard();
+        world.group.acknowledgeHeartbeat();
         world.group.tick(world.clock);
         assertFalse(call.isClosed());
-        world.group.quorumHeard();
+        world.group.acknowledgeHeartbeat();
         world.group.tick(world.clock);
         assertEquals(List.of("0 a"), values(data(call)));
     }
@@ -336,7 +336,7 @@ class FetchServiceTest {
         world.runColdReads();
         assertFalse(call.isClosed(), "the latest offset needs a read barrier");
         world.group.tick(world.clock);
-        world.group.quorumHeard();
+        world.group.acknowledgeHeartbeat();
         world.group.tick(world.clock);
         List<String> offsets = call.response().getOffsetsList().stream()
                 .map(each -> each.hasError() ? each.getError().getReason() : "" + each.getOffset())
@@ -386,7 +386,7 @@ class FetchServiceTest {
         world.group.commitAll();
     }
 
-    private static void append(ReplicaWorld world, CheckedBatch batch) {
+    private static void append(ReplicaFixture world, CheckedBatch batch) {
         world.produce(batch, Acks.NONE);
         world.group.commitAll();
     }

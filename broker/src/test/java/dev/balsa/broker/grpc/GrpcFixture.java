@@ -11,7 +11,7 @@ import dev.balsa.broker.api.ProducerIds;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.grpc.limits.ClientConnections;
 import dev.balsa.broker.peer.BrokerChannels;
-import dev.balsa.broker.testing.ReplicaWorld;
+import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.broker.topic.PartitionId;
 import dev.balsa.proto.v1.TopicPartition;
 import dev.balsa.raft.GroupId;
@@ -35,7 +35,7 @@ final class GrpcFixture implements AutoCloseable, LeaderLookup, BrokerChannels {
     static final TopicPartition TARGET =
             TopicPartition.newBuilder().setTopic("orders").setPartition(0).build();
 
-    final ReplicaWorld world;
+    final ReplicaFixture world;
     final ByteBudget budget;
 
     private final ClientConnections connections;
@@ -51,10 +51,10 @@ final class GrpcFixture implements AutoCloseable, LeaderLookup, BrokerChannels {
     private long nextProducerId = 1_000;
 
     GrpcFixture() throws IOException {
-        this(new ReplicaWorld(), ClientMemory.withDefaults());
+        this(new ReplicaFixture(), ClientMemory.withDefaults());
     }
 
-    GrpcFixture(ReplicaWorld world, ClientMemory memory) throws IOException {
+    GrpcFixture(ReplicaFixture world, ClientMemory memory) throws IOException {
         this.world = world;
         this.connections = new ClientConnections(world.clock, memory, ClientMemory.DEFAULT_BYTES);
         this.budget = memory.produce();

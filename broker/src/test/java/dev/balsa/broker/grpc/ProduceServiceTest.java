@@ -12,7 +12,7 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.protocol.GrpcErrors;
 import dev.balsa.broker.testing.Batches;
-import dev.balsa.broker.testing.ReplicaWorld;
+import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.common.record.BatchRecord;
 import dev.balsa.common.record.InvalidBatchException;
 import dev.balsa.common.record.ProducerStamp;
@@ -49,7 +49,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Unary produce: appends, validation and forwarding. */
 class ProduceServiceTest {
     private GrpcFixture rpc = newFixture();
-    private ReplicaWorld world = rpc.world;
+    private ReplicaFixture world = rpc.world;
 
     @BeforeEach
     void lead() {
@@ -225,7 +225,7 @@ class ProduceServiceTest {
 
     @Test
     void brokerWithoutBudgetThrottles() throws IOException {
-        try (GrpcFixture small = new GrpcFixture(new ReplicaWorld(), ClientMemory.of(10, 10, 100_000))) {
+        try (GrpcFixture small = new GrpcFixture(new ReplicaFixture(), ClientMemory.of(10, 10, 100_000))) {
             small.world.group.leadReady(1);
             RecordedCall<ProduceRequest, ProduceResponse> call = new RecordedCall<>();
             ProduceServiceGrpc.newStub(small.channel)

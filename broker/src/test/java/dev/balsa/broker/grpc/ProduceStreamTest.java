@@ -8,7 +8,7 @@ import com.google.protobuf.ByteString;
 import dev.balsa.broker.api.ClientMemory;
 import dev.balsa.broker.protocol.GrpcErrors;
 import dev.balsa.broker.testing.Batches;
-import dev.balsa.broker.testing.ReplicaWorld;
+import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.common.record.ProducerStamp;
 import dev.balsa.proto.v1.AckLevel;
 import dev.balsa.proto.v1.IndexedWriteResult;
@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 /** Pipelined produce: ordering per partition, rejection until resumed, and backpressure. */
 class ProduceStreamTest {
     private final GrpcFixture rpc = newFixture();
-    private final ReplicaWorld world = rpc.world;
+    private final ReplicaFixture world = rpc.world;
 
     @BeforeEach
     void lead() {
@@ -228,7 +228,7 @@ class ProduceStreamTest {
 
     @Test
     void unreadResponsesFailTheStreamWhenMemoryRunsOut() throws IOException {
-        try (GrpcFixture small = new GrpcFixture(new ReplicaWorld(), ClientMemory.of(1 << 20, 1 << 20, 4_000))) {
+        try (GrpcFixture small = new GrpcFixture(new ReplicaFixture(), ClientMemory.of(1 << 20, 1 << 20, 4_000))) {
             small.world.group.leadReady(1);
             Client client = new Client(small, true);
             PartitionWrite[] many = new PartitionWrite[100];
@@ -244,7 +244,7 @@ class ProduceStreamTest {
 
     @Test
     void throttledWriteKeepsTheStreamOpen() throws IOException {
-        try (GrpcFixture small = new GrpcFixture(new ReplicaWorld(), ClientMemory.of(1_000, 1 << 20, 1 << 20))) {
+        try (GrpcFixture small = new GrpcFixture(new ReplicaFixture(), ClientMemory.of(1_000, 1 << 20, 1 << 20))) {
             small.world.group.leadReady(1);
             Client client = new Client(small, false);
             client.send(AckLevel.ACK_LEVEL_QUORUM, write("x".repeat(2_000), false));

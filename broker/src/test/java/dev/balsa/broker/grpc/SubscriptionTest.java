@@ -8,7 +8,7 @@ import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.partition.Acks;
 import dev.balsa.broker.protocol.GrpcErrors;
 import dev.balsa.broker.testing.Batches;
-import dev.balsa.broker.testing.ReplicaWorld;
+import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.RecordFormat;
 import dev.balsa.proto.v1.SubscribeRequest;
@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 /** Subscriptions: ordering, backpressure, keep-alives and loss of leadership. */
 class SubscriptionTest {
     private final GrpcFixture rpc = newFixture();
-    private final ReplicaWorld world = rpc.world;
+    private final ReplicaFixture world = rpc.world;
 
     @BeforeEach
     void lead() {
@@ -172,7 +172,7 @@ class SubscriptionTest {
     /** Passes pending read barriers by having a quorum acknowledge a new heartbeat. */
     private void confirm() {
         world.group.tick(world.clock);
-        world.group.quorumHeard();
+        world.group.acknowledgeHeartbeat();
         world.group.tick(world.clock);
     }
 

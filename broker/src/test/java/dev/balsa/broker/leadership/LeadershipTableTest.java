@@ -29,27 +29,27 @@ class LeadershipTableTest {
     }
 
     @Test
-    void aTermWithoutALeaderEndsTheOneBeforeAndIsFilledInLater() {
+    void leaderlessTermSupersedesOlderLeader() {
         table.observe(GROUP, 3, 2);
         assertTrue(table.observe(GROUP, 4, Leadership.UNKNOWN));
         assertEquals(new Leadership(4, Leadership.UNKNOWN), table.leadership(GROUP));
         assertFalse(table.observe(GROUP, 3, 2));
         assertTrue(table.observe(GROUP, 4, 3));
-        assertFalse(table.observe(GROUP, 4, Leadership.UNKNOWN), "what is known of a term stays known");
+        assertFalse(table.observe(GROUP, 4, Leadership.UNKNOWN), "the known leader of a term is kept");
         assertEquals(new Leadership(4, 3), table.leadership(GROUP));
     }
 
     @Test
-    void newsInAnyOrderLeadToTheSameTable() {
+    void updateOrderDoesNotMatter() {
         for (long seed = 0; seed < 50; seed++) {
-            List<Leadership> news = new ArrayList<>();
+            List<Leadership> updates = new ArrayList<>();
             for (int term = 1; term <= 8; term++) {
-                news.add(new Leadership(term, 1 + term % 3));
-                news.add(new Leadership(term, Leadership.UNKNOWN));
+                updates.add(new Leadership(term, 1 + term % 3));
+                updates.add(new Leadership(term, Leadership.UNKNOWN));
             }
-            Collections.shuffle(news, new Random(seed));
+            Collections.shuffle(updates, new Random(seed));
             LeadershipTable shuffled = new LeadershipTable(1, 100);
-            news.forEach(one -> shuffled.observe(GROUP, one.term(), one.brokerId()));
+            updates.forEach(one -> shuffled.observe(GROUP, one.term(), one.brokerId()));
             assertEquals(new Leadership(8, 3), shuffled.leadership(GROUP), "seed " + seed);
         }
     }
@@ -68,22 +68,22 @@ class LeadershipTableTest {
     }
 
     @Test
-    void listenersHearOfNewsOnly() {
-        List<GroupId> heard = new ArrayList<>();
-        table.addListener(heard::add);
+    void notifiesListenersOnlyOfChanges() {
+        List<GroupId> notified = new ArrayList<>();
+        table.addListener(notified::add);
         table.observe(GROUP, 3, 2);
         table.observe(GROUP, 3, 2);
         table.observe(GROUP, 1, 1);
-        assertEquals(List.of(GROUP), heard);
+        assertEquals(List.of(GROUP), notified);
     }
 
     @Test
-    void claimsOfMoreGroupsThanThereMayBeAreRefused() {
+    void rejectsClaimsBeyondGroupLimit() {
         for (int id = 0; id < 150; id++) {
             table.observe(new GroupId(id), 1, 2);
         }
         assertEquals(50, table.rejectedClaims());
         assertNull(table.leadership(new GroupId(149)));
-        assertTrue(table.observe(new GroupId(5), 2, 3), "known groups go on");
+        assertTrue(table.observe(new GroupId(5), 2, 3), "known groups are still updated");
     }
 }

@@ -35,7 +35,7 @@ import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.partition.StoredProducers;
 import dev.balsa.broker.store.MemoryStateStore;
 import dev.balsa.broker.testing.ManualClock;
-import dev.balsa.broker.testing.NoMoves;
+import dev.balsa.broker.testing.NoReassignment;
 import dev.balsa.broker.testing.TestRetention;
 import dev.balsa.broker.testing.TestState;
 import dev.balsa.log.DataDirectory;
@@ -72,7 +72,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Over a real log store and host; the worker runs when the test says so, which is where a crash may cut it short. */
+/** Uses a real log store and Raft host. The test runs the worker manually, so it can crash between tasks. */
 class ReplicaLifecycleTest {
     private static final ReplicaId SELF = new ReplicaId(1, new UUID(1, 1));
     private static final ReplicaId OTHER = new ReplicaId(2, new UUID(2, 2));
@@ -89,16 +89,16 @@ class ReplicaLifecycleTest {
     private final List<String> fatal = new ArrayList<>();
     private MetadataImage image = MetadataImage.EMPTY;
     private boolean caughtUp = true;
-    private @Nullable Life life;
+    private @Nullable Instance instance;
 
-    /** What lives in one process. */
-    private final class Life {
+    /** The components of one broker process. */
+    private final class Instance {
         final LogDirectories logs;
         final MultiRaftHost host;
         final Replicas replicas;
         final ReplicaLifecycle lifecycle;
 
-        Life() throws IOException {
+        Instance() throws IOException {
             logs = LogDirectories.open(
                     new NioFileIo(),
                     List.of(directory),
@@ -107,7 +107,7 @@ class ReplicaLifecycleTest {
                     HostSettings.DEFAULT,
                     new HostPorts(
                             logs,
-                            new Silence(),
+                            new NoopTransport(),
                             System::nanoTime,
                             group -> new SplittableRandom(group.value()),
                             Runnable::run,
@@ -121,7 +121,7 @@ class ReplicaLifecycleTest {
                             producers,
                             (group, term, leader) -> {},
                             Runnable::run,
-                            group -> new NoMoves(),
+                            group -> new NoReassignment(),
                             new TestRetention().ports(new ManualClock())));
             Coordinators coordinators = new Coordinators(
                     host,
@@ -133,7 +133,7 @@ class ReplicaLifecycleTest {
                             InstantSource.system(),
                             System::nanoTime,
                             (group, term, leader) -> {},
-                            group -> new NoMoves(),
+                            group -> new NoReassignment(),
                             new TestRetention().ports(new ManualClock()),
                             fatal::add));
             lifecycle = new ReplicaLifecycle(new LifecyclePorts(
@@ -157,7 +157,7 @@ class ReplicaLifecycleTest {
         }
     }
 
-    private static final class Silence implements PeerTransport {
+    private static final class NoopTransport implements PeerTransport {
         @Override
         public void send(int brokerId, List<GroupMessage> messages) {}
 
@@ -165,20 +165,20 @@ class ReplicaLifecycleTest {
         public void close() {}
     }
 
-    private Life life() throws IOException {
-        Life present = life;
+    private Instance instance() throws IOException {
+        Instance present = instance;
         if (present == null) {
-            present = new Life();
-            life = present;
+            present = new Instance();
+            instance = present;
         }
         return present;
     }
 
-    private Life nextLife() throws IOException {
-        life().end();
+    private Instance restart() throws IOException {
+        instance().end();
         work.clear();
-        life = null;
-        return life();
+        instance = null;
+        return instance();
     }
 
     @BeforeEach
@@ -191,19 +191,19 @@ class ReplicaLifecycleTest {
 
     @AfterEach
     void end() throws IOException {
-        if (life != null) {
-            life.end();
+        if (instance != null) {
+            instance.end();
         }
         assertEquals(List.of(), fatal);
     }
 
-    private void decide(MetadataRecord... facts) throws IOException {
+    private void commit(MetadataRecord... records) throws IOException {
         ImageBuilder builder =
-                new ImageBuilder(image).version(image.version() + 1).applyAll(List.of(facts));
+                new ImageBuilder(image).version(image.version() + 1).applyAll(List.of(records));
         MetadataDelta delta = builder.delta();
         TestState.save(images, delta);
         image = delta.image();
-        life().lifecycle.onMetadataChange(delta);
+        instance().lifecycle.onMetadataChange(delta);
     }
 
     private static MetadataRecord[] topicOfTwo() {
@@ -228,71 +228,71 @@ class ReplicaLifecycleTest {
     }
 
     private List<GroupId> onDisk() throws IOException {
-        return life().logs.groups().stream()
+        return instance().logs.groups().stream()
                 .map(log -> log.descriptor().group())
                 .toList();
     }
 
     @Test
-    void whatIsPlacedHereIsMadeAndRunsAgainAfterARestart() throws IOException {
-        life();
-        decide(topicOfTwo());
+    void createsAssignedReplicaAndRestartsIt() throws IOException {
+        instance();
+        commit(topicOfTwo());
         runWork();
-        assertNotNull(life().replicas.find(MINE));
-        assertNull(life().replicas.find(NOT_MINE));
+        assertNotNull(instance().replicas.find(MINE));
+        assertNull(instance().replicas.find(NOT_MINE));
         assertTrue(images.tasks().isEmpty());
-        assertNotNull(nextLife().replicas.find(MINE));
+        assertNotNull(restart().replicas.find(MINE));
         assertEquals(List.of(MINE), onDisk());
     }
 
     @Test
-    void aCreationThatACrashCutShortIsMadeUpFor() throws IOException {
-        life();
-        decide(topicOfTwo());
-        nextLife();
-        assertNull(life().replicas.find(MINE));
+    void resumesCreationAfterCrash() throws IOException {
+        instance();
+        commit(topicOfTwo());
+        restart();
+        assertNull(instance().replicas.find(MINE));
         runWork();
-        assertNotNull(life().replicas.find(MINE));
+        assertNotNull(instance().replicas.find(MINE));
         assertTrue(images.tasks().isEmpty());
     }
 
     @Test
-    void aDeletionThatACrashCutShortIsMadeUpFor() throws IOException {
-        life();
-        decide(topicOfTwo());
+    void resumesDeletionAfterCrash() throws IOException {
+        instance();
+        commit(topicOfTwo());
         runWork();
-        decide(new TopicDeleted(TOPIC));
-        nextLife();
-        assertNull(life().replicas.find(MINE), "what is deleted does not come back to life");
+        commit(new TopicDeleted(TOPIC));
+        restart();
+        assertNull(instance().replicas.find(MINE), "a deleted replica is not restarted");
         runWorkUntilNoTaskIsLeft();
-        assertEquals(List.of(), nextLife().logs.groups());
+        assertEquals(List.of(), restart().logs.groups());
     }
 
     @Test
     void aDeletionIsLeftToTheNextStartWhenTheBrokerStops() throws IOException {
-        life();
-        decide(topicOfTwo());
+        instance();
+        commit(topicOfTwo());
         runWork();
-        decide(new TopicDeleted(TOPIC));
+        commit(new TopicDeleted(TOPIC));
         work.remove().run();
         Awaitility.await().atMost(Duration.ofSeconds(10)).until(() -> !work.isEmpty());
-        life().lifecycle.close();
+        instance().lifecycle.close();
         runWork();
-        nextLife();
+        restart();
         assertEquals(List.of(MINE), onDisk());
         runWorkUntilNoTaskIsLeft();
-        assertEquals(List.of(), nextLife().logs.groups());
+        assertEquals(List.of(), restart().logs.groups());
     }
 
     @Test
     void aCommittedDeletionRemovesTheReplica() throws IOException {
-        life();
-        decide(topicOfTwo());
+        instance();
+        commit(topicOfTwo());
         runWork();
-        decide(new TopicDeleted(TOPIC));
+        commit(new TopicDeleted(TOPIC));
         runWorkUntilNoTaskIsLeft();
-        assertNull(life().replicas.find(MINE));
-        assertEquals(List.of(), nextLife().logs.groups());
+        assertNull(instance().replicas.find(MINE));
+        assertEquals(List.of(), restart().logs.groups());
     }
 
     private static BrokerRegistered registered(ReplicaId broker) {
@@ -306,161 +306,164 @@ class ReplicaLifecycleTest {
     }
 
     @Test
-    void aReplicaComesWithAMoveAndGoesWithOneOverRestarts() throws IOException {
-        life();
-        decide(registered(SELF), registered(OTHER));
-        decide(topicOfTwo());
+    void reassignmentAddsAndRemovesReplicasAcrossRestarts() throws IOException {
+        instance();
+        commit(registered(SELF), registered(OTHER));
+        commit(topicOfTwo());
         runWork();
-        decide(
+        commit(
                 new ReassignmentStarted(NOT_MINE, List.of(SELF.brokerId())),
                 new ReassignmentStarted(MINE, List.of(OTHER.brokerId())));
-        nextLife();
+        restart();
         runWork();
-        assertNotNull(life().replicas.find(MINE), "it votes until the group says that it does not");
-        GroupLog joined = life().logs.groups().stream()
+        assertNotNull(instance().replicas.find(MINE), "the replica votes until its group removes it");
+        GroupLog joined = instance().logs.groups().stream()
                 .filter(log -> log.descriptor().group().equals(NOT_MINE))
                 .findFirst()
                 .orElse(null);
-        assertNull(joined, "made in this life, not found on the disk");
-        PartitionReplica replica = life().replicas.find(NOT_MINE);
+        assertNull(joined, "created after the restart, not recovered from disk");
+        PartitionReplica replica = instance().replicas.find(NOT_MINE);
         assertNotNull(replica);
-        nextLife();
+        restart();
         assertEquals(
                 List.of(Configuration.ofVoters(List.of(SELF)), Configuration.EMPTY),
-                life().logs.groups().stream()
+                instance().logs.groups().stream()
                         .map(log -> log.descriptor().initialConfiguration())
                         .toList());
-        decide(new ReplicasChanged(MINE, List.of(OTHER)), new ReplicasChanged(NOT_MINE, List.of(OTHER)));
+        commit(new ReplicasChanged(MINE, List.of(OTHER)), new ReplicasChanged(NOT_MINE, List.of(OTHER)));
         Awaitility.await().atMost(Duration.ofSeconds(10)).until(() -> {
-            life().lifecycle.retry();
+            instance().lifecycle.retry();
             runWork();
             return images.tasks().keySet().equals(Set.of(MINE));
         });
-        assertNull(life().replicas.find(NOT_MINE));
+        assertNull(instance().replicas.find(NOT_MINE));
         assertNotNull(
-                life().replicas.find(MINE), "its own group still counts on it: the wish may be an old one read again");
-        nextLife();
+                instance().replicas.find(MINE),
+                "still a member of its group: the assignment may be a replayed, stale one");
+        restart();
         assertEquals(List.of(MINE), onDisk());
     }
 
     @Test
-    void aReplicaThatLeavesAndComesBackBeforeTheWorkerCameKeepsItsLog() throws IOException {
-        life();
-        decide(registered(SELF), registered(OTHER));
-        decide(topicOfTwo());
+    void replicaReassignedBackBeforeDeletionKeepsItsLog() throws IOException {
+        instance();
+        commit(registered(SELF), registered(OTHER));
+        commit(topicOfTwo());
         runWork();
-        PartitionReplica before = life().replicas.find(MINE);
-        decide(new ReplicasChanged(MINE, List.of(OTHER)));
-        decide(new ReassignmentStarted(MINE, List.of(SELF.brokerId())));
+        PartitionReplica before = instance().replicas.find(MINE);
+        commit(new ReplicasChanged(MINE, List.of(OTHER)));
+        commit(new ReassignmentStarted(MINE, List.of(SELF.brokerId())));
         runWorkUntilNoTaskIsLeft();
-        assertSame(before, life().replicas.find(MINE));
-        nextLife();
+        assertSame(before, instance().replicas.find(MINE));
+        restart();
         assertEquals(List.of(MINE), onDisk());
     }
 
     @Test
-    void nothingIsMadeBeforeTheMetadataHasCaughtUp() throws IOException {
+    void createsNoReplicaUntilMetadataCatchesUp() throws IOException {
         caughtUp = false;
-        life();
-        decide(topicOfTwo());
+        instance();
+        commit(topicOfTwo());
         runWork();
-        assertNull(life().replicas.find(MINE), "the partition may have moved on since");
+        assertNull(instance().replicas.find(MINE), "the partition may have been reassigned since");
         caughtUp = true;
-        life().lifecycle.retry();
+        instance().lifecycle.retry();
         runWork();
-        assertNotNull(life().replicas.find(MINE));
+        assertNotNull(instance().replicas.find(MINE));
     }
 
     @Test
-    void aTopicThatIsMadeAgainUnderItsNameGetsItsOwnReplica() throws IOException {
-        life();
-        decide(topicOfTwo());
+    void recreatedTopicGetsNewReplica() throws IOException {
+        instance();
+        commit(topicOfTwo());
         runWork();
         UUID again = new UUID(9, 9);
-        GroupId anew = new GroupId(3);
-        decide(new TopicDeleted(TOPIC));
-        decide(
+        GroupId newGroup = new GroupId(3);
+        commit(new TopicDeleted(TOPIC));
+        commit(
                 new TopicCreated("t", again, 1, new TreeMap<>()),
-                new PartitionCreated(again, new PartitionImage(0, anew, List.of(SELF))));
+                new PartitionCreated(again, new PartitionImage(0, newGroup, List.of(SELF))));
         Awaitility.await().atMost(Duration.ofSeconds(10)).until(() -> {
-            life().lifecycle.retry();
+            instance().lifecycle.retry();
             runWork();
             return images.tasks().isEmpty();
         });
-        assertNull(life().replicas.find(MINE));
-        assertNotNull(life().replicas.find(anew));
-        nextLife();
-        assertEquals(List.of(anew), onDisk());
+        assertNull(instance().replicas.find(MINE));
+        assertNotNull(instance().replicas.find(newGroup));
+        restart();
+        assertEquals(List.of(newGroup), onDisk());
     }
 
     @Test
-    void madeAndDeletedBeforeTheWorkerCameLeavesNothing() throws IOException {
-        life();
-        decide(topicOfTwo());
-        decide(new TopicDeleted(TOPIC));
+    void deletionCancelsPendingCreation() throws IOException {
+        instance();
+        commit(topicOfTwo());
+        commit(new TopicDeleted(TOPIC));
         runWorkUntilNoTaskIsLeft();
-        assertEquals(List.of(), nextLife().logs.groups());
+        assertEquals(List.of(), restart().logs.groups());
     }
 
-    /** A broker that has lost or not yet read its metadata knows nothing of its partitions: no reason to touch them. */
+    /** Missing or lagging metadata must never cause a replica to be deleted. */
     @Test
-    void anImageThatDoesNotKnowAReplicaIsNoReasonToRemoveIt() throws IOException {
-        life();
-        decide(topicOfTwo());
+    void keepsReplicaMissingFromImage() throws IOException {
+        instance();
+        commit(topicOfTwo());
         runWork();
-        life().end();
+        instance().end();
         images = TestState.image(new MemoryStateStore(), SELF);
         image = MetadataImage.EMPTY;
-        life = null;
-        assertNotNull(life().replicas.find(MINE), "it runs, so that its partition can fail over");
-        decide(new TopicCreated("other", new UUID(6, 6), 1, new TreeMap<>()));
+        instance = null;
+        assertNotNull(instance().replicas.find(MINE), "it runs, so that its partition can fail over");
+        commit(new TopicCreated("other", new UUID(6, 6), 1, new TreeMap<>()));
         runWork();
         assertEquals(List.of(MINE), onDisk());
     }
 
     @Test
-    void aReplicaWhoseLogIsGoneIsNotMadeAnew() throws IOException {
-        life();
-        decide(topicOfTwo());
+    void replicaWithLostLogIsNotRecreated() throws IOException {
+        instance();
+        commit(topicOfTwo());
         images.taskDone(MINE, ReplicaTask.CREATE);
-        nextLife();
+        restart();
         runWork();
-        assertNull(life().replicas.find(MINE), "a blank replica could vote for the loss of what it had acknowledged");
+        assertNull(
+                instance().replicas.find(MINE),
+                "an empty replica could elect a leader that lacks acknowledged records");
         assertEquals(List.of(), onDisk());
         assertNotNull(requireNonNull(images.load().partition(MINE)));
     }
 
     @Test
     void replayingTheMetadataLogChangesNothing() throws IOException {
-        life();
-        decide(topicOfTwo());
+        instance();
+        commit(topicOfTwo());
         runWork();
-        var before = life().replicas.find(MINE);
+        var before = instance().replicas.find(MINE);
         MetadataDelta again = new ImageBuilder(MetadataImage.EMPTY)
                 .applyAll(List.of(topicOfTwo()))
                 .delta();
-        life().lifecycle.onMetadataChange(again);
+        instance().lifecycle.onMetadataChange(again);
         runWork();
-        assertEquals(before, life().replicas.find(MINE));
+        assertEquals(before, instance().replicas.find(MINE));
         assertFalse(images.tasks().containsKey(MINE));
     }
 
     @Test
     void aMoveRemovesNoReplicaWhileTheMetadataLogIsReplayed() throws IOException {
-        life();
-        decide(registered(SELF), registered(OTHER));
-        decide(topicOfTwo());
-        decide(new ReassignmentStarted(NOT_MINE, List.of(SELF.brokerId())));
+        instance();
+        commit(registered(SELF), registered(OTHER));
+        commit(topicOfTwo());
+        commit(new ReassignmentStarted(NOT_MINE, List.of(SELF.brokerId())));
         runWork();
 
         caughtUp = false;
-        decide(new ReplicasChanged(NOT_MINE, List.of(OTHER)));
+        commit(new ReplicasChanged(NOT_MINE, List.of(OTHER)));
         runWork();
-        assertNotNull(life().replicas.find(NOT_MINE), "a later entry may move it back");
+        assertNotNull(instance().replicas.find(NOT_MINE), "a later entry may move it back");
 
         caughtUp = true;
-        life().lifecycle.retry();
+        instance().lifecycle.retry();
         runWorkUntilNoTaskIsLeft();
-        assertNull(life().replicas.find(NOT_MINE));
+        assertNull(instance().replicas.find(NOT_MINE));
     }
 }

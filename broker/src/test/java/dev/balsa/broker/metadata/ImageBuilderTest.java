@@ -34,8 +34,8 @@ class ImageBuilderTest {
         return new PartitionCreated(topic, new PartitionImage(partition, new GroupId(group), List.of(REPLICA)));
     }
 
-    private static MetadataImage image(MetadataRecord... facts) {
-        return new ImageBuilder(MetadataImage.EMPTY).applyAll(List.of(facts)).image();
+    private static MetadataImage image(MetadataRecord... records) {
+        return new ImageBuilder(MetadataImage.EMPTY).applyAll(List.of(records)).image();
     }
 
     @Test
@@ -66,20 +66,21 @@ class ImageBuilderTest {
     }
 
     @Test
-    void deltasSayWhatWasMadeAndRemoved() {
+    void deltaListsCreatedAndDeletedPartitions() {
         ImageBuilder first = new ImageBuilder(MetadataImage.EMPTY)
                 .applyAll(List.of(topic("a", TOPIC), partition(TOPIC, 0, 1), partition(TOPIC, 1, 2)));
         assertEquals(2, first.delta().created().size());
         assertTrue(first.delta().deleted().isEmpty());
 
-        UUID short1 = new UUID(3, 3);
+        UUID shortLived = new UUID(3, 3);
         ImageBuilder second = new ImageBuilder(first.image())
                 .applyAll(List.of(
                         new TopicDeleted(TOPIC),
-                        topic("b", short1),
-                        partition(short1, 0, 3),
-                        new TopicDeleted(short1)));
-        assertTrue(second.delta().created().isEmpty(), "made and removed at once is not made");
+                        topic("b", shortLived),
+                        partition(shortLived, 0, 3),
+                        new TopicDeleted(shortLived)));
+        assertTrue(
+                second.delta().created().isEmpty(), "a partition deleted in the same delta is not listed as created");
         assertEquals(
                 List.of(new GroupId(1), new GroupId(2), new GroupId(3)),
                 second.delta().deleted().stream()
@@ -99,7 +100,7 @@ class ImageBuilderTest {
     }
 
     @Test
-    void contradictionsAreRefused() {
+    void rejectsInconsistentRecords() {
         MetadataImage image = image(topic("a", TOPIC), partition(TOPIC, 0, 1), new ProducerIdsAllocated(1, 10, 1));
         List<MetadataRecord> impossible = List.of(
                 topic("a", new UUID(9, 9)),
@@ -108,21 +109,21 @@ class ImageBuilderTest {
                 partition(new UUID(9, 9), 0, 5),
                 new TopicDeleted(new UUID(9, 9)),
                 new ProducerIdsAllocated(10, 1, 1));
-        for (MetadataRecord fact : impossible) {
-            assertThrows(IllegalStateException.class, () -> new ImageBuilder(image).apply(fact), fact.toString());
+        for (MetadataRecord record : impossible) {
+            assertThrows(IllegalStateException.class, () -> new ImageBuilder(image).apply(record), record.toString());
         }
         assertThrows(IllegalStateException.class, () -> new ImageBuilder(image.withVersion(5)).version(4));
     }
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5})
-    void theIndexByGroupIsWhatTheTopicsSay(long seed) {
-        RandomFacts facts = new RandomFacts(new Random(seed));
+    void groupIndexMatchesTopics(long seed) {
+        RandomMetadataRecords records = new RandomMetadataRecords(new Random(seed));
         MetadataImage image = MetadataImage.EMPTY;
         for (int round = 1; round <= 200; round++) {
             image = new ImageBuilder(image)
                     .version(round)
-                    .applyAll(facts.next(image))
+                    .applyAll(records.next(image))
                     .image();
             TreeMap<GroupId, PartitionAssignment> expected = new TreeMap<>();
             for (TopicImage topic : image.topics().values()) {

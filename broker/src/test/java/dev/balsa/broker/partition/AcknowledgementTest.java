@@ -9,104 +9,104 @@ import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.Produced;
-import dev.balsa.broker.testing.ReplicaWorld;
+import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.raft.core.RejectReason;
 import dev.balsa.raft.log.Entry;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Every produce is answered once, at exactly the level asked for, and a failure says whether it is certain. */
+/** Every produce request gets one response at the requested acks level, and a failure states whether it is definite. */
 class AcknowledgementTest {
-    private final ReplicaWorld world = new ReplicaWorld();
+    private final ReplicaFixture fixture = new ReplicaFixture();
 
     @Test
-    void noneIsAnsweredAtOnceAndNamesNoOffset() {
-        world.group.leadReady(1);
-        Produced produced = world.produce(Batches.plain("a"), Acks.NONE);
+    void acksNoneRespondsImmediatelyWithoutOffset() {
+        fixture.group.leadReady(1);
+        Produced produced = fixture.produce(Batches.plain("a"), Acks.NONE);
         assertEquals(new ProduceOutcome.Appended(-1, -1, -1, 1, 0, Acks.NONE, false), produced.appended());
-        world.group.durableAll();
-        world.group.commitAll();
-        assertEquals(1, world.replica.view().highWatermark());
+        fixture.group.durableAll();
+        fixture.group.commitAll();
+        assertEquals(1, fixture.replica.view().highWatermark());
     }
 
     @Test
-    void leaderIsAnsweredWhenDurableHere() {
-        world.group.leadReady(1);
-        Produced produced = world.produce(Batches.plain("a", "b"), Acks.LEADER);
-        assertFalse(produced.isThere());
-        world.group.durableAll();
+    void acksLeaderRespondsWhenLocallyDurable() {
+        fixture.group.leadReady(1);
+        Produced produced = fixture.produce(Batches.plain("a", "b"), Acks.LEADER);
+        assertFalse(produced.isDone());
+        fixture.group.durableAll();
         ProduceOutcome.Appended appended = produced.appended();
         assertEquals(Acks.LEADER, appended.reached());
         assertEquals(0, appended.baseOffset());
         assertEquals(1, appended.lastOffset());
         assertEquals(1, appended.leaderEpoch());
-        assertEquals(world.clock.millis(), appended.appendTimeMs());
-        world.group.commitAll();
+        assertEquals(fixture.clock.millis(), appended.appendTimeMs());
+        fixture.group.commitAll();
     }
 
     @Test
-    void leaderIsAnsweredAsQuorumIfItCommitsFirst() {
-        world.group.leadReady(1);
-        Produced produced = world.produce(Batches.plain("a"), Acks.LEADER);
-        world.group.commitAll();
+    void acksLeaderReportsQuorumIfCommittedFirst() {
+        fixture.group.leadReady(1);
+        Produced produced = fixture.produce(Batches.plain("a"), Acks.LEADER);
+        fixture.group.commitAll();
         assertEquals(Acks.QUORUM, produced.appended().reached());
-        world.group.durableAll();
+        fixture.group.durableAll();
     }
 
     @Test
-    void quorumIsNotAnsweredBeforeItIsCommitted() {
-        world.group.leadReady(1);
-        Produced first = world.produce(Batches.plain("a"), Acks.QUORUM);
-        Produced second = world.produce(Batches.plain("b"), Acks.QUORUM);
-        world.group.durableAll();
-        assertFalse(first.isThere());
-        world.group.commitTo(2);
+    void acksQuorumWaitsForCommit() {
+        fixture.group.leadReady(1);
+        Produced first = fixture.produce(Batches.plain("a"), Acks.QUORUM);
+        Produced second = fixture.produce(Batches.plain("b"), Acks.QUORUM);
+        fixture.group.durableAll();
+        assertFalse(first.isDone());
+        fixture.group.commitTo(2);
         assertEquals(Acks.QUORUM, first.appended().reached());
-        assertFalse(second.isThere());
-        world.group.commitTo(3);
+        assertFalse(second.isDone());
+        fixture.group.commitTo(3);
         assertEquals(1, second.appended().baseOffset());
     }
 
     @Test
-    void writesThatComeTogetherAreProposedTogetherInOrder() {
-        world.group.leadReady(1);
+    void concurrentWritesShareOneOrderedProposal() {
+        fixture.group.leadReady(1);
         List<Produced> all = List.of(
-                world.submit(Batches.plain("a"), Acks.QUORUM, new WritePipeline(), false),
-                world.submit(Batches.plain("b", "c"), Acks.QUORUM, new WritePipeline(), false),
-                world.submit(Batches.plain("d"), Acks.QUORUM, new WritePipeline(), false));
-        world.group.run();
-        assertEquals(1, world.group.proposals());
-        world.group.commitAll();
+                fixture.submit(Batches.plain("a"), Acks.QUORUM, new WritePipeline(), false),
+                fixture.submit(Batches.plain("b", "c"), Acks.QUORUM, new WritePipeline(), false),
+                fixture.submit(Batches.plain("d"), Acks.QUORUM, new WritePipeline(), false));
+        fixture.group.run();
+        assertEquals(1, fixture.group.proposals());
+        fixture.group.commitAll();
         assertEquals(
                 List.of(0L, 1L, 3L),
                 all.stream().map(each -> each.appended().baseOffset()).toList());
     }
 
     @Test
-    void loserOfLeadershipKnowsNothingOfWhatWasUnderWay() {
-        world.group.leadReady(1);
-        Produced quorum = world.produce(Batches.plain("a"), Acks.QUORUM);
-        Produced leader = world.produce(Batches.plain("b"), Acks.LEADER);
-        world.group.follow(2, 3);
+    void leadershipLossMakesInFlightWritesIndefinite() {
+        fixture.group.leadReady(1);
+        Produced quorum = fixture.produce(Batches.plain("a"), Acks.QUORUM);
+        Produced leader = fixture.produce(Batches.plain("b"), Acks.LEADER);
+        fixture.group.follow(2, 3);
         for (Produced each : List.of(quorum, leader)) {
             assertEquals(ErrorReason.LEADERSHIP_LOST, each.failure().reason());
             assertFalse(each.failure().definitelyNotWritten());
         }
-        world.group.commitAll();
+        fixture.group.commitAll();
     }
 
-    /** The entry at an index can be another leader's although this broker leads again: only (index, term) names a batch. */
+    /** Another leader may have overwritten the index: only (index, term) identifies a batch. */
     @Test
-    void commitOfAnotherTermsEntryAtTheSameIndexAnswersNobody() {
-        world.group.leadReady(1);
-        Produced produced = world.produce(Batches.plain("mine"), Acks.QUORUM);
-        // Deposed, cut, and leader again, all before the loop comes to hear of it: one report, of a leader in term 3.
-        world.group.cutFrom(2);
-        world.group.receive(List.of(entry(2, 2, "theirs")));
-        world.group.lead(3);
+    void overwrittenEntryIsNotAcknowledged() {
+        fixture.group.leadReady(1);
+        Produced produced = fixture.produce(Batches.plain("mine"), Acks.QUORUM);
+        // Deposed, truncated and re-elected before the listener runs, so it sees only the leadership of term 3.
+        fixture.group.truncateFrom(2);
+        fixture.group.receive(List.of(entry(2, 2, "theirs")));
+        fixture.group.lead(3);
         assertEquals(ErrorReason.LEADERSHIP_LOST, produced.failure().reason());
-        Produced retry = world.produce(Batches.plain("mine again"), Acks.QUORUM);
-        world.group.commitAll();
+        Produced retry = fixture.produce(Batches.plain("mine again"), Acks.QUORUM);
+        fixture.group.commitAll();
         assertEquals(1, retry.appended().baseOffset());
         assertEquals(3, retry.appended().leaderEpoch());
     }
@@ -116,54 +116,54 @@ class AcknowledgementTest {
         PendingProduces pending = new PendingProduces(() -> 0, new UncommittedBytes(1_000));
         Produced produced = new Produced();
         pending.onAppended(new BatchLocation(5, 1, 10, 10, 0), write(produced));
-        pending.onCommitted(5, 2, () -> Failure.of(ErrorReason.LEADERSHIP_LOST, "another entry stands there"));
+        pending.onCommitted(5, 2, () -> Failure.of(ErrorReason.LEADERSHIP_LOST, "overwritten by another entry"));
         assertEquals(ErrorReason.LEADERSHIP_LOST, produced.failure().reason());
         assertEquals(0, pending.uncommittedBytes());
     }
 
-    /** A replica that leads no more may never report again. */
+    /** A former leader may never report its usage again. */
     @Test
-    void endOfLeadershipGivesBackToTheBrokerAtOnce() {
-        UncommittedBytes inBroker = new UncommittedBytes(1_000);
-        PendingProduces pending = new PendingProduces(() -> 0, inBroker);
+    void leadershipLossReleasesBudgetImmediately() {
+        UncommittedBytes budget = new UncommittedBytes(1_000);
+        PendingProduces pending = new PendingProduces(() -> 0, budget);
         pending.onAppended(new BatchLocation(5, 1, 10, 10, 0), write(new Produced()));
         pending.updateBudget();
-        assertFalse(inBroker.hasCapacity(0, 1_000));
+        assertFalse(budget.hasCapacity(0, 1_000));
         pending.failAll(Failure.of(ErrorReason.LEADERSHIP_LOST, "the test"));
-        assertTrue(inBroker.hasCapacity(0, 1_000));
+        assertTrue(budget.hasCapacity(0, 1_000));
     }
 
     @Test
-    void answerThatComesAfterLeadershipIsLostIsUnknown() {
-        world.group.leadReady(1);
-        world.group.holdAnswers(true);
-        Produced produced = world.produce(Batches.plain("a"), Acks.QUORUM);
-        world.group.follow(2, 3);
-        world.group.holdAnswers(false);
-        world.group.run();
+    void proposalResultAfterLeadershipLossIsIndefinite() {
+        fixture.group.leadReady(1);
+        fixture.group.pauseCallbacks(true);
+        Produced produced = fixture.produce(Batches.plain("a"), Acks.QUORUM);
+        fixture.group.follow(2, 3);
+        fixture.group.pauseCallbacks(false);
+        fixture.group.run();
         assertEquals(ErrorReason.LEADERSHIP_LOST, produced.failure().reason());
     }
 
-    /** What they hold counts until they are answered, and a group that has halted says no more. */
+    /** Pending writes hold memory until they complete, and a halted group makes no further callbacks. */
     @Test
-    void haltAnswersWhatWasProposedAndWhatWaitsBehindIt() {
-        world.group.leadReady(1);
-        world.group.holdAnswers(true);
-        Produced proposed = world.produce(Batches.plain("a"), Acks.QUORUM);
-        Produced waiting = world.produce(Batches.plain("b"), Acks.QUORUM);
-        world.group.halt();
+    void haltFailsProposedAndQueuedWrites() {
+        fixture.group.leadReady(1);
+        fixture.group.pauseCallbacks(true);
+        Produced proposed = fixture.produce(Batches.plain("a"), Acks.QUORUM);
+        Produced waiting = fixture.produce(Batches.plain("b"), Acks.QUORUM);
+        fixture.group.halt();
         assertFalse(proposed.failure().definitelyNotWritten());
         assertTrue(waiting.failure().definitelyNotWritten());
     }
 
     @Test
-    void batchesWaitWhileTheBrokerHasNoRoomForMoreThatIsNotCommitted() {
+    void batchesWaitForUncommittedBytesBudget() {
         int sizeBytes = Batches.plain("a").sizeBytes();
-        ReplicaWorld small = new ReplicaWorld(3L * sizeBytes);
+        ReplicaFixture small = new ReplicaFixture(3L * sizeBytes);
         small.group.leadReady(1);
         Produced first = small.produce(Batches.plain("a"), Acks.QUORUM);
         Produced second = small.produce(Batches.plain("b"), Acks.QUORUM);
-        assertEquals(2, small.group.entries().size(), "one and the no-op: the second would be more than what is left");
+        assertEquals(2, small.group.entries().size(), "the no-op and one batch: the second exceeds the budget");
         small.group.commitAll();
         assertEquals(0, first.appended().baseOffset());
         small.group.commitAll();
@@ -171,13 +171,13 @@ class AcknowledgementTest {
     }
 
     @Test
-    void whoDoesNotLeadAnyMoreHoldsNothingUncommitted() {
+    void formerLeaderHoldsNoBudget() {
         int sizeBytes = Batches.plain("a").sizeBytes();
-        ReplicaWorld small = new ReplicaWorld((long) sizeBytes);
+        ReplicaFixture small = new ReplicaFixture((long) sizeBytes);
         small.group.leadReady(1);
         small.produce(Batches.plain("a"), Acks.QUORUM);
         small.group.follow(2, 3);
-        small.group.cutFrom(2);
+        small.group.truncateFrom(2);
         small.group.leadReady(3);
         Produced again = small.produce(Batches.plain("b"), Acks.QUORUM);
         Produced alone = small.produce(Batches.plain("c"), Acks.NONE);
@@ -190,23 +190,23 @@ class AcknowledgementTest {
 
     @Test
     void timeoutAfterAppendIsUnknownAndLeavesTheBatch() {
-        world.group.leadReady(1);
-        Produced produced = world.produce(Batches.plain("a"), Acks.QUORUM);
-        world.clock.advanceMs(ReplicaWorld.TIMEOUT_MS - 1);
-        world.group.tick(world.clock);
-        assertFalse(produced.isThere());
-        world.clock.advanceMs(1);
-        world.group.tick(world.clock);
+        fixture.group.leadReady(1);
+        Produced produced = fixture.produce(Batches.plain("a"), Acks.QUORUM);
+        fixture.clock.advanceMs(ReplicaFixture.TIMEOUT_MS - 1);
+        fixture.group.tick(fixture.clock);
+        assertFalse(produced.isDone());
+        fixture.clock.advanceMs(1);
+        fixture.group.tick(fixture.clock);
         assertEquals(ErrorReason.COMMIT_TIMEOUT, produced.failure().reason());
         assertFalse(produced.failure().definitelyNotWritten());
-        world.group.commitAll();
-        assertEquals(1, world.replica.view().highWatermark());
+        fixture.group.commitAll();
+        assertEquals(1, fixture.replica.view().highWatermark());
     }
 
     @Test
-    void followerRefusesDefinitelyAndNamesTheLeader() {
-        world.group.follow(4, 3);
-        Failure failure = world.produce(Batches.plain("a"), Acks.QUORUM).failure();
+    void followerRejectsWithLeaderHint() {
+        fixture.group.follow(4, 3);
+        Failure failure = fixture.produce(Batches.plain("a"), Acks.QUORUM).failure();
         assertEquals(ErrorReason.NOT_LEADER, failure.reason());
         assertTrue(failure.definitelyNotWritten());
         assertEquals(3, failure.leader().leaderId());
@@ -214,9 +214,9 @@ class AcknowledgementTest {
     }
 
     @Test
-    void withoutLeaderItSaysSoAtOnce() {
-        world.group.follow(4, null);
-        Failure failure = world.produce(Batches.plain("a"), Acks.QUORUM).failure();
+    void failsImmediatelyWithoutLeader() {
+        fixture.group.follow(4, null);
+        Failure failure = fixture.produce(Batches.plain("a"), Acks.QUORUM).failure();
         assertEquals(ErrorReason.NO_LEADER, failure.reason());
         assertTrue(failure.definitelyNotWritten());
         assertTrue(failure.retryAfterMs() > 0);
@@ -224,83 +224,83 @@ class AcknowledgementTest {
 
     @Test
     void rejectedProposalIsDefinite() {
-        world.group.leadReady(1);
-        world.group.rejectProposals(RejectReason.OVERLOADED);
-        Failure overloaded = world.produce(Batches.plain("a"), Acks.QUORUM).failure();
+        fixture.group.leadReady(1);
+        fixture.group.rejectProposals(RejectReason.OVERLOADED);
+        Failure overloaded = fixture.produce(Batches.plain("a"), Acks.QUORUM).failure();
         assertEquals(ErrorReason.THROTTLED, overloaded.reason());
-        world.group.rejectProposals(RejectReason.NOT_LEADER);
-        Failure deposed = world.produce(Batches.plain("a"), Acks.QUORUM).failure();
+        fixture.group.rejectProposals(RejectReason.NOT_LEADER);
+        Failure deposed = fixture.produce(Batches.plain("a"), Acks.QUORUM).failure();
         assertEquals(ErrorReason.NO_LEADER, deposed.reason());
         assertTrue(overloaded.definitelyNotWritten() && deposed.definitelyNotWritten());
     }
 
     @Test
-    void overloadedLoopRefusesDefinitely() {
-        world.group.leadReady(1);
-        world.group.loopIsFull(true);
-        Failure failure = world.produce(Batches.plain("a"), Acks.QUORUM).failure();
+    void overloadedEventLoopRejectsDefinitely() {
+        fixture.group.leadReady(1);
+        fixture.group.loopIsFull(true);
+        Failure failure = fixture.produce(Batches.plain("a"), Acks.QUORUM).failure();
         assertEquals(ErrorReason.THROTTLED, failure.reason());
         assertTrue(failure.definitelyNotWritten());
     }
 
     @Test
-    void otherLeaderEpochIsRefused() {
-        world.group.leadReady(7);
+    void rejectsStaleLeaderEpoch() {
+        fixture.group.leadReady(7);
         Produced produced = new Produced();
-        world.replica.produce(new ProduceWrite(
-                Batches.plain("a"), Acks.QUORUM, 6, world.clock.inMs(100), new WritePipeline(), false, produced));
-        world.group.run();
+        fixture.replica.produce(new ProduceWrite(
+                Batches.plain("a"), Acks.QUORUM, 6, fixture.clock.inMs(100), new WritePipeline(), false, produced));
+        fixture.group.run();
         assertEquals(ErrorReason.STALE_LEADER_EPOCH, produced.failure().reason());
         assertEquals(7, produced.failure().leader().leaderEpoch());
     }
 
     @Test
-    void haltedReplicaEndsWhatItOwesAndRefusesTheRest() {
-        world.group.leadReady(1);
-        Produced pending = world.produce(Batches.plain("a"), Acks.QUORUM);
-        world.group.halt();
+    void haltedReplicaFailsPendingAndNewWrites() {
+        fixture.group.leadReady(1);
+        Produced pending = fixture.produce(Batches.plain("a"), Acks.QUORUM);
+        fixture.group.halt();
         assertEquals(ErrorReason.LEADERSHIP_LOST, pending.failure().reason());
         assertEquals(
                 ErrorReason.NO_LEADER,
-                world.produce(Batches.plain("b"), Acks.QUORUM).failure().reason());
-        assertFalse(world.replica.view().leads());
+                fixture.produce(Batches.plain("b"), Acks.QUORUM).failure().reason());
+        assertFalse(fixture.replica.view().leads());
     }
 
     @Test
-    void stoppedReplicaAnswersWhatStillComes() {
-        world.group.leadReady(1);
-        Produced pending = world.produce(Batches.plain("a"), Acks.QUORUM);
-        world.replicas.stop(world.replica.group(), () -> {});
-        world.group.run();
+    void stoppedReplicaFailsPendingAndNewWrites() {
+        fixture.group.leadReady(1);
+        Produced pending = fixture.produce(Batches.plain("a"), Acks.QUORUM);
+        fixture.replicas.stop(fixture.replica.group(), () -> {});
+        fixture.group.run();
         assertFalse(pending.failure().definitelyNotWritten());
-        int proposals = world.group.proposals();
+        int proposals = fixture.group.proposals();
         assertEquals(
                 ErrorReason.NO_LEADER,
-                world.produce(Batches.plain("b"), Acks.QUORUM).failure().reason());
-        assertEquals(proposals, world.group.proposals());
-        assertNull(world.replicas.find(world.replica.partition()));
+                fixture.produce(Batches.plain("b"), Acks.QUORUM).failure().reason());
+        assertEquals(proposals, fixture.group.proposals());
+        assertNull(fixture.replicas.find(fixture.replica.partition()));
     }
 
     @Test
-    void callerThatThrowsDoesNotHurtTheReplica() {
-        world.group.leadReady(1);
-        world.replica.produce(new ProduceWrite(
-                Batches.plain("a"), Acks.QUORUM, 0, world.clock.inMs(100), new WritePipeline(), false, outcome -> {
+    void throwingCallbackDoesNotAffectReplica() {
+        fixture.group.leadReady(1);
+        fixture.replica.produce(new ProduceWrite(
+                Batches.plain("a"), Acks.QUORUM, 0, fixture.clock.inMs(100), new WritePipeline(), false, outcome -> {
                     throw new IllegalStateException("thrown by the test");
                 }));
-        Produced next = world.produce(Batches.plain("b"), Acks.QUORUM);
-        world.group.commitAll();
+        Produced next = fixture.produce(Batches.plain("b"), Acks.QUORUM);
+        fixture.group.commitAll();
         assertEquals(1, next.appended().baseOffset());
     }
 
     private ProduceWrite write(Produced produced) {
         return new ProduceWrite(
-                Batches.plain("a"), Acks.QUORUM, 0, world.clock.inMs(100), new WritePipeline(), false, produced);
+                Batches.plain("a"), Acks.QUORUM, 0, fixture.clock.inMs(100), new WritePipeline(), false, produced);
     }
 
     private Entry entry(long index, int term, String value) {
-        return world.group
+        return fixture.group
                 .factory()
-                .create(world.group.entries().getLast(), index, term, new BatchProposal(Batches.plain(value)));
+                .create(fixture.group.entries().getLast(), index, term, new BatchProposal(Batches.plain(value)));
     }
 }

@@ -27,7 +27,7 @@ class CommittedProducersTest {
     }
 
     @Test
-    void numberIsBoundedByForgettingTheLongestSilent() {
+    void evictsLeastRecentlyActiveProducer() {
         CommittedProducers producers = empty(2);
         producers.apply(1, 0, batch(1, 0, 100));
         producers.apply(2, 0, batch(2, 0, 100));
@@ -49,7 +49,7 @@ class CommittedProducersTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6})
-    void savedAnywhereAndReplayedFromAnywhereBeforeItIsTheSame(long seed) {
+    void checkpointAndReplayYieldSameState(long seed) {
         Random random = new Random(seed);
         CommittedProducers whole = empty(5);
         CommittedProducers saved = empty(5);
@@ -78,7 +78,7 @@ class CommittedProducersTest {
     }
 
     @Test
-    void bytesThatAreNoStateAreRefused() {
+    void rejectsMalformedState() {
         byte[] encoded = new ProducerState(7, 3, List.of(batch(1, 0, 100))).encode();
         assertEquals(7, ProducerState.decode(encoded).producerId());
         encoded[13] = 5;

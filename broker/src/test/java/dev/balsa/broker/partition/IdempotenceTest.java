@@ -9,82 +9,82 @@ import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.MemoryProducerStates;
 import dev.balsa.broker.testing.Produced;
-import dev.balsa.broker.testing.ReplicaWorld;
+import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.raft.core.RejectReason;
 import dev.balsa.raft.log.Entry;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** No duplicate, no gap, no reorder of an idempotent producer's batches, whatever happens to leaders between its tries. */
+/** An idempotent producer's batches have no duplicates, gaps or reordering across retries and leader changes. */
 class IdempotenceTest {
     private static final long PRODUCER = 42;
 
-    private final ReplicaWorld world = new ReplicaWorld();
+    private final ReplicaFixture fixture = new ReplicaFixture();
 
     @Test
-    void retryOfCommittedBatchGetsTheFirstAnswer() {
-        world.group.leadReady(1);
+    void retryOfCommittedBatchGetsOriginalResult() {
+        fixture.group.leadReady(1);
         Produced first = produce(0, 3);
-        world.group.commitAll();
-        world.clock.advanceMs(100);
+        fixture.group.commitAll();
+        fixture.clock.advanceMs(100);
         Produced retry = produce(0, 3);
         assertTrue(retry.appended().duplicate());
         assertEquals(Acks.QUORUM, retry.appended().reached());
         assertEquals(first.appended().baseOffset(), retry.appended().baseOffset());
         assertEquals(first.appended().lastOffset(), retry.appended().lastOffset());
         assertEquals(first.appended().appendTimeMs(), retry.appended().appendTimeMs());
-        assertEquals(2, world.group.entries().size());
+        assertEquals(2, fixture.group.entries().size());
     }
 
     @Test
     void retryOfUncommittedBatchWaitsForTheOriginal() {
-        world.group.leadReady(1);
+        fixture.group.leadReady(1);
         Produced first = produce(0, 3);
-        Produced retry = world.produce(Batches.of(PRODUCER, 0, 0, 3), Acks.LEADER);
-        world.group.durableAll();
-        assertFalse(first.isThere() || retry.isThere());
-        world.group.commitAll();
+        Produced retry = fixture.produce(Batches.of(PRODUCER, 0, 0, 3), Acks.LEADER);
+        fixture.group.durableAll();
+        assertFalse(first.isDone() || retry.isDone());
+        fixture.group.commitAll();
         assertFalse(first.appended().duplicate());
         assertTrue(retry.appended().duplicate());
         assertEquals(0, retry.appended().baseOffset());
-        assertEquals(2, world.group.entries().size());
+        assertEquals(2, fixture.group.entries().size());
     }
 
     @Test
-    void retryThatComesTogetherWithTheOriginalIsNoSecondBatch() {
-        world.group.leadReady(1);
+    void deduplicatesRetryQueuedWithOriginal() {
+        fixture.group.leadReady(1);
         Produced first = submit(0, 2);
         Produced retry = submit(0, 2);
         Produced next = submit(2, 1);
-        world.group.run();
-        world.group.commitAll();
+        fixture.group.run();
+        fixture.group.commitAll();
         assertFalse(first.appended().duplicate());
         assertTrue(retry.appended().duplicate());
         assertEquals(2, next.appended().baseOffset());
-        assertEquals(List.of(0L, 2L), ReplicaWorld.baseOffsets(world.group.entries()));
+        assertEquals(List.of(0L, 2L), ReplicaFixture.baseOffsets(fixture.group.entries()));
     }
 
     @Test
-    void allThatAProducerMayHaveUnderWayAreRemembered() {
-        int underWay = 20; // A number of its own: producers count on it, whatever the broker's constant says.
-        world.group.leadReady(1);
-        for (int i = 0; i <= underWay; i++) {
+    void deduplicatesMaximumInFlightBatches() {
+        int inFlight = 20; // A literal on purpose: producers rely on this value.
+        fixture.group.leadReady(1);
+        for (int i = 0; i <= inFlight; i++) {
             produce(i, 1);
         }
-        world.group.commitAll();
-        for (int i = 1; i <= underWay; i++) {
+        fixture.group.commitAll();
+        for (int i = 1; i <= inFlight; i++) {
             assertEquals(i, produce(i, 1).appended().baseOffset());
         }
         Produced tooOld = produce(0, 1);
         assertEquals(ErrorReason.OUT_OF_ORDER_SEQUENCE, tooOld.failure().reason());
-        // It was written, so nothing may say that it was not.
+        // The batch was written, so the error must not be definite.
         assertFalse(tooOld.failure().definitelyNotWritten());
     }
 
     @Test
-    void gapIsRefusedDefinitely() {
-        world.group.leadReady(1);
+    void rejectsSequenceGapDefinitely() {
+        fixture.group.leadReady(1);
         produce(0, 2);
         Produced gap = produce(3, 1);
         assertEquals(ErrorReason.OUT_OF_ORDER_SEQUENCE, gap.failure().reason());
@@ -93,58 +93,63 @@ class IdempotenceTest {
     }
 
     @Test
-    void batchThatOverlapsAnEarlierOneIsRefused() {
-        world.group.leadReady(1);
+    void rejectsOverlappingBatch() {
+        fixture.group.leadReady(1);
         produce(0, 4);
-        world.group.commitAll();
+        fixture.group.commitAll();
         assertEquals(ErrorReason.OUT_OF_ORDER_SEQUENCE, produce(0, 3).failure().reason());
         assertEquals(ErrorReason.OUT_OF_ORDER_SEQUENCE, produce(2, 4).failure().reason());
     }
 
     @Test
     void olderEpochIsFencedAndNewerStartsAtZero() {
-        world.group.leadReady(1);
+        fixture.group.leadReady(1);
         produce(0, 1);
-        Produced newer = world.produce(Batches.of(PRODUCER, 1, 0, 1), Acks.QUORUM);
+        Produced newer = fixture.produce(Batches.of(PRODUCER, 1, 0, 1), Acks.QUORUM);
         Produced older = produce(1, 1);
         assertEquals(ErrorReason.PRODUCER_FENCED, older.failure().reason());
-        // For all a broker knows another copy of it came before the newer epoch.
+        // Another copy of the batch may have been written before the epoch bump.
         assertFalse(older.failure().definitelyNotWritten());
         assertEquals(
                 ErrorReason.OUT_OF_ORDER_SEQUENCE,
-                world.produce(Batches.of(PRODUCER, 2, 5, 1), Acks.QUORUM)
+                fixture.produce(Batches.of(PRODUCER, 2, 5, 1), Acks.QUORUM)
                         .failure()
                         .reason());
-        world.group.commitAll();
+        fixture.group.commitAll();
         assertEquals(1, newer.appended().baseOffset());
         assertEquals(ErrorReason.PRODUCER_FENCED, produce(1, 1).failure().reason());
     }
 
     @Test
     void unknownProducerMustBeginAtZero() {
-        world.group.leadReady(1);
+        fixture.group.leadReady(1);
         assertEquals(ErrorReason.UNKNOWN_PRODUCER, produce(7, 1).failure().reason());
         produce(0, 1);
-        world.group.commitAll();
-        assertEquals(1, world.replica.view().highWatermark());
+        fixture.group.commitAll();
+        assertEquals(1, fixture.replica.view().highWatermark());
     }
 
     @Test
     void sequencesWrapAround() {
-        world.group.leadReady(1);
+        fixture.group.leadReady(1);
         MemoryProducerStates states = new MemoryProducerStates();
         states.save(
-                world.replica.group(),
+                fixture.replica.group(),
                 new ProducerStateStore.Change(
                         0,
                         List.of(new ProducerState(
                                 PRODUCER,
                                 0,
                                 List.of(new WrittenBatch(
-                                        Integer.MAX_VALUE - 3, Integer.MAX_VALUE - 2, 0, world.clock.millis(), 0, 1)))),
+                                        Integer.MAX_VALUE - 3,
+                                        Integer.MAX_VALUE - 2,
+                                        0,
+                                        fixture.clock.millis(),
+                                        0,
+                                        1)))),
                         List.of()),
                 () -> {});
-        ReplicaWorld near = new ReplicaWorld(PartitionSettings.DEFAULT, states, List.of());
+        ReplicaFixture near = new ReplicaFixture(PartitionSettings.DEFAULT, states, List.of());
         near.group.leadReady(2);
         Produced across = near.produce(Batches.of(PRODUCER, 0, Integer.MAX_VALUE - 1, 3), Acks.QUORUM);
         Produced after = near.produce(Batches.of(PRODUCER, 0, 1, 1), Acks.QUORUM);
@@ -158,13 +163,13 @@ class IdempotenceTest {
 
     @Test
     void newLeaderRecognisesRetriesOfTheTailItInherited() {
-        world.group.follow(1, 2);
-        world.group.receive(othersEntries(0, 1));
-        world.group.lead(2);
+        fixture.group.follow(1, 2);
+        fixture.group.receive(othersEntries(0, 1));
+        fixture.group.lead(2);
         Produced retry = produce(1, 1);
-        assertFalse(retry.isThere());
+        assertFalse(retry.isDone());
         Produced next = produce(2, 1);
-        world.group.commitAll();
+        fixture.group.commitAll();
         assertTrue(retry.appended().duplicate());
         assertEquals(1, retry.appended().baseOffset());
         assertEquals(1, retry.appended().leaderEpoch());
@@ -172,142 +177,145 @@ class IdempotenceTest {
     }
 
     @Test
-    void cutTailIsForgotten() {
-        world.group.leadReady(1);
+    void truncatedBatchIsNotADuplicate() {
+        fixture.group.leadReady(1);
         Produced lost = produce(0, 2);
-        assertFalse(lost.isThere());
-        world.group.follow(2, 3);
+        assertFalse(lost.isDone());
+        fixture.group.follow(2, 3);
         assertEquals(ErrorReason.LEADERSHIP_LOST, lost.failure().reason());
-        world.group.cutFrom(2);
-        world.group.leadReady(3);
+        fixture.group.truncateFrom(2);
+        fixture.group.leadReady(3);
         Produced retry = produce(0, 2);
-        world.group.commitAll();
+        fixture.group.commitAll();
         assertFalse(retry.appended().duplicate());
         assertEquals(0, retry.appended().baseOffset());
     }
 
     @Test
     void survivingTailIsRememberedByTheSameBrokerAsLaterLeader() {
-        world.group.leadReady(1);
+        fixture.group.leadReady(1);
         produce(0, 2);
-        world.group.follow(2, 3);
-        world.group.leadReady(3);
+        fixture.group.follow(2, 3);
+        fixture.group.leadReady(3);
         Produced retry = produce(0, 2);
         assertTrue(retry.appended().duplicate());
-        assertEquals(List.of(0L), ReplicaWorld.baseOffsets(world.group.entries()));
+        assertEquals(List.of(0L), ReplicaFixture.baseOffsets(fixture.group.entries()));
     }
 
     @Test
     void rejectedProposalLeavesNoTrace() {
-        world.group.leadReady(1);
-        world.group.rejectProposals(RejectReason.OVERLOADED);
+        fixture.group.leadReady(1);
+        fixture.group.rejectProposals(RejectReason.OVERLOADED);
         Produced first = submit(0, 1);
         Produced second = submit(1, 1);
-        world.group.run();
+        fixture.group.run();
         assertTrue(first.failure().definitelyNotWritten() && second.failure().definitelyNotWritten());
-        world.group.rejectProposals(null);
+        fixture.group.rejectProposals(null);
         assertEquals(ErrorReason.UNKNOWN_PRODUCER, produce(1, 1).failure().reason());
         Produced retry = produce(0, 1);
-        world.group.commitAll();
+        fixture.group.commitAll();
         assertEquals(0, retry.appended().baseOffset());
     }
 
-    /** A batch that was decided while the one before it waited for the core's answer would outlive that one's refusal. */
+    /** A batch validated against a pending proposal would leave a sequence gap if that proposal were rejected. */
     @Test
-    void nothingIsDecidedWhileAProposalIsUnanswered() {
-        world.group.leadReady(1);
-        world.group.holdAnswers(true);
-        world.group.rejectProposals(RejectReason.OVERLOADED);
+    void validationWaitsForPendingProposal() {
+        fixture.group.leadReady(1);
+        fixture.group.pauseCallbacks(true);
+        fixture.group.rejectProposals(RejectReason.OVERLOADED);
         Produced first = produce(0, 1);
-        world.group.rejectProposals(null);
+        fixture.group.rejectProposals(null);
         Produced second = produce(1, 1);
-        assertEquals(1, world.group.proposals());
-        world.group.holdAnswers(false);
-        world.group.run();
+        assertEquals(1, fixture.group.proposals());
+        fixture.group.pauseCallbacks(false);
+        fixture.group.run();
         assertEquals(ErrorReason.THROTTLED, first.failure().reason());
         assertEquals(ErrorReason.UNKNOWN_PRODUCER, second.failure().reason());
-        assertEquals(List.of(), ReplicaWorld.baseOffsets(world.group.entries()));
+        assertEquals(List.of(), ReplicaFixture.baseOffsets(fixture.group.entries()));
     }
 
     @Test
-    void followerAppliesWhatCommitsAndKnowsItAsLeader() {
-        world.group.follow(1, 2);
-        world.group.receive(othersEntries(0, 1));
-        world.group.commitAll();
-        assertEquals(2, world.replica.view().highWatermark());
-        world.group.leadReady(2);
+    void followerStateDeduplicatesAfterElection() {
+        fixture.group.follow(1, 2);
+        fixture.group.receive(othersEntries(0, 1));
+        fixture.group.commitAll();
+        assertEquals(2, fixture.replica.view().highWatermark());
+        fixture.group.leadReady(2);
         assertTrue(produce(1, 1).appended().duplicate());
     }
 
     @Test
     void stateSurvivesARestartWithoutReadingTheWholeLog() {
-        world.group.leadReady(1);
+        fixture.group.leadReady(1);
         for (int i = 0; i < 10; i++) {
             produce(i, 1);
-            world.group.commitAll();
+            fixture.group.commitAll();
         }
-        world.group.tick(world.clock);
-        world.clock.advanceMs(TimeUnit.NANOSECONDS.toMillis(PartitionSettings.DEFAULT.saveEveryNanos()) - 1);
-        world.group.tick(world.clock);
-        assertEquals(0, world.states.saves());
-        world.clock.advanceMs(1);
-        world.group.tick(world.clock);
-        assertEquals(1, world.states.saves());
-        List<Entry> stored = world.group.entries();
+        fixture.group.tick(fixture.clock);
+        fixture.clock.advanceMs(TimeUnit.NANOSECONDS.toMillis(PartitionSettings.DEFAULT.saveEveryNanos()) - 1);
+        fixture.group.tick(fixture.clock);
+        assertEquals(0, fixture.states.saves());
+        fixture.clock.advanceMs(1);
+        fixture.group.tick(fixture.clock);
+        assertEquals(1, fixture.states.saves());
+        List<Entry> stored = fixture.group.entries();
 
-        ReplicaWorld again = new ReplicaWorld(PartitionSettings.DEFAULT, world.states, stored);
-        again.group.leadReady(2);
+        ReplicaFixture restarted = new ReplicaFixture(PartitionSettings.DEFAULT, fixture.states, stored);
+        restarted.group.leadReady(2);
         // Only the new no-op was delivered: eleven of twelve entries were applied before.
-        Produced retry = again.produce(Batches.of(PRODUCER, 0, 9, 1), Acks.QUORUM);
+        Produced retry = restarted.produce(Batches.of(PRODUCER, 0, 9, 1), Acks.QUORUM);
         assertTrue(retry.appended().duplicate());
         assertEquals(9, retry.appended().baseOffset());
-        Produced next = again.produce(Batches.of(PRODUCER, 0, 10, 1), Acks.QUORUM);
-        again.group.commitAll();
+        Produced next = restarted.produce(Batches.of(PRODUCER, 0, 10, 1), Acks.QUORUM);
+        restarted.group.commitAll();
         assertEquals(10, next.appended().baseOffset());
     }
 
     @Test
     void withoutSavedStateARestartReplaysTheLog() {
-        world.group.leadReady(1);
+        fixture.group.leadReady(1);
         produce(0, 2);
-        world.group.commitAll();
-        List<Entry> stored = world.group.entries();
-        ReplicaWorld again = new ReplicaWorld(PartitionSettings.DEFAULT, new MemoryProducerStates(), stored);
-        // Elected before the replay is through: no decision about a producer until then.
-        again.group.lead(2);
-        Produced early = again.produce(Batches.of(PRODUCER, 0, 0, 2), Acks.QUORUM);
+        fixture.group.commitAll();
+        List<Entry> stored = fixture.group.entries();
+        ReplicaFixture restarted = new ReplicaFixture(PartitionSettings.DEFAULT, new MemoryProducerStates(), stored);
+        // Elected during replay: idempotent writes are rejected until it completes.
+        restarted.group.lead(2);
+        Produced early = restarted.produce(Batches.of(PRODUCER, 0, 0, 2), Acks.QUORUM);
         assertEquals(ErrorReason.NO_LEADER, early.failure().reason());
         assertTrue(early.failure().definitelyNotWritten());
-        again.group.commitAll();
-        assertTrue(again.produce(Batches.of(PRODUCER, 0, 0, 2), Acks.QUORUM)
+        restarted.group.commitAll();
+        assertTrue(restarted
+                .produce(Batches.of(PRODUCER, 0, 0, 2), Acks.QUORUM)
                 .appended()
                 .duplicate());
     }
 
     @Test
     void entriesDeliveredAgainAreNotAppliedTwice() {
-        world.group.leadReady(1);
+        fixture.group.leadReady(1);
         for (int i = 0; i < ProducerState.MAX_BATCHES + 3; i++) {
             produce(i, 1);
         }
-        world.group.commitAll();
-        world.replicas.stop(world.replica.group(), () -> {});
-        world.group.run();
-        assertEquals(1, world.states.saves());
-        // Segments are behind the saved state, so the entries between come once more.
-        List<Entry> all = world.group.entries();
-        ReplicaWorld again = new ReplicaWorld(PartitionSettings.DEFAULT, world.states, all.subList(0, 3));
-        again.group.receive(all.subList(3, all.size()));
-        again.group.commitAll();
-        again.group.leadReady(2);
+        fixture.group.commitAll();
+        fixture.replicas.stop(fixture.replica.group(), () -> {});
+        fixture.group.run();
+        assertEquals(1, fixture.states.saves());
+        // The segments lag the saved state, so the entries in between are redelivered.
+        List<Entry> all = fixture.group.entries();
+        ReplicaFixture restarted = new ReplicaFixture(PartitionSettings.DEFAULT, fixture.states, all.subList(0, 3));
+        restarted.group.receive(all.subList(3, all.size()));
+        restarted.group.commitAll();
+        restarted.group.leadReady(2);
         assertEquals(
                 3,
-                again.produce(Batches.of(PRODUCER, 0, 3, 1), Acks.QUORUM)
+                restarted
+                        .produce(Batches.of(PRODUCER, 0, 3, 1), Acks.QUORUM)
                         .appended()
                         .baseOffset());
         assertEquals(
                 ErrorReason.OUT_OF_ORDER_SEQUENCE,
-                again.produce(Batches.of(PRODUCER, 0, 2, 1), Acks.QUORUM)
+                restarted
+                        .produce(Batches.of(PRODUCER, 0, 2, 1), Acks.QUORUM)
                         .failure()
                         .reason());
     }
@@ -315,22 +323,22 @@ class IdempotenceTest {
     @Test
     void stateAheadOfTheLogStopsTheReplica() {
         MemoryProducerStates states = new MemoryProducerStates();
-        states.save(world.replica.group(), new ProducerStateStore.Change(50, List.of(), List.of()), () -> {});
-        ReplicaWorld broken = new ReplicaWorld(PartitionSettings.DEFAULT, states, List.of());
+        states.save(fixture.replica.group(), new ProducerStateStore.Change(50, List.of(), List.of()), () -> {});
+        ReplicaFixture broken = new ReplicaFixture(PartitionSettings.DEFAULT, states, List.of());
         assertThrows(IllegalStateException.class, () -> broken.group.lead(1));
     }
 
     private Produced produce(int baseSequence, int records) {
-        return world.produce(Batches.of(PRODUCER, 0, baseSequence, records), Acks.QUORUM);
+        return fixture.produce(Batches.of(PRODUCER, 0, baseSequence, records), Acks.QUORUM);
     }
 
     private Produced submit(int baseSequence, int records) {
-        return world.submit(Batches.of(PRODUCER, 0, baseSequence, records), Acks.QUORUM, new WritePipeline(), false);
+        return fixture.submit(Batches.of(PRODUCER, 0, baseSequence, records), Acks.QUORUM, new WritePipeline(), false);
     }
 
-    /** What a leader of term 1 has replicated here: its no-op and one batch for each sequence. */
+    /** The entries of another leader in term 1: its no-op and one batch per sequence. */
     private List<Entry> othersEntries(int... sequences) {
-        ReplicaWorld other = new ReplicaWorld();
+        ReplicaFixture other = new ReplicaFixture();
         other.group.lead(1);
         for (int sequence : sequences) {
             other.produce(Batches.of(PRODUCER, 0, sequence, 1), Acks.NONE);

@@ -29,12 +29,12 @@ class PartitionEntryFactoryTest {
         assertEquals(new BatchProposal(Batches.plain("c")).sizeBytes(), second.sizeBytes());
     }
 
-    /** Everything before was removed, or never reached this replica. */
+    /** All earlier entries were deleted or never reached this replica. */
     @Test
-    void anAnchorTakesThePlaceOfTheEntryBefore() {
+    void offsetsContinueFromLogPrefix() {
         byte[] detail = new AppendState(70, clock.millis() + 9).encode();
-        SnapshotMetadata anchor = new SnapshotMetadata(new EntryId(40, 3), 0, Configuration.EMPTY, detail);
-        Entry first = factory.create(anchor, 41, 3, new BatchProposal(Batches.plain("a")));
+        SnapshotMetadata prefix = new SnapshotMetadata(new EntryId(40, 3), 0, Configuration.EMPTY, detail);
+        Entry first = factory.create(prefix, 41, 3, new BatchProposal(Batches.plain("a")));
         assertEquals(70, EntryFrame.baseOffset(first));
         assertEquals(clock.millis() + 9, EntryFrame.appendTimeMs(first));
     }

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.MemoryProducerStates;
-import dev.balsa.broker.testing.ReplicaWorld;
+import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.log.entry.AppendState;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.log.Entry;
@@ -24,11 +24,11 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** A replica whose log begins anew knows the producers as if it had seen every entry. */
+/** A replica that installs a snapshot has the same producer state as if it had applied every entry. */
 class ProducerSnapshotsTest {
     private static final GroupId GROUP = new GroupId(1);
 
-    private static SnapshotMetadata anchorAfter(Entry entry) {
+    private static SnapshotMetadata prefixAfter(Entry entry) {
         return new SnapshotMetadata(
                 entry.id(), 0, Configuration.EMPTY, AppendState.after(entry).encode());
     }
@@ -42,28 +42,28 @@ class ProducerSnapshotsTest {
     }
 
     @Test
-    void theStateOfALaterPlaceTravelsWithTheAnchorAndEntriesUpToItArePassedOver() throws IOException {
-        ReplicaWorld leader = new ReplicaWorld();
+    void skipsEntriesAlreadyCoveredBySnapshotState() throws IOException {
+        ReplicaFixture leader = new ReplicaFixture();
         leader.group.leadReady(1);
         for (int i = 0; i < 12; i++) {
             leader.produce(Batches.of(100 + i % 3, i < 6 ? 0 : 1, i < 6 ? i / 3 : (i - 6) / 3, 1), Acks.NONE);
         }
         leader.group.commitAll();
         List<Entry> entries = leader.group.entries();
-        SnapshotMetadata anchor = anchorAfter(entries.get(4));
-        byte[] bytes = read(snapshots(leader).open(anchor));
+        SnapshotMetadata prefix = prefixAfter(entries.get(4));
+        byte[] bytes = read(snapshots(leader).open(prefix));
 
-        // It has old state of its own, which must not shine through.
-        ReplicaWorld follower = new ReplicaWorld();
+        // The snapshot must replace the follower's older state completely.
+        ReplicaFixture follower = new ReplicaFixture();
         follower.group.receive(entries.subList(0, 3));
         follower.group.commitTo(3);
-        snapshots(follower).stage(new SnapshotChunk(anchor, 0, bytes, true));
-        snapshots(follower).install(anchor);
+        snapshots(follower).stage(new SnapshotChunk(prefix, 0, bytes, true));
+        snapshots(follower).install(prefix);
         GroupListener listener = follower.replica.listener();
-        listener.onSnapshotInstalled(anchor);
+        listener.onSnapshotInstalled(prefix);
         listener.onCommitted(entries.subList(5, 9));
         assertEquals(8, follower.replica.view().highWatermark());
-        assertEquals(4, follower.replica.view().logStartOffset(), "where its log begins");
+        assertEquals(4, follower.replica.view().logStartOffset(), "the log starts at the snapshot");
         assertEquals(entries.size(), saved(follower.states).appliedIndex(), "nothing before it is applied again");
         listener.onCommitted(entries.subList(9, entries.size()));
         Entry more = entries.getLast();
@@ -74,14 +74,14 @@ class ProducerSnapshotsTest {
         assertEquals(saved(leader.states), saved(follower.states));
     }
 
-    private static GroupSnapshots snapshots(ReplicaWorld world) {
-        return Objects.requireNonNull(world.replica.listener().snapshots());
+    private static GroupSnapshots snapshots(ReplicaFixture fixture) {
+        return Objects.requireNonNull(fixture.replica.listener().snapshots());
     }
 
-    private static void save(ReplicaWorld world) {
-        world.group.tick(world.clock);
-        world.clock.advanceMs(TimeUnit.NANOSECONDS.toMillis(PartitionSettings.DEFAULT.saveEveryNanos()));
-        world.group.tick(world.clock);
+    private static void save(ReplicaFixture fixture) {
+        fixture.group.tick(fixture.clock);
+        fixture.clock.advanceMs(TimeUnit.NANOSECONDS.toMillis(PartitionSettings.DEFAULT.saveEveryNanos()));
+        fixture.group.tick(fixture.clock);
     }
 
     private static ProducerStateStore.Saved saved(MemoryProducerStates states) {
@@ -90,40 +90,41 @@ class ProducerSnapshotsTest {
 
     @Test
     void stateOlderThanTheLogStartIsDroppedAndRebuiltFromTheRetainedLog() throws IOException {
-        ReplicaWorld world = new ReplicaWorld();
-        SnapshotMetadata anchor =
+        ReplicaFixture fixture = new ReplicaFixture();
+        SnapshotMetadata prefix =
                 new SnapshotMetadata(new dev.balsa.raft.log.EntryId(9, 1), 0, Configuration.EMPTY, new byte[0]);
-        world.states.replace(
+        fixture.states.replace(
                 GROUP,
                 new ProducerStateStore.Saved(
                         5, List.of(new ProducerState(1, 0, List.of(new WrittenBatch(0, 0, 3, 4, 5, 1))))));
-        snapshots(world).install(anchor);
-        assertEquals(new ProducerStateStore.Saved(9, List.of()), saved(world.states));
-        assertThrows(IOException.class, () -> snapshots(world).open(anchor), "not this far itself");
+        snapshots(fixture).install(prefix);
+        assertEquals(new ProducerStateStore.Saved(9, List.of()), saved(fixture.states));
+        assertThrows(
+                IOException.class, () -> snapshots(fixture).open(prefix), "the replica has not applied this index");
     }
 
     @Test
-    void whatWasPutInPlaceBeforeACrashIsFoundAgain() throws IOException {
+    void keepsStateInstalledBeforeCrash() throws IOException {
         MemoryProducerStates states = new MemoryProducerStates();
         states.replace(GROUP, new ProducerStateStore.Saved(20, List.of()));
-        ReplicaWorld world = new ReplicaWorld(PartitionSettings.DEFAULT, states, List.of());
-        SnapshotMetadata anchor =
+        ReplicaFixture fixture = new ReplicaFixture(PartitionSettings.DEFAULT, states, List.of());
+        SnapshotMetadata prefix =
                 new SnapshotMetadata(new dev.balsa.raft.log.EntryId(9, 1), 0, Configuration.EMPTY, new byte[0]);
-        snapshots(world).install(anchor);
-        world.replica.listener().onSnapshotInstalled(anchor);
+        snapshots(fixture).install(prefix);
+        fixture.replica.listener().onSnapshotInstalled(prefix);
         assertEquals(20, saved(states).appliedIndex());
     }
 
     @Test
-    void damagedStatesAreRefused() throws IOException {
+    void rejectsCorruptSnapshots() throws IOException {
         Random random = new Random(5);
-        byte[] sound = ProducerSnapshotCodec.encode(new ProducerStateStore.Saved(
+        byte[] intact = ProducerSnapshotCodec.encode(new ProducerStateStore.Saved(
                 7, List.of(new ProducerState(1, 0, List.of(new WrittenBatch(0, 0, 3, 4, 5, 6))))));
-        assertArrayEquals(sound, ProducerSnapshotCodec.encode(ProducerSnapshotCodec.decode(sound)));
+        assertArrayEquals(intact, ProducerSnapshotCodec.encode(ProducerSnapshotCodec.decode(intact)));
         for (int i = 0; i < 2_000; i++) {
-            byte[] damaged = java.util.Arrays.copyOf(sound, 1 + random.nextInt(sound.length));
-            damaged[random.nextInt(damaged.length)] ^= (byte) (1 << random.nextInt(8));
-            assertThrows(IOException.class, () -> ProducerSnapshotCodec.decode(damaged));
+            byte[] corrupt = java.util.Arrays.copyOf(intact, 1 + random.nextInt(intact.length));
+            corrupt[random.nextInt(corrupt.length)] ^= (byte) (1 << random.nextInt(8));
+            assertThrows(IOException.class, () -> ProducerSnapshotCodec.decode(corrupt));
         }
     }
 }

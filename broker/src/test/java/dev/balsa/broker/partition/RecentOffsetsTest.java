@@ -17,7 +17,7 @@ class RecentOffsetsTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
-    void findsWhatAListFinds(long seed) {
+    void matchesListModel(long seed) {
         Random random = new Random(seed);
         RecentOffsets recent = new RecentOffsets();
         List<Placed> all = new ArrayList<>();
@@ -40,7 +40,7 @@ class RecentOffsetsTest {
     }
 
     @Test
-    void entriesComeWithoutGaps() {
+    void rejectsIndexGap() {
         RecentOffsets recent = new RecentOffsets();
         recent.add(4, 0, 1, 0);
         assertThrows(IllegalStateException.class, () -> recent.add(6, 1, 2, 0));

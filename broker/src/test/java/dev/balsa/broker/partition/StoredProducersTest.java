@@ -39,13 +39,13 @@ class StoredProducersTest {
         return new Change(appliedIndex, List.of(written), List.of());
     }
 
-    private static SnapshotChunk chunk(EntryId anchor, long position, boolean isLast, int... bytes) {
-        byte[] piece = new byte[bytes.length];
+    private static SnapshotChunk chunk(EntryId snapshotId, long position, boolean isLast, int... bytes) {
+        byte[] data = new byte[bytes.length];
         for (int i = 0; i < bytes.length; i++) {
-            piece[i] = (byte) bytes[i];
+            data[i] = (byte) bytes[i];
         }
         return new SnapshotChunk(
-                new SnapshotMetadata(anchor, 0, Configuration.EMPTY, new byte[0]), position, piece, isLast);
+                new SnapshotMetadata(snapshotId, 0, Configuration.EMPTY, new byte[0]), position, data, isLast);
     }
 
     private StoredProducers reopened(MemoryStateStore survivor) {
@@ -55,7 +55,7 @@ class StoredProducersTest {
     }
 
     @Test
-    void onlyWhatWasFlushedIsDurable() throws IOException {
+    void onlyFlushedStateIsDurable() throws IOException {
         store.save(GROUP, change(5, producer(1, 5)), () -> {});
         assertEquals(0, store.durableIndex(GROUP));
         store.flush();
@@ -69,7 +69,7 @@ class StoredProducersTest {
         assertEquals(new Saved(5, List.of(producer(1, 5))), survivor.load(GROUP));
         assertEquals(5, survivor.durableIndex(GROUP), "it was read from files that survived");
         store.writeRequestedSnapshots();
-        assertEquals(5, store.durableIndex(GROUP), "nobody asked");
+        assertEquals(5, store.durableIndex(GROUP), "no flush was requested");
         store.flushSoon(GROUP);
         store.writeRequestedSnapshots();
         assertEquals(9, store.durableIndex(GROUP));
@@ -81,33 +81,33 @@ class StoredProducersTest {
     }
 
     @Test
-    void aStateIsSetAsideWholeOrNotAtAll() throws IOException {
+    void snapshotIsStagedAtomically() throws IOException {
         store.stage(GROUP, chunk(AT, 0, false, 1, 2));
-        assertNull(store.staged(GROUP, AT), "the end is missing");
+        assertNull(store.staged(GROUP, AT), "the last chunk is missing");
         store.stage(GROUP, chunk(AT, 2, true, 3));
         assertArrayEquals(new byte[] {1, 2, 3}, store.staged(GROUP, AT));
-        assertNull(store.staged(GROUP, new EntryId(41, 3)), "another anchor's");
+        assertNull(store.staged(GROUP, new EntryId(41, 3)), "a different snapshot");
         assertArrayEquals(
-                new byte[] {1, 2, 3}, reopened(memory.crashed(99)).staged(GROUP, AT), "durable when it is whole");
+                new byte[] {1, 2, 3}, reopened(memory.crashed(99)).staged(GROUP, AT), "durable once complete");
         store.stage(GROUP, chunk(AT, 0, false, 9));
-        assertNull(store.staged(GROUP, AT), "another one has begun");
+        assertNull(store.staged(GROUP, AT), "a new transfer has started");
         store.stage(GROUP, chunk(AT, 1, true, 8));
         assertArrayEquals(new byte[] {9, 8}, store.staged(GROUP, AT));
         assertThrows(IOException.class, () -> store.stage(GROUP, chunk(AT, 64L << 20, true, 1)));
     }
 
     @Test
-    void aStateTakesThePlaceOfTheOldOneForGood() throws IOException {
+    void snapshotDurablyReplacesOldState() throws IOException {
         store.save(GROUP, change(5, producer(1, 5)), () -> {});
         store.stage(GROUP, chunk(AT, 0, true, 1));
         Saved other = new Saved(44, List.of(producer(2, 41), producer(3, 44)));
         store.replace(GROUP, other);
         assertEquals(44, store.durableIndex(GROUP));
         assertNull(store.staged(GROUP, AT));
-        List<String> told = new ArrayList<>();
-        store.save(GROUP, change(12, producer(1, 12)), () -> told.add("saved"));
-        assertEquals(List.of("saved"), told, "whoever saves goes on");
-        assertEquals(other, store.load(GROUP), "a change to what is gone came late");
+        List<String> callbacks = new ArrayList<>();
+        store.save(GROUP, change(12, producer(1, 12)), () -> callbacks.add("saved"));
+        assertEquals(List.of("saved"), callbacks, "the callback still runs");
+        assertEquals(other, store.load(GROUP), "a late change to the replaced state is ignored");
         assertEquals(other, reopened(memory.crashed(99)).load(GROUP));
         store.save(GROUP, change(50, producer(2, 50)), () -> {});
         assertEquals(new Saved(50, List.of(producer(2, 50), producer(3, 44))), store.load(GROUP));

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class UncommittedBytesTest {
     private final UncommittedBytes bytes = new UncommittedBytes(1_000);
 
-    /** Takes as much as there is for one partition. */
+    /** Acquires as many bytes as one partition may hold. */
     private long fill(long ownBytes) {
         long own = ownBytes;
         while (bytes.hasCapacity(own, 10)) {
@@ -27,7 +27,7 @@ class UncommittedBytesTest {
     }
 
     @Test
-    void manyPartitionsLeaveRoomForALargeBatchOfOneThatHasNothing() {
+    void reservesCapacityForIdlePartition() {
         for (int i = 0; i < 20; i++) {
             if (bytes.hasCapacity(1, 10)) {
                 fill(1);
@@ -38,7 +38,7 @@ class UncommittedBytesTest {
     }
 
     @Test
-    void whatHasCommittedMakesRoom() {
+    void commitReleasesCapacity() {
         long stuck = fill(0);
         long other = fill(0);
         assertTrue(stuck > other && other > 0);

@@ -8,37 +8,37 @@ import org.junit.jupiter.api.Test;
 class RetentionClockTest {
     private static final long YEAR_MS = 365L * 24 * 60 * 60 * 1000;
 
-    private final ManualClock machine = new ManualClock();
-    private final RetentionClock clock = new RetentionClock(machine::millis, machine);
+    private final ManualClock systemClock = new ManualClock();
+    private final RetentionClock clock = new RetentionClock(systemClock::millis, systemClock);
 
     @Test
     void itFollowsTheWallClock() {
         for (int i = 0; i < 100; i++) {
-            machine.advanceMs(i);
-            assertEquals(machine.millis(), clock.nowMs());
+            systemClock.advanceMs(i);
+            assertEquals(systemClock.millis(), clock.nowMs());
         }
     }
 
     @Test
-    void aClockSetForwardByAYearAgesNothingByAYear() {
+    void forwardJumpIsAppliedGradually() {
         long before = clock.nowMs();
-        machine.setWallMs(before + YEAR_MS);
+        systemClock.setWallMs(before + YEAR_MS);
         assertEquals(before, clock.nowMs());
-        machine.advanceMs(60_000);
-        assertEquals(before + 120_000, clock.nowMs(), "twice as fast, so that small corrections are made up for");
-        machine.setWallMs(before + 130_000);
-        machine.advanceMs(60_000);
+        systemClock.advanceMs(60_000);
+        assertEquals(before + 120_000, clock.nowMs(), "runs at double speed to absorb small corrections");
+        systemClock.setWallMs(before + 130_000);
+        systemClock.advanceMs(60_000);
         assertEquals(before + 190_000, clock.nowMs());
     }
 
     @Test
-    void aClockSetBackStandsStill() {
+    void backwardJumpPausesClock() {
         long before = clock.nowMs();
-        machine.setWallMs(before - YEAR_MS);
-        machine.advanceMs(1_000);
+        systemClock.setWallMs(before - YEAR_MS);
+        systemClock.advanceMs(1_000);
         assertEquals(before, clock.nowMs());
-        machine.setWallMs(before);
-        machine.advanceMs(10);
+        systemClock.setWallMs(before);
+        systemClock.advanceMs(10);
         assertEquals(before + 10, clock.nowMs());
     }
 }

@@ -23,13 +23,13 @@ class TopicPoliciesTest {
     private static final UUID ID = new UUID(1, 1);
     private static final long WEEK_MS = 604_800_000;
 
-    private static final RetentionPolicy OF_STATE_LOGS = new RetentionPolicy(-1, 1, 1 << 20, 1);
+    private static final RetentionPolicy STATE_LOG_POLICY = new RetentionPolicy(-1, 1, 1 << 20, 1);
 
     private MetadataImage image = MetadataImage.EMPTY;
-    private final TopicPolicies policies = new TopicPolicies(() -> image, new TopicDefaults(3 << 20), OF_STATE_LOGS);
+    private final TopicPolicies policies = new TopicPolicies(() -> image, new TopicDefaults(3 << 20), STATE_LOG_POLICY);
 
-    private void apply(MetadataRecord... facts) {
-        image = new ImageBuilder(image).applyAll(List.of(facts)).image();
+    private void apply(MetadataRecord... records) {
+        image = new ImageBuilder(image).applyAll(List.of(records)).image();
     }
 
     private void create(String name, Map<String, String> configs) {
@@ -40,7 +40,7 @@ class TopicPoliciesTest {
     }
 
     @Test
-    void aPartitionFollowsItsTopicFromChangeToChange() {
+    void policyTracksTopicConfiguration() {
         Supplier<Optional<RetentionPolicy>> policy = policies.of(GROUP);
         assertEquals(Optional.empty(), policy.get());
         create("t", Map.of("retention.bytes", "77"));
@@ -53,13 +53,14 @@ class TopicPoliciesTest {
     }
 
     @Test
-    void theMetadataGroupFollowsTheRulesOfStateLogs() {
-        assertEquals(Optional.of(OF_STATE_LOGS), policies.of(GroupId.METADATA).get());
+    void metadataGroupUsesStateLogPolicy() {
+        assertEquals(
+                Optional.of(STATE_LOG_POLICY), policies.of(GroupId.METADATA).get());
     }
 
     @Test
-    void topicsOfTheBrokerItselfFollowThemToo() {
+    void internalTopicsUseStateLogPolicy() {
         create("__offsets", Map.of("retention.ms", "1"));
-        assertEquals(Optional.of(OF_STATE_LOGS), policies.of(GROUP).get());
+        assertEquals(Optional.of(STATE_LOG_POLICY), policies.of(GROUP).get());
     }
 }

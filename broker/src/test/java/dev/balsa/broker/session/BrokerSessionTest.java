@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class BrokerSessionTest {
     private static final BrokerRegistration SELF = new BrokerRegistration(1, new UUID(1, 1), "h:1", "p:1", "", false);
 
-    /** Remembers what was asked; the test answers. */
+    /** Records requests, which the test completes. */
     private static final class ScriptedLink implements ControllerLink {
         final List<CompletableFuture<Long>> registrations = new ArrayList<>();
         final List<CompletableFuture<HeartbeatResult>> heartbeats = new ArrayList<>();
@@ -32,7 +32,7 @@ class BrokerSessionTest {
 
         @Override
         public CompletableFuture<HeartbeatResult> heartbeat(
-                BrokerRegistration registration, long metadataVersion, BrokerStats vitals) {
+                BrokerRegistration registration, long metadataVersion, BrokerStats stats) {
             heartbeats.add(new CompletableFuture<>());
             return heartbeats.getLast();
         }
@@ -68,7 +68,7 @@ class BrokerSessionTest {
     }
 
     private static Throwable failure(ErrorReason reason) {
-        return Failure.of(reason, "the test says so").toException();
+        return Failure.of(reason, "injected by the test").toException();
     }
 
     @Test
@@ -89,7 +89,7 @@ class BrokerSessionTest {
         link.registrations.getFirst().complete(1L);
         session.tick();
         session.tick();
-        assertEquals(1, link.heartbeats.size(), "the first heartbeat follows the registration at once");
+        assertEquals(1, link.heartbeats.size(), "the first heartbeat immediately follows registration");
         link.heartbeats.getFirst().complete(new ControllerLink.HeartbeatResult(2, List.of(2, 3)));
         nowNanos += 499;
         session.tick();
@@ -102,20 +102,20 @@ class BrokerSessionTest {
     }
 
     @Test
-    void registeringIsTriedUntilItWorks() {
+    void retriesRegistration() {
         for (int i = 1; i <= 5; i++) {
             session.tick();
             assertEquals(i, link.registrations.size());
             link.registrations.getLast().completeExceptionally(failure(ErrorReason.NO_LEADER));
             session.tick();
-            assertEquals(i, link.registrations.size(), "not at once");
+            assertEquals(i, link.registrations.size(), "the retry backs off");
             nowNanos += 100;
         }
         assertEquals(List.of(), fatal);
     }
 
     @Test
-    void aBrokerTheControllerForgotRegistersAgainAtOnce() {
+    void unknownBrokerReregistersImmediately() {
         register(1);
         session.tick();
         link.heartbeats.getFirst().completeExceptionally(failure(ErrorReason.UNKNOWN_BROKER));
@@ -125,7 +125,7 @@ class BrokerSessionTest {
     }
 
     @Test
-    void aControllerThatDoesNotAnswerIsNoReasonToBeUnready() {
+    void staysReadyWithoutController() {
         register(0);
         session.tick();
         link.heartbeats.getFirst().completeExceptionally(failure(ErrorReason.NO_LEADER));
@@ -136,7 +136,7 @@ class BrokerSessionTest {
     }
 
     @Test
-    void aRefusalIsBelievedOnlyWhenItLasts() {
+    void onlyPersistentRejectionIsFatal() {
         session.tick();
         link.registrations.getLast().completeExceptionally(failure(ErrorReason.INVALID_CONFIG));
         nowNanos += 1_999;

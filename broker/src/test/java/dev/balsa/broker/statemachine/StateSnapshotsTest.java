@@ -12,7 +12,7 @@ import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.metadata.PartitionImage;
-import dev.balsa.broker.metadata.RandomFacts;
+import dev.balsa.broker.metadata.RandomMetadataRecords;
 import dev.balsa.broker.metadata.ReplicaTask;
 import dev.balsa.broker.store.MemoryStateStore;
 import dev.balsa.broker.store.RocksStateStore;
@@ -46,7 +46,7 @@ class StateSnapshotsTest {
     @TempDir
     Path directory;
 
-    private static MetadataImage grow(StoredImage store, MetadataImage image, RandomFacts random, int rounds)
+    private static MetadataImage grow(StoredImage store, MetadataImage image, RandomMetadataRecords random, int rounds)
             throws IOException {
         MetadataImage grown = image;
         for (int round = 0; round < rounds; round++) {
@@ -98,7 +98,7 @@ class StateSnapshotsTest {
     @ValueSource(longs = {71, 72, 73, 74})
     void aReplicaThatWasAwayGetsTheImageAndItsTasks(long seed) throws IOException {
         Random random = new Random(seed);
-        RandomFacts facts = new RandomFacts(random);
+        RandomMetadataRecords facts = new RandomMetadataRecords(random);
         StoredImage away = TestState.image(new MemoryStateStore(), SELF);
         try (RocksStateStore rocks = RocksStateStore.open(new NioFileIo(), directory)) {
             StoredImage sender = TestState.image(rocks, SELF);
@@ -140,7 +140,7 @@ class StateSnapshotsTest {
     void whatIsWrittenWhileItIsReadDoesNotShow() throws IOException {
         try (RocksStateStore rocks = RocksStateStore.open(new NioFileIo(), directory)) {
             StoredImage sender = TestState.image(rocks, SELF);
-            RandomFacts facts = new RandomFacts(new Random(81));
+            RandomMetadataRecords facts = new RandomMetadataRecords(new Random(81));
             MetadataImage image = grow(sender, MetadataImage.EMPTY, facts, 20);
             StoredImage receiver = TestState.image(new MemoryStateStore(), SELF);
             try (SnapshotReader reader = snapshots(sender).open(at(image.version()))) {
@@ -157,7 +157,7 @@ class StateSnapshotsTest {
     @Test
     void aCrashAtAnyWriteLeavesTheOldStateOrTheNewOne() throws IOException {
         StoredImage sender = TestState.image(new MemoryStateStore(), SELF);
-        RandomFacts facts = new RandomFacts(new Random(91));
+        RandomMetadataRecords facts = new RandomMetadataRecords(new Random(91));
         MetadataImage image = grow(sender, MetadataImage.EMPTY, facts, 30);
         List<SnapshotChunk> pieces = pieces(snapshots(sender), image.version(), 300);
         SnapshotMetadata anchor = at(image.version());
@@ -180,7 +180,7 @@ class StateSnapshotsTest {
     @Test
     void anotherTransferBeginsAnew() throws IOException {
         StoredImage sender = TestState.image(new MemoryStateStore(), SELF);
-        RandomFacts facts = new RandomFacts(new Random(92));
+        RandomMetadataRecords facts = new RandomMetadataRecords(new Random(92));
         MetadataImage image = grow(sender, MetadataImage.EMPTY, facts, 30);
         List<SnapshotChunk> abandoned = pieces(snapshots(sender), image.version(), 50);
         image = grow(sender, image, facts, 5);
@@ -197,7 +197,7 @@ class StateSnapshotsTest {
     @Test
     void whatIsNotTheStateAtTheAnchorIsRefused() throws IOException {
         StoredImage sender = TestState.image(new MemoryStateStore(), SELF);
-        MetadataImage image = grow(sender, MetadataImage.EMPTY, new RandomFacts(new Random(93)), 30);
+        MetadataImage image = grow(sender, MetadataImage.EMPTY, new RandomMetadataRecords(new Random(93)), 30);
         long index = image.version();
         assertThrows(IOException.class, () -> snapshots(sender).open(at(index + 1)), "rows of another place");
 
@@ -220,7 +220,7 @@ class StateSnapshotsTest {
     void aReaderDoesNotDependOnTheDatabase() throws IOException {
         RocksStateStore rocks = RocksStateStore.open(new NioFileIo(), directory);
         StoredImage sender = TestState.image(rocks, SELF);
-        MetadataImage image = grow(sender, MetadataImage.EMPTY, new RandomFacts(new Random(94)), 30);
+        MetadataImage image = grow(sender, MetadataImage.EMPTY, new RandomMetadataRecords(new Random(94)), 30);
         SnapshotReader reader = snapshots(sender).open(at(image.version()));
         reader.read(10);
         rocks.close();
@@ -232,7 +232,7 @@ class StateSnapshotsTest {
     @Test
     void anInstalledSnapshotSurvivesTheLossOfTheDatabase() throws IOException {
         StoredImage sender = TestState.image(new MemoryStateStore(), SELF);
-        MetadataImage image = grow(sender, MetadataImage.EMPTY, new RandomFacts(new Random(95)), 30);
+        MetadataImage image = grow(sender, MetadataImage.EMPTY, new RandomMetadataRecords(new Random(95)), 30);
         SnapshotFiles files = TestState.snapshots();
         GroupSnapshots receiver = snapshots(new StoredImage(new MemoryStateStore(), files, SELF));
         for (SnapshotChunk chunk : pieces(snapshots(sender), image.version(), 100)) {

@@ -44,7 +44,7 @@ class RocksStateStoreTest {
 
     /** A broker that is killed has no time to clean up. */
     @Test
-    void nothingStaysInTheTemporaryDirectoryWhileItRuns() throws IOException {
+    void nativeLibraryFileIsDeletedAfterLoading() throws IOException {
         RocksStateStore.open(new NioFileIo(), directory).close();
         try (Stream<String> mapped = Files.lines(Path.of("/proc/self/maps"))) {
             List<String> library =
@@ -103,7 +103,7 @@ class RocksStateStoreTest {
     }
 
     @Test
-    void aClosedStoreAnswersWithAnError() throws IOException {
+    void closedStoreThrows() throws IOException {
         RocksStateStore rocks = RocksStateStore.open(new NioFileIo(), directory);
         rocks.write(new StateBatch().put(Family.META, bytes("k"), bytes("v")));
         rocks.close();
@@ -118,7 +118,7 @@ class RocksStateStoreTest {
     }
 
     @Test
-    void closingUnderLoadEndsOperationsInOrder() throws Exception {
+    void closingUnderLoadFailsOperationsCleanly() throws Exception {
         RocksStateStore rocks = RocksStateStore.open(new NioFileIo(), directory);
         ExecutorService threads = Executors.newFixedThreadPool(4);
         try {
@@ -187,11 +187,11 @@ class RocksStateStoreTest {
         }
     }
 
-    /** The disk of the machine with as much room as the test says. */
-    private static final class Room extends ForwardingFileIo {
+    /** The real file system with configurable free space. */
+    private static final class LimitedDisk extends ForwardingFileIo {
         private volatile long usableBytes;
 
-        Room(long usableBytes) {
+        LimitedDisk(long usableBytes) {
             super(new NioFileIo());
             this.usableBytes = usableBytes;
         }
@@ -208,8 +208,8 @@ class RocksStateStoreTest {
     }
 
     @Test
-    void nothingIsFlushedWhereThereIsNoRoomAndNothingIsBroken() throws IOException {
-        Room disk = new Room(0);
+    void fullDiskRejectsFlushWithoutFailingStore() throws IOException {
+        LimitedDisk disk = new LimitedDisk(0);
         RocksStateStore rocks = RocksStateStore.open(disk, directory);
         byte[] key = bytes("k");
         rocks.write(new StateBatch().put(Family.META, key, bytes("v")));
@@ -219,7 +219,7 @@ class RocksStateStoreTest {
         assertArrayEquals(bytes("v"), rocks.get(Family.META, key));
         rocks.close();
         try (RocksStateStore again = RocksStateStore.open(disk, directory)) {
-            assertNull(again.get(Family.META, key), "closed without a flush, it is as after a crash");
+            assertNull(again.get(Family.META, key), "closing without a flush loses writes, like a crash");
             again.write(new StateBatch().put(Family.META, key, bytes("w")));
             disk.usableBytes = Long.MAX_VALUE;
             again.flush();
@@ -231,10 +231,10 @@ class RocksStateStoreTest {
     }
 
     @Test
-    void aFlushThatFailsIsTheEndOfTheStore() throws IOException {
-        try (RocksStateStore rocks = RocksStateStore.open(new Room(Long.MAX_VALUE), directory)) {
+    void flushErrorFailsStore() throws IOException {
+        try (RocksStateStore rocks = RocksStateStore.open(new LimitedDisk(Long.MAX_VALUE), directory)) {
             rocks.write(new StateBatch().put(Family.META, bytes("k"), bytes("v")));
-            takeFilesAway();
+            deleteFiles();
             assertNull(rocks.failure());
             assertThrows(IOException.class, rocks::flush);
             String failure = String.valueOf(rocks.failure());
@@ -243,24 +243,25 @@ class RocksStateStoreTest {
     }
 
     @Test
-    void whatFailsInTheBackgroundIsSeenWithoutAnotherCall() throws IOException {
-        try (RocksStateStore rocks = RocksStateStore.open(new Room(Long.MAX_VALUE), directory)) {
-            takeFilesAway();
-            // More than a buffer takes: with the next write RocksDB begins to flush by itself.
+    void detectsBackgroundErrors() throws IOException {
+        try (RocksStateStore rocks = RocksStateStore.open(new LimitedDisk(Long.MAX_VALUE), directory)) {
+            deleteFiles();
+            // Overfill the memtable, so that RocksDB starts a background flush.
             try {
                 for (int i = 0; i < 36; i++) {
                     rocks.write(new StateBatch().put(Family.META, bytes("k" + i), new byte[64 << 10]));
                 }
             } catch (IOException e) {
                 assertTrue(
-                        String.valueOf(e.getMessage()).contains("No such file"), "of a flush that was quicker: " + e);
+                        String.valueOf(e.getMessage()).contains("No such file"),
+                        "expected only an early flush failure: " + e);
             }
             Awaitility.await().atMost(Duration.ofSeconds(20)).until(() -> rocks.failure() != null);
             assertTrue(String.valueOf(rocks.failure()).contains("No such file"), rocks.failure());
         }
     }
 
-    private void takeFilesAway() throws IOException {
+    private void deleteFiles() throws IOException {
         try (Stream<Path> files = Files.walk(directory)) {
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
                 Files.delete(file);

@@ -27,15 +27,15 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A group whose every move a test makes by hand: who leads, what is durable, what is committed, what is cut. Its loop is whoever
- * calls {@link #run}; as with the real one, a proposal is answered after the task that made it.
+ * A Raft group whose leadership, durability, commits and truncations are driven by the test. The caller of {@link #run}
+ * acts as the event loop; as in production, a proposal's callback runs after the task that proposed it.
  */
 public final class FakeGroup implements RaftGroup {
     private final FakeLog log;
     private final EntryFactory factory;
     private final GroupListener listener;
     private final ConcurrentLinkedQueue<Runnable> tasks = new ConcurrentLinkedQueue<>();
-    private final ArrayDeque<Runnable> answers = new ArrayDeque<>();
+    private final ArrayDeque<Runnable> callbacks = new ArrayDeque<>();
     private final List<Entry> entries = new ArrayList<>();
 
     private Role role = Role.FOLLOWER;
@@ -50,14 +50,14 @@ public final class FakeGroup implements RaftGroup {
     private boolean mayServe = true;
     private boolean loopIsFull;
     private boolean confirmsReads;
-    private boolean answersAreHeld;
+    private boolean callbacksPaused;
     private @Nullable RejectReason rejection;
     private int proposals;
     private long pinnedIndex = Long.MAX_VALUE;
     private List<PeerStatus> peers = List.of();
-    private final List<AskedRead> reads = new ArrayList<>();
+    private final List<PendingRead> reads = new ArrayList<>();
 
-    private record AskedRead(long tick, ReadCallback done) {}
+    private record PendingRead(long tick, ReadCallback done) {}
 
     FakeGroup(FakeLog log, EntryFactory factory, long appliedIndex, Function<RaftGroup, GroupListener> listener) {
         this.log = log;
@@ -66,24 +66,24 @@ public final class FakeGroup implements RaftGroup {
         this.listener = listener.apply(this);
     }
 
-    // ---- moves of a test --------------------------------------------------------------------------------------------
+    // ---- test controls ----
 
-    /** Runs the loop until nothing is left to do. */
+    /** Runs the event loop until it is idle. */
     public void run() {
         for (int i = 0; i < 1_000_000; i++) {
             Runnable task = tasks.poll();
-            if (task == null && !answersAreHeld) {
-                task = answers.poll();
+            if (task == null && !callbacksPaused) {
+                task = callbacks.poll();
             }
             if (task == null) {
                 return;
             }
             task.run();
         }
-        throw new IllegalStateException("the loop does not come to rest");
+        throw new IllegalStateException("the event loop never becomes idle");
     }
 
-    /** Becomes leader of a term with its no-op; nothing is durable or committed by that. */
+    /** Becomes leader and appends the term's no-op, without persisting or committing it. */
     public void lead(int newTerm) {
         role = Role.LEADER;
         term = newTerm;
@@ -93,7 +93,7 @@ public final class FakeGroup implements RaftGroup {
         run();
     }
 
-    /** Leads and has committed its no-op, so that it can serve. */
+    /** Becomes leader and commits the no-op, so that it can serve requests. */
     public void leadReady(int newTerm) {
         lead(newTerm);
         commitAll();
@@ -103,19 +103,19 @@ public final class FakeGroup implements RaftGroup {
         role = Role.FOLLOWER;
         term = newTerm;
         leader = leaderId == null ? null : replica(leaderId);
-        List<AskedRead> ended = List.copyOf(reads);
+        List<PendingRead> ended = List.copyOf(reads);
         reads.clear();
         ended.forEach(read -> read.done.onFailed(RejectReason.NOT_LEADER));
         listener.onRoleChanged(status());
         run();
     }
 
-    /** Another leader's entries arrive. */
+    /** Appends entries from another leader. */
     public void receive(List<Entry> more) {
         entries.addAll(more);
     }
 
-    public void cutFrom(long index) {
+    public void truncateFrom(long index) {
         while (entries.size() >= index) {
             entries.removeLast();
         }
@@ -147,13 +147,13 @@ public final class FakeGroup implements RaftGroup {
         commitIndex = index;
     }
 
-    /** Entries up to here go to segments and leave memory. */
+    /** Moves the entries up to this index from memory to segments. */
     public void storeTo(long index) {
         log.store(List.copyOf(entries.subList((int) log.storedIndex(), (int) index)));
         firstInMemory = index + 1;
     }
 
-    /** As after a restart: these are in segments and not in memory. */
+    /** Adds entries that exist only in segments, as after a restart. */
     void recovered(List<Entry> stored) {
         entries.addAll(stored);
         durableIndex = stored.size();
@@ -166,11 +166,11 @@ public final class FakeGroup implements RaftGroup {
         run();
     }
 
-    /** A majority has answered a heartbeat round that was sent in the present tick. */
-    public void quorumHeard() {
+    /** Simulates a quorum acknowledging the heartbeat round of the current tick. */
+    public void acknowledgeHeartbeat() {
         quorumTick = tick;
-        // Strictly later: a round of the same tick may have left before the read was asked for.
-        List<AskedRead> ready =
+        // Strictly later: a round of the same tick may have been sent before the read request.
+        List<PendingRead> ready =
                 reads.stream().filter(read -> read.tick < quorumTick).toList();
         reads.removeAll(ready);
         ready.forEach(read -> read.done.onReady(commitIndex));
@@ -181,7 +181,7 @@ public final class FakeGroup implements RaftGroup {
         mayServe = allowed;
     }
 
-    /** Whether new ReadIndex requests succeed without waiting for {@link #quorumHeard}. */
+    /** Whether new ReadIndex requests succeed without waiting for {@link #acknowledgeHeartbeat}. */
     public void confirmsReads(boolean confirms) {
         confirmsReads = confirms;
     }
@@ -190,16 +190,16 @@ public final class FakeGroup implements RaftGroup {
         rejection = reason;
     }
 
-    /** A member that begins anew needs everything after this index. */
+    /** Simulates a peer that is installing a snapshot and needs all entries after this index. */
     public void pin(long index, long ticksSinceContact) {
         pinnedIndex = index;
         peers = List.of(
                 new PeerStatus(replica(2), PeerStatus.MemberType.VOTER, index, ticksSinceContact, false, true, false));
     }
 
-    /** Answers to proposals wait until they are let go. */
-    public void holdAnswers(boolean held) {
-        answersAreHeld = held;
+    /** Sets whether proposal callbacks are delayed. */
+    public void pauseCallbacks(boolean paused) {
+        callbacksPaused = paused;
     }
 
     public void loopIsFull(boolean full) {
@@ -213,7 +213,7 @@ public final class FakeGroup implements RaftGroup {
     }
 
     public boolean hasWork() {
-        return !tasks.isEmpty() || !answers.isEmpty();
+        return !tasks.isEmpty() || !callbacks.isEmpty();
     }
 
     public List<Entry> entries() {
@@ -237,8 +237,7 @@ public final class FakeGroup implements RaftGroup {
         return entries.isEmpty() ? null : entries.getLast();
     }
 
-    // ---- what the replica sees
-    // ----------------------------------------------------------------------------------------
+    // ---- RaftGroup ----
 
     @Override
     public GroupId id() {
@@ -265,7 +264,7 @@ public final class FakeGroup implements RaftGroup {
         proposals++;
         RejectReason reason = role == Role.LEADER ? rejection : RejectReason.NOT_LEADER;
         if (reason != null) {
-            answers.add(() -> listener.onRejected(token, reason));
+            callbacks.add(() -> listener.onRejected(token, reason));
             return;
         }
         long firstIndex = entries.size() + 1;
@@ -273,15 +272,15 @@ public final class FakeGroup implements RaftGroup {
         for (Proposal batch : batches) {
             entries.add(factory.create(previous(), entries.size() + 1, term, batch));
         }
-        answers.add(() -> listener.onProposed(token, firstIndex, proposedTerm));
+        callbacks.add(() -> listener.onProposed(token, firstIndex, proposedTerm));
     }
 
     @Override
     public void readIndex(ReadCallback done) {
         if (confirmsReads) {
-            answers.add(() -> done.onReady(commitIndex));
+            callbacks.add(() -> done.onReady(commitIndex));
         } else {
-            reads.add(new AskedRead(tick, done));
+            reads.add(new PendingRead(tick, done));
         }
     }
 

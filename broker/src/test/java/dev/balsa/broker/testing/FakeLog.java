@@ -14,20 +14,20 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Segments as a list. Only what a test has stored is in them. */
+/** An in-memory log that holds only the entries that a test stores explicitly. */
 public final class FakeLog implements PartitionLog {
     private final GroupDescriptor descriptor;
     private final List<Entry> stored = new ArrayList<>();
-    private final FakeUpkeep upkeep;
+    private final FakeLogMaintenance maintenance;
     private volatile boolean broken;
     private volatile long startOffset;
 
     public FakeLog(GroupDescriptor descriptor) {
         this.descriptor = descriptor;
-        this.upkeep = new FakeUpkeep(() -> SnapshotMetadata.initial(descriptor.initialConfiguration()));
+        this.maintenance = new FakeLogMaintenance(() -> SnapshotMetadata.initial(descriptor.initialConfiguration()));
     }
 
-    /** Segments before this offset are gone. */
+    /** Simulates the deletion of segments before this offset. */
     public void startOffset(long offset) {
         startOffset = offset;
     }
@@ -107,7 +107,7 @@ public final class FakeLog implements PartitionLog {
     }
 
     @Override
-    public FakeUpkeep maintenance() {
-        return upkeep;
+    public FakeLogMaintenance maintenance() {
+        return maintenance;
     }
 }

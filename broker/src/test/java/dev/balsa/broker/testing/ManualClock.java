@@ -4,7 +4,7 @@ import dev.balsa.broker.partition.WallClock;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.concurrent.TimeUnit;
 
-/** Both clocks, moved by hand. */
+/** A monotonic clock and a wall clock that the test advances manually. */
 public final class ManualClock implements MonotonicClock, WallClock {
     private volatile long nanos = 1_000_000_000L;
     private volatile long wallMs = 1_700_000_000_000L;

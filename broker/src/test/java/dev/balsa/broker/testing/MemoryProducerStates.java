@@ -26,7 +26,7 @@ public final class MemoryProducerStates implements ProducerStateStore {
     private boolean holding;
     private int saves;
 
-    /** Saves are written, but not reported, until let go. */
+    /** Sets whether the completion callbacks of saves are delayed. */
     public void hold(boolean newHolding) {
         holding = newHolding;
         if (!holding) {
@@ -82,9 +82,9 @@ public final class MemoryProducerStates implements ProducerStateStore {
     }
 
     @Override
-    public byte @Nullable [] staged(GroupId group, EntryId anchor) {
+    public byte @Nullable [] staged(GroupId group, EntryId snapshotId) {
         SnapshotChunk chunk = staged.get(group);
-        return chunk != null && chunk.metadata().id().equals(anchor) ? chunk.bytes() : null;
+        return chunk != null && chunk.metadata().id().equals(snapshotId) ? chunk.bytes() : null;
     }
 
     @Override

@@ -3,8 +3,8 @@ package dev.balsa.broker.testing;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.partition.ProduceOutcome;
 
-/** The answer to one produce. */
-public final class Produced extends Answer<ProduceOutcome> {
+/** Captures the result of one produce request. */
+public final class Produced extends ResultCaptor<ProduceOutcome> {
     public ProduceOutcome.Appended appended() {
         return get(ProduceOutcome.Appended.class);
     }

@@ -1,4 +1,4 @@
-/** A replica without disks, network or time of its own, for tests. */
+/** Fakes and fixtures for testing replicas without real disks, networks or clocks. */
 @NullMarked
 package dev.balsa.broker.testing;
 

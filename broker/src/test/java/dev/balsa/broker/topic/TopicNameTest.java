@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Legal names pass, hostile ones are refused and come back harmless. */
+/** Topic name validation, and the escaping of invalid names in error messages. */
 class TopicNameTest {
     @ParameterizedTest
     @ValueSource(strings = {"a", "orders", "Orders.v1_2-x", "...", "0", "__offsets"})
@@ -38,17 +38,17 @@ class TopicNameTest {
                 "a:b",
                 "%2e%2e"
             })
-    void hostileNamesAreRefusedAndEchoedHarmlessly(String name) {
-        FailureException refused = assertThrows(FailureException.class, () -> TopicName.check(name));
-        assertEquals(ErrorReason.INVALID_NAME, refused.failure().reason());
-        assertTrue(refused.failure().message().chars().allMatch(c -> c >= ' ' && c <= '~'), refused.getMessage());
+    void rejectsAndEscapesMaliciousNames(String name) {
+        FailureException error = assertThrows(FailureException.class, () -> TopicName.check(name));
+        assertEquals(ErrorReason.INVALID_NAME, error.failure().reason());
+        assertTrue(error.failure().message().chars().allMatch(c -> c >= ' ' && c <= '~'), error.getMessage());
     }
 
     @Test
-    void lengthIsBoundedAndSoIsTheEcho() {
+    void limitsNameAndErrorLength() {
         assertDoesNotThrow(() -> TopicName.check("x".repeat(249)));
-        FailureException refused = assertThrows(FailureException.class, () -> TopicName.check("x".repeat(300)));
-        assertTrue(refused.failure().message().length() < 250, refused.getMessage());
+        FailureException error = assertThrows(FailureException.class, () -> TopicName.check("x".repeat(300)));
+        assertTrue(error.failure().message().length() < 250, error.getMessage());
     }
 
     @Test

@@ -23,7 +23,7 @@ class TopicOptionTest {
         "segment.bytes, 2147483647, 2147483647",
         "segment.ms, 1, 1"
     })
-    void valuesInRangeAreTaken(String key, String text, long value) {
+    void acceptsValuesInRange(String key, String text, long value) {
         assertEquals(value, TopicOption.of(key).orElseThrow().parse(text));
     }
 
@@ -40,7 +40,7 @@ class TopicOptionTest {
         "segment.bytes, 2GiB",
         "segment.ms, 0"
     })
-    void valuesOutOfRangeAreRefusedWithWhatIsAllowed(String key, String text) {
+    void rejectsInvalidValuesWithAllowedRange(String key, String text) {
         TopicOption option = TopicOption.of(key).orElseThrow();
         String message = assertThrows(IllegalArgumentException.class, () -> option.parse(text))
                 .getMessage();
@@ -48,7 +48,7 @@ class TopicOptionTest {
     }
 
     @Test
-    void whatIsNotSetIsAtItsDefault() {
+    void unsetOptionsUseDefaults() {
         TopicDefaults defaults = new TopicDefaults(5 << 20);
         Map<String, String> configs = Map.of("retention.ms", "9");
         assertEquals(9, defaults.valueOf(TopicOption.RETENTION_MS, configs));

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class BackoffTest {
     @Test
-    void beginsAtOnceThenDoublesUpToTheLimit() {
+    void startsAtZeroThenDoublesUpToLimit() {
         Backoff backoff = new Backoff(Duration.ofNanos(50), Duration.ofNanos(1_000), new Random(1));
         for (int round = 0; round < 100; round++) {
             assertEquals(0, backoff.nextPauseNanos());

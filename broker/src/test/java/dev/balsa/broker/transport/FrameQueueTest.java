@@ -46,7 +46,7 @@ class FrameQueueTest {
     }
 
     @Test
-    void framesAreClosedAtTheirTarget() {
+    void splitsFramesAtTargetSize() {
         add(100, append(10_000));
         int frames = 0;
         while (!queue.isEmpty()) {
@@ -58,7 +58,7 @@ class FrameQueueTest {
     }
 
     @Test
-    void aMessageThatDoesNotFitTravelsAlone() {
+    void largeMessageGetsItsOwnFrame() {
         add(1, append(100));
         add(1, append(5 << 20));
         add(1, append(100));
@@ -69,7 +69,7 @@ class FrameQueueTest {
     }
 
     @Test
-    void roomIsGivenBackWhenMessagesLeaveOrAreThrownAway() {
+    void releasesCapacityOnSendAndClear() {
         FrameQueue small = new FrameQueue(SETTINGS, leaderships, 1, 1_000);
         RaftMessage message = new RaftMessage.Heartbeat(1, 2, 3);
         long size = MessageMapper.maxEncodedBytes(message);

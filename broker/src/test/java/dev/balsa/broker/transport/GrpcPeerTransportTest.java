@@ -25,10 +25,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Brokers' transports over real sockets: what arrives, what is dropped, and how fast a death is noticed. */
+/** The peer transport over real sockets: delivery, drops and failure detection. */
 @Timeout(60)
 class GrpcPeerTransportTest {
-    private static final Duration SOON = Duration.ofSeconds(10);
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private final List<TestBroker> brokers = new ArrayList<>();
 
@@ -48,7 +48,7 @@ class GrpcPeerTransportTest {
     }
 
     private static void awaitConnected(TestBroker one, TestBroker other) {
-        await().atMost(SOON).pollInterval(Duration.ofMillis(5)).until(() -> one.isConnectedTo(other));
+        await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(5)).until(() -> one.isConnectedTo(other));
     }
 
     private static RaftMessage heartbeat(long round) {
@@ -61,7 +61,7 @@ class GrpcPeerTransportTest {
     }
 
     @Test
-    void messagesArriveInTheOrderOfTheirLane() {
+    void messagesAreOrderedPerConnection() {
         TestBroker one = broker(1);
         TestBroker two = broker(2);
         TestBroker.connect(one, two);
@@ -77,7 +77,7 @@ class GrpcPeerTransportTest {
             }
             one.send(two, messages);
         }
-        await().atMost(SOON).until(() -> two.received.size() == 2 * count);
+        await().atMost(TIMEOUT).until(() -> two.received.size() == 2 * count);
         long round = 0;
         long index = 0;
         for (GroupMessage message : two.received) {
@@ -97,7 +97,7 @@ class GrpcPeerTransportTest {
     }
 
     @Test
-    void aDeadProcessIsRefusedAtOnceAndOnce() {
+    void deadPeerIsReportedPromptlyAndOnce() {
         TestBroker one = broker(1);
         TestBroker two = broker(2);
         TestBroker.connect(one, two);
@@ -105,19 +105,22 @@ class GrpcPeerTransportTest {
         int before = one.refused.get();
         long killedAt = System.nanoTime();
         two.kill();
-        await().atMost(SOON).pollInterval(Duration.ofMillis(5)).until(() -> one.refused.get() > before);
+        await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(5)).until(() -> one.refused.get() > before);
         long tookMs = TimeUnit.NANOSECONDS.toMillis(one.refusedAtNanos.get() - killedAt);
-        // Keep-alive and timeouts need seconds. On an idle machine it takes some 10 ms.
+        // Keep-alive timeouts would take seconds. This takes about 10 ms on an idle machine.
         assertTrue(tookMs < 1_000, "noticed after " + tookMs + " ms");
-        assertTrue(one.unreachable.get() >= 1, "windows are released too");
-        // Many attempts later it has still been said once.
+        assertTrue(one.unreachable.get() >= 1, "in-flight windows are released too");
+        // Further connection attempts must not report it again.
         await().pollDelay(Duration.ofSeconds(1)).until(() -> true);
         assertEquals(before + 1, one.refused.get());
     }
 
-    /** Pauses that outlast the test: only the restarted peer's own call can end them. On an idle machine it takes some 30 ms. */
+    /**
+     * The backoff outlasts the test, so only the peer's inbound connection can trigger the reconnect (about 30 ms when
+     * idle).
+     */
     @Test
-    void aRestartedPeerIsConnectedAgainAsSoonAsItCalls() {
+    void inboundConnectionTriggersReconnect() {
         TestBroker one = broker(1, 0, TestBroker.CLUSTER, settings(32 << 20, Duration.ofMinutes(1)));
         TestBroker two = broker(2);
         TestBroker.connect(one, two);
@@ -125,21 +128,21 @@ class GrpcPeerTransportTest {
         int refusals = one.refused.get();
         int port = two.port();
         two.kill();
-        await().atMost(SOON).until(() -> one.refused.get() == refusals + 1);
+        await().atMost(TIMEOUT).until(() -> one.refused.get() == refusals + 1);
         await().pollDelay(Duration.ofMillis(300)).until(() -> true);
         assertFalse(one.isConnectedTo(two));
         TestBroker again = broker(2, port, TestBroker.CLUSTER, TransportSettings.DEFAULT);
-        again.knows(one);
+        again.addPeer(one);
         awaitConnected(one, again);
         one.send(again, heartbeat(7));
-        await().atMost(SOON).until(() -> again.received.size() == 1);
+        await().atMost(TIMEOUT).until(() -> again.received.size() == 1);
     }
 
     @Test
-    void evenAPeerThatDoesNotCallBackIsConnectedAgainWithinTheLongestPause() {
+    void reconnectsWithinMaximumBackoff() {
         TestBroker one = broker(1);
         TestBroker two = broker(2);
-        one.knows(two);
+        one.addPeer(two);
         awaitConnected(one, two);
         int port = two.port();
         two.kill();
@@ -152,18 +155,18 @@ class GrpcPeerTransportTest {
 
         int refusals = one.refused.get();
         again.kill();
-        await().atMost(SOON).until(() -> one.refused.get() == refusals + 1);
+        await().atMost(TIMEOUT).until(() -> one.refused.get() == refusals + 1);
     }
 
     @Test
-    void aResetConnectionIsRefusedAndASilentOneIsNot() throws IOException {
+    void resetMarksPeerDeadButSilenceDoesNot() throws IOException {
         TestBroker one = broker(1);
         try (ServerSocket silent = new ServerSocket()) {
             silent.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
-            one.knows(2, new PeerAddress("127.0.0.1", silent.getLocalPort()));
+            one.addPeer(2, new PeerAddress("127.0.0.1", silent.getLocalPort()));
             try (Socket control = silent.accept();
                     Socket data = silent.accept()) {
-                // Longer than an attempt may take: accepted by the system, as for a stopped process, never answered.
+                // Exceed the attempt timeout: the kernel accepts but no response comes, as with a paused process.
                 await().pollDelay(Duration.ofMillis(2_500)).until(() -> true);
                 assertEquals(0, one.refused.get());
                 control.setSoLinger(true, 0);
@@ -174,16 +177,16 @@ class GrpcPeerTransportTest {
                 control.setSoLinger(true, 0);
                 data.setSoLinger(true, 0);
             }
-            await().atMost(SOON).until(() -> one.refused.get() == 1);
+            await().atMost(TIMEOUT).until(() -> one.refused.get() == 1);
         }
     }
 
     @Test
-    void brokersOfAnotherClusterAreNotLetIn() {
+    void rejectsBrokersOfAnotherCluster() {
         TestBroker one = broker(1);
         TestBroker stranger = broker(2, 0, "another-cluster", TransportSettings.DEFAULT);
         TestBroker.connect(one, stranger);
-        await().atMost(SOON)
+        await().atMost(TIMEOUT)
                 .until(() -> one.transport.counters().snapshot().rejectedHandshakes() > 0
                         && stranger.transport.counters().snapshot().rejectedHandshakes() > 0);
         assertFalse(one.isConnectedTo(stranger));
@@ -196,72 +199,72 @@ class GrpcPeerTransportTest {
     void addressesThatLeadToTheWrongBrokerAreNotUsed() {
         TestBroker one = broker(1);
         TestBroker three = broker(3);
-        one.knows(2, three.address());
-        one.knows(4, one.address());
-        await().atMost(SOON).until(() -> one.transport.counters().snapshot().rejectedHandshakes() > 0);
+        one.addPeer(2, three.address());
+        one.addPeer(4, one.address());
+        await().atMost(TIMEOUT).until(() -> one.transport.counters().snapshot().rejectedHandshakes() > 0);
         assertFalse(one.transport.isConnected(2));
         assertFalse(one.transport.isConnected(4));
-        one.knows(2, broker(2).address());
-        await().atMost(SOON).until(() -> one.transport.isConnected(2));
+        one.addPeer(2, broker(2).address());
+        await().atMost(TIMEOUT).until(() -> one.transport.isConnected(2));
     }
 
     @Test
     void messagesForAFormerDataDirectoryAreDropped() {
         TestBroker one = broker(1);
         TestBroker two = broker(2);
-        one.knows(two);
+        one.addPeer(two);
         awaitConnected(one, two);
         ReplicaId former = new ReplicaId(2, new UUID(5, 5));
         one.transport.send(2, List.of(new GroupMessage(new GroupId(1), one.replica(), former, heartbeat(1))));
         one.send(two, heartbeat(2));
-        await().atMost(SOON).until(() -> two.received.size() == 1);
+        await().atMost(TIMEOUT).until(() -> two.received.size() == 1);
         assertEquals(heartbeat(2), two.received.element().message());
         assertEquals(1, two.transport.counters().snapshot().droppedWrongIncarnation());
     }
 
     @Test
-    void aPeerThatDoesNotTakeStopsItsSenderAndHoldsNobodysMemory() {
+    void slowPeerCausesBackpressureWithBoundedMemory() {
         TransportSettings small = settings(1 << 20);
         TestBroker one = broker(1, 0, TestBroker.CLUSTER, small);
         TestBroker two = broker(2, 0, TestBroker.CLUSTER, small);
-        one.knows(two);
+        one.addPeer(two);
         awaitConnected(one, two);
-        two.takesAtOnce = false;
+        two.consumesImmediately = false;
         int sent = 0;
-        // Windows and buffers of the way take a few megabytes; after that the queue fills.
+        // Flow-control windows and socket buffers absorb a few megabytes before the queue fills.
         for (; sent < 1_000 && one.transport.counters().snapshot().droppedQueueFull() == 0; sent++) {
             one.send(two, append(sent, 64 << 10));
         }
-        assertTrue(sent < 1_000, "the queue has an end");
-        await().atMost(SOON).until(() -> one.unreachable.get() > 0);
-        await().atMost(SOON).until(() -> !two.notTaken.isEmpty());
+        assertTrue(sent < 1_000, "the queue is bounded");
+        await().atMost(TIMEOUT).until(() -> one.unreachable.get() > 0);
+        await().atMost(TIMEOUT).until(() -> !two.unconsumed.isEmpty());
         await().pollDelay(Duration.ofMillis(300)).until(() -> true);
-        assertTrue(two.notTaken.size() <= small.dataRequests(), two.notTaken.size() + " frames wait");
+        assertTrue(two.unconsumed.size() <= small.dataRequests(), two.unconsumed.size() + " frames wait");
 
-        // The control lane does not care.
+        // The control connection is unaffected.
         one.send(two, heartbeat(1));
-        two.takeAll();
+        two.consumeAll();
         int dropped = (int) one.transport.counters().snapshot().droppedQueueFull();
         int expected = sent - dropped + 1;
-        await().atMost(SOON).until(() -> two.received.size() == expected);
+        await().atMost(TIMEOUT).until(() -> two.received.size() == expected);
     }
 
     @Test
-    void aMessageThatNoPeerWouldAcceptIsDroppedHere() {
+    void senderDropsOversizedMessage() {
         TransportSettings small = settings(32 << 20);
         TestBroker one = broker(1, 0, TestBroker.CLUSTER, small);
         TestBroker two = broker(2, 0, TestBroker.CLUSTER, small);
-        one.knows(two);
+        one.addPeer(two);
         awaitConnected(one, two);
         one.send(two, append(1, small.messageMaxBytes()), append(2, small.messageMaxBytes() - 1_000), heartbeat(3));
-        await().atMost(SOON).until(() -> two.received.size() == 2);
+        await().atMost(TIMEOUT).until(() -> two.received.size() == 2);
         assertEquals(1, one.transport.counters().snapshot().droppedTooLarge());
-        await().atMost(SOON).until(() -> one.unreachable.get() > 0);
+        await().atMost(TIMEOUT).until(() -> one.unreachable.get() > 0);
         assertTrue(one.isConnectedTo(two));
     }
 
     @Test
-    void leadershipIsToldOnConnectingAndWhenItChanges() {
+    void announcesLeadershipOnConnectAndChange() {
         TestBroker one = broker(1);
         TestBroker two = broker(2);
         int groups = 10_000;
@@ -269,9 +272,9 @@ class GrpcPeerTransportTest {
             one.leaderships.observe(new GroupId(id), id % 7 + 1, id % 2 + 1);
         }
         TestBroker.connect(one, two);
-        await().atMost(SOON)
+        await().atMost(TIMEOUT)
                 .until(() -> new Leadership(10_000 % 7 + 1, 1).equals(two.leaderships.leadership(new GroupId(groups))));
-        await().atMost(SOON).until(() -> {
+        await().atMost(TIMEOUT).until(() -> {
             int claimed = 0;
             for (int id = 1; id <= groups; id++) {
                 claimed += two.leaderships.leadership(new GroupId(id)) == null ? 0 : 1;
@@ -279,33 +282,33 @@ class GrpcPeerTransportTest {
             return claimed == groups / 2;
         });
         one.leaderships.observe(new GroupId(1), 50, 1);
-        await().atMost(SOON).until(() -> new Leadership(50, 1).equals(two.leaderships.leadership(new GroupId(1))));
+        await().atMost(TIMEOUT).until(() -> new Leadership(50, 1).equals(two.leaderships.leadership(new GroupId(1))));
         two.leaderships.observe(new GroupId(1), 51, 2);
-        await().atMost(SOON).until(() -> new Leadership(51, 2).equals(one.leaderships.leadership(new GroupId(1))));
+        await().atMost(TIMEOUT).until(() -> new Leadership(51, 2).equals(one.leaderships.leadership(new GroupId(1))));
 
         int port = two.port();
         two.kill();
         TestBroker again = broker(2, port, TestBroker.CLUSTER, TransportSettings.DEFAULT);
-        again.knows(one);
-        await().atMost(SOON)
+        again.addPeer(one);
+        await().atMost(TIMEOUT)
                 .until(() ->
                         new Leadership(10_000 % 7 + 1, 1).equals(again.leaderships.leadership(new GroupId(groups))));
     }
 
     @Test
-    void aPeerThatIsTakenFromTheAddressesIsLeftAlone() {
+    void disconnectsFromRemovedPeer() {
         TestBroker one = broker(1);
         TestBroker two = broker(2);
-        one.knows(two);
+        one.addPeer(two);
         awaitConnected(one, two);
         one.addresses.remove(2);
         one.transport.onAddressesChanged();
         assertFalse(one.isConnectedTo(two));
         one.send(two, append(1, 10));
         assertEquals(1, one.transport.counters().snapshot().droppedNotConnected());
-        one.knows(two);
+        one.addPeer(two);
         awaitConnected(one, two);
-        await().atMost(SOON).until(() -> one.unreachable.get() > 0);
+        await().atMost(TIMEOUT).until(() -> one.unreachable.get() > 0);
     }
 
     private static TransportSettings settings(int dataQueueBytes) {

@@ -38,7 +38,7 @@ class MessageMapperTest {
             PeerServiceGrpc.getLaneMethod().getRequestMarshaller();
 
     @Test
-    void everyKindOfMessageComesBackAsItWas() throws Exception {
+    void everyMessageTypeRoundTrips() throws Exception {
         RandomMessages random = new RandomMessages(1);
         Set<Class<?>> kinds = new HashSet<>();
         for (int i = 0; i < ROUNDS; i++) {
@@ -77,7 +77,7 @@ class MessageMapperTest {
     }
 
     @Test
-    void heartbeatsOfManyGroupsComeBackInTheirOrder() throws Exception {
+    void batchedHeartbeatsRoundTripInOrder() throws Exception {
         ReplicaId formerDisk = new ReplicaId(TO.brokerId(), new UUID(1, 1));
         List<dev.balsa.raft.runtime.GroupMessage> sent = new ArrayList<>();
         PeerFrame.Builder frame = PeerFrame.newBuilder();
@@ -96,7 +96,7 @@ class MessageMapperTest {
     }
 
     @Test
-    void numbersThatAreNoHeartbeatsAreRefused() {
+    void rejectsMalformedHeartbeats() {
         List<Heartbeats.Builder> bad = List.of(
                 Heartbeats.newBuilder().addAllAsked(List.of(1L, 1L, 1L)),
                 Heartbeats.newBuilder().addAllAsked(List.of(-1L, 1L, 1L, 1L)),
@@ -139,7 +139,7 @@ class MessageMapperTest {
     }
 
     @Test
-    void noDamagedEntryGetsThrough() {
+    void rejectsCorruptEntries() {
         Random random = new Random(2);
         Entry entry = RandomMessages.data(5, 3, 200);
         for (int i = 0; i < ROUNDS; i++) {
@@ -147,9 +147,9 @@ class MessageMapperTest {
             int bit = random.nextInt(frame.length * 8);
             frame[bit / 8] ^= (byte) (1 << (bit % 8));
             GroupMessage wire = append(ByteString.copyFrom(frame));
-            MalformedFrameException refused = assertThrows(
+            MalformedFrameException rejected = assertThrows(
                     MalformedFrameException.class, () -> MessageMapper.fromWire(wire, FROM, 2), "bit " + bit);
-            assertInstanceOf(CorruptEntryException.class, refused.getCause());
+            assertInstanceOf(CorruptEntryException.class, rejected.getCause());
         }
         for (int length = 0; length < entry.frame().length; length += 7) {
             GroupMessage wire = append(ByteString.copyFrom(entry.frame(), 0, length));
@@ -158,7 +158,7 @@ class MessageMapperTest {
     }
 
     @Test
-    void whatIsNoMessageIsRefused() {
+    void rejectsMalformedMessages() {
         assertThrows(
                 MalformedFrameException.class,
                 () -> MessageMapper.fromWire(
@@ -170,9 +170,9 @@ class MessageMapperTest {
     }
 
     @Test
-    void noiseIsRefusedWithAStatus() {
+    void rejectsRandomBytesWithStatus() {
         Random random = new Random(3);
-        int refused = 0;
+        int rejected = 0;
         for (int i = 0; i < ROUNDS; i++) {
             byte[] noise = new byte[random.nextInt(64)];
             random.nextBytes(noise);
@@ -180,14 +180,14 @@ class MessageMapperTest {
                 MARSHALLER.parse(new ByteArrayInputStream(noise));
             } catch (StatusRuntimeException e) {
                 assertEquals(Status.Code.INTERNAL, e.getStatus().getCode());
-                refused++;
+                rejected++;
             }
         }
-        assertTrue(refused > ROUNDS / 2, refused + " refused");
+        assertTrue(rejected > ROUNDS / 2, rejected + " rejected");
     }
 
     @Test
-    void whatIsLargeTravelsOnTheDataLane() {
+    void bulkMessagesUseDataConnection() {
         RandomMessages random = new RandomMessages(4);
         for (int kind = 0; kind < RandomMessages.KINDS; kind++) {
             RaftMessage message = random.message(kind);

@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.UUID;
 
-/** Messages of every kind with values from the whole range a core may send. */
+/** Generates Raft messages of every type over the full range of valid values. */
 final class RandomMessages {
     static final int KINDS = 14;
 
@@ -59,11 +59,11 @@ final class RandomMessages {
     private SnapshotChunk chunk() {
         long index = Math.max(1, index());
         byte[] detail = random.nextBoolean() ? new byte[0] : new AppendState(index(), index()).encode();
-        SnapshotMetadata anchor =
+        SnapshotMetadata prefix =
                 new SnapshotMetadata(new EntryId(index, term()), random.nextLong(index), configuration(), detail);
         byte[] bytes = new byte[random.nextInt(3_000)];
         random.nextBytes(bytes);
-        return new SnapshotChunk(anchor, index(), bytes, random.nextBoolean());
+        return new SnapshotChunk(prefix, index(), bytes, random.nextBoolean());
     }
 
     static Entry data(long index, int term, int valueBytes) {

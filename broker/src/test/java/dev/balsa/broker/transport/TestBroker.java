@@ -23,7 +23,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** A broker that has nothing but its transport: real sockets on the loopback interface. */
+/** A broker reduced to its peer transport, on real loopback sockets. */
 final class TestBroker implements PeerListener, AutoCloseable {
     static final String CLUSTER = "cluster-of-the-test";
 
@@ -33,11 +33,11 @@ final class TestBroker implements PeerListener, AutoCloseable {
     final LeadershipTable leaderships;
     final GrpcPeerTransport transport;
     final Queue<GroupMessage> received = new ConcurrentLinkedQueue<>();
-    final Queue<Runnable> notTaken = new ConcurrentLinkedQueue<>();
+    final Queue<Runnable> unconsumed = new ConcurrentLinkedQueue<>();
     final AtomicInteger unreachable = new AtomicInteger();
     final AtomicInteger refused = new AtomicInteger();
     final AtomicLong refusedAtNanos = new AtomicLong();
-    volatile boolean takesAtOnce = true;
+    volatile boolean consumesImmediately = true;
 
     private final EventLoops loops = EventLoops.withThreads(1);
     private final Server server;
@@ -81,18 +81,18 @@ final class TestBroker implements PeerListener, AutoCloseable {
         return new PeerAddress("127.0.0.1", port());
     }
 
-    void knows(int brokerId, PeerAddress address) {
+    void addPeer(int brokerId, PeerAddress address) {
         addresses.put(brokerId, address);
         transport.onAddressesChanged();
     }
 
-    void knows(TestBroker other) {
-        knows(other.id, other.address());
+    void addPeer(TestBroker other) {
+        addPeer(other.id, other.address());
     }
 
     static void connect(TestBroker one, TestBroker other) {
-        one.knows(other);
-        other.knows(one);
+        one.addPeer(other);
+        other.addPeer(one);
     }
 
     boolean isConnectedTo(TestBroker other) {
@@ -117,19 +117,19 @@ final class TestBroker implements PeerListener, AutoCloseable {
     }
 
     @Override
-    public void onMessages(List<GroupMessage> messages, Runnable taken) {
+    public void onMessages(List<GroupMessage> messages, Runnable onConsumed) {
         onMessages(messages);
-        if (takesAtOnce) {
-            taken.run();
+        if (consumesImmediately) {
+            onConsumed.run();
         } else {
-            notTaken.add(taken);
+            unconsumed.add(onConsumed);
         }
     }
 
-    void takeAll() {
-        takesAtOnce = true;
-        for (Runnable taken = notTaken.poll(); taken != null; taken = notTaken.poll()) {
-            taken.run();
+    void consumeAll() {
+        consumesImmediately = true;
+        for (Runnable onConsumed = unconsumed.poll(); onConsumed != null; onConsumed = unconsumed.poll()) {
+            onConsumed.run();
         }
     }
 
@@ -144,13 +144,13 @@ final class TestBroker implements PeerListener, AutoCloseable {
         refused.incrementAndGet();
     }
 
-    /** As a killed process: the system closes its sockets, nobody says goodbye. */
+    /** Closes the sockets without a graceful shutdown, like SIGKILL. */
     void kill() {
         loops.close();
         try {
             close();
-        } catch (RejectedExecutionException saysGoodbye) {
-            // A dead process cannot; the lanes that had not noticed yet try to.
+        } catch (RejectedExecutionException e) {
+            // Connections that are still open attempt a graceful close on the stopped event loop.
             server.shutdownNow();
         }
     }

@@ -1,56 +1,56 @@
 package dev.balsa.chaos.check;
 
-/** What must not be found in a history, and the promise that each of them breaks. */
+/** The anomalies that the checkers detect, each with the property it violates. */
 public enum Anomaly {
     LOST_WRITE("lost-write", "a record that was acknowledged with acks=all is read by every later complete read"),
     UNSEEN("unseen", "after the last fault is healed, every record acknowledged with acks=all is read to the end"),
     LOST_LEADER_WRITE(
             "lost-leader-write", "a record acknowledged with acks=1 survives unless another broker is elected"),
-    UNREAD("unread", "a record that one reader was given is given to every later one"),
+    UNREAD("unread", "a record returned to one consumer is returned to every later consumer"),
     DUPLICATE("duplicate", "an idempotent producer's record is in the log once; with acks=0 at most once"),
-    INCONSISTENT_OFFSETS("inconsistent-offsets", "an offset of a partition names one record for ever"),
-    REFUSED_WRITE_SEEN("refused-write-seen", "a record that was refused is never read"),
-    INVENTED_RECORD("invented-record", "whatever is read was sent to this partition before, byte for byte"),
-    WEAK_ACKNOWLEDGEMENT("weak-acknowledgement", "an acknowledgement reaches the level that was asked for"),
-    INTERNAL_NONMONOTONIC_POLL("internal-nonmonotonic-poll", "the records of one poll are in the order of the log"),
-    INTERNAL_POLL_SKIP("internal-poll-skip", "the records of one poll have none between them in the log"),
-    NONMONOTONIC_POLL("nonmonotonic-poll", "a poll goes on behind the one before"),
-    POLL_SKIP("poll-skip", "a poll goes on directly behind the one before"),
+    INCONSISTENT_OFFSETS("inconsistent-offsets", "an offset of a partition always identifies the same record"),
+    REFUSED_WRITE_SEEN("refused-write-seen", "a rejected record is never read"),
+    INVENTED_RECORD("invented-record", "every record read was previously sent to that partition, byte for byte"),
+    WEAK_ACKNOWLEDGEMENT("weak-acknowledgement", "an acknowledgement meets the requested acks level"),
+    INTERNAL_NONMONOTONIC_POLL("internal-nonmonotonic-poll", "a poll returns records in log order"),
+    INTERNAL_POLL_SKIP("internal-poll-skip", "a poll returns consecutive records"),
+    NONMONOTONIC_POLL("nonmonotonic-poll", "a poll resumes after the previous poll"),
+    POLL_SKIP("poll-skip", "no record is skipped between two polls"),
     INTERNAL_NONMONOTONIC_SEND(
             "internal-nonmonotonic-send", "the records of one idempotent call keep their order in the log"),
     NONMONOTONIC_SEND("nonmonotonic-send", "the calls of one idempotent producer keep their order in the log"),
     NONLINEAR_ORDER(
-            "nonlinear-order", "what is sent after another record was acknowledged with acks=all stands behind it"),
-    HIGH_WATERMARK_REGRESS("high-watermark-regress", "the high watermark that a reader was told never goes back"),
+            "nonlinear-order", "a record sent after another was acknowledged with acks=all has a higher offset"),
+    HIGH_WATERMARK_REGRESS("high-watermark-regress", "the high watermark seen by a consumer never decreases"),
     READ_PAST_HIGH_WATERMARK("read-past-high-watermark", "a read returns committed records only"),
-    STALE_END_OFFSET("stale-end-offset", "an end offset covers everything acknowledged before it was asked for"),
+    STALE_END_OFFSET("stale-end-offset", "an end offset covers every record acknowledged before the request"),
     DUAL_OWNER("dual-owner", "a partition has one owner in a group at a time"),
-    STALE_COMMIT("stale-commit", "a commit of a member that has lost the partition is refused"),
-    OFFSET_REGRESS("offset-regress", "a committed offset goes back only if somebody resets it"),
-    COMMITTED_TOO_FAR("committed-too-far", "automatic commits cover only records that were worked off"),
+    STALE_COMMIT("stale-commit", "a commit from a member that has lost the partition is rejected"),
+    OFFSET_REGRESS("offset-regress", "a committed offset decreases only through an explicit reset"),
+    COMMITTED_TOO_FAR("committed-too-far", "automatic commits cover only processed records"),
     NONLINEAR_REGISTER("nonlinear-register", "metadata reads and writes are linearizable"),
     TWO_LEADERS("two-leaders", "a term has one leader"),
     FALSE_HEALTH("false-health", "a cluster that reports itself healthy survives the loss of any one broker"),
     UNREPORTED_LOSS("unreported-loss", "cluster health reports every loss caused by a rollback that had no witness"),
-    UNEXPECTED_EXIT("unexpected-exit", "a broker ends only when somebody or a fault ends it"),
+    UNEXPECTED_EXIT("unexpected-exit", "a broker exits only when the harness or a fault stops it"),
     SLOW_RECOVERY("slow-recovery", "every partition acknowledges again soon after all faults are healed");
 
     private final String text;
-    private final String promise;
+    private final String property;
 
-    Anomaly(String text, String promise) {
+    Anomaly(String text, String property) {
         this.text = text;
-        this.promise = promise;
+        this.property = property;
     }
 
-    /** The name in reports. */
+    /** Returns the name used in reports. */
     public String text() {
         return text;
     }
 
-    /** What has to be true instead. */
-    public String promise() {
-        return promise;
+    /** Returns the property that this anomaly violates. */
+    public String property() {
+        return property;
     }
 
     /** Whether this anomaly is an incorrect result (safety), as opposed to a slow or stopped broker (liveness). */

@@ -1,7 +1,7 @@
 package dev.balsa.chaos.check;
 
-/** Looks for one anomaly. */
+/** Detects one anomaly. */
 interface Checker extends Observer {
-    /** Once, behind the last line. */
+    /** Called once, after the last line. */
     Verdict verdict();
 }

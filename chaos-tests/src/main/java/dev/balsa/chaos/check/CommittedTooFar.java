@@ -1,43 +1,45 @@
 package dev.balsa.chaos.check;
 
-import dev.balsa.chaos.history.Answer;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.history.HistoryLine;
 import dev.balsa.chaos.history.Request;
+import dev.balsa.chaos.history.Response;
 import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The committed offset of a group covers records that its members had not worked off: not handed out by a poll that another poll
- * or an orderly hand-over followed, and not committed by anybody in so many words. A crash now would lose them.
+ * Detects a committed offset that covers unprocessed records, which a crash would lose. A record counts as processed
+ * once its poll is followed by another poll or a graceful revocation, or once it is committed explicitly.
  */
 final class CommittedTooFar implements Checker {
     private final Findings findings = new Findings(Anomaly.COMMITTED_TOO_FAR);
-    private final Map<Share, Done> done = new HashMap<>();
-    private final Map<Integer, Map<Share, Done>> handedOut = new HashMap<>();
+    private final Map<GroupPartition, Progress> processed = new HashMap<>();
+    private final Map<Integer, Map<GroupPartition, Progress>> delivered = new HashMap<>();
 
-    private record Share(String group, String partition) {}
+    private record GroupPartition(String group, String partition) {}
 
-    /** The end of what is worked off, and the line that tells. */
-    private record Done(long end, long line) {
-        Done max(Done other) {
+    /** The offset after the last processed record, and the history line that shows it. */
+    private record Progress(long end, long line) {
+        Progress max(Progress other) {
             return other.end > end ? other : this;
         }
     }
 
     @Override
-    public void invoked(HistoryLine line, Operation operation) {
+    public void onInvoked(HistoryLine line, Operation operation) {
         switch (operation.request()) {
             case Request.Poll _ -> {
-                Map<Share, Done> before = handedOut.remove(operation.process());
+                Map<GroupPartition, Progress> before = delivered.remove(operation.process());
                 if (before != null) {
-                    before.forEach((share, end) -> done.merge(share, end, Done::max));
+                    before.forEach((groupPartition, end) -> processed.merge(groupPartition, end, Progress::max));
                 }
             }
             case Request.Commit commit ->
                 commit.offsets()
-                        .forEach((partition, offset) -> done.merge(
-                                new Share(commit.group(), partition), new Done(offset, line.number()), Done::max));
+                        .forEach((partition, offset) -> processed.merge(
+                                new GroupPartition(commit.group(), partition),
+                                new Progress(offset, line.number()),
+                                Progress::max));
             case Request.Send _,
                     Request.Committed _,
                     Request.Owners _,
@@ -49,55 +51,56 @@ final class CommittedTooFar implements Checker {
     }
 
     @Override
-    public void succeeded(HistoryLine line, Operation operation, Answer answer) {
-        if (answer instanceof Answer.Polled polled && operation.request() instanceof Request.Poll(String group)) {
+    public void onSucceeded(HistoryLine line, Operation operation, Response response) {
+        if (response instanceof Response.Polled polled && operation.request() instanceof Request.Poll(String group)) {
             if (group != null) {
-                polled.batches().forEach(batch -> handedOut(line, operation.process(), group, batch));
+                polled.batches().forEach(batch -> onDelivered(line, operation.process(), group, batch));
             }
-        } else if (answer instanceof Answer.Offsets offsets
+        } else if (response instanceof Response.Offsets offsets
                 && operation.request() instanceof Request.Committed committed) {
             offsets.offsets()
-                    .forEach((partition, offset) -> judge(line, new Share(committed.group(), partition), offset));
+                    .forEach((partition, offset) ->
+                            check(line, new GroupPartition(committed.group(), partition), offset));
         }
     }
 
-    private void handedOut(HistoryLine line, int process, String group, Answer.Batch batch) {
+    private void onDelivered(HistoryLine line, int process, String group, Response.Batch batch) {
         if (batch.offsets().length == 0) {
             return;
         }
-        Share share = new Share(group, batch.partition());
-        // Where reading began was committed, or chosen: whoever reads on from there has nothing to lose before it.
-        done.putIfAbsent(share, new Done(batch.offsets()[0], line.number()));
+        GroupPartition groupPartition = new GroupPartition(group, batch.partition());
+        // The starting position was committed or chosen, so earlier records count as processed.
+        processed.putIfAbsent(groupPartition, new Progress(batch.offsets()[0], line.number()));
         long last = batch.offsets()[batch.offsets().length - 1];
-        handedOut
+        delivered
                 .computeIfAbsent(process, number -> new HashMap<>())
-                .merge(share, new Done(last + 1, line.number()), Done::max);
+                .merge(groupPartition, new Progress(last + 1, line.number()), Progress::max);
     }
 
-    private void judge(HistoryLine line, Share share, long offset) {
-        Done end = done.get(share);
+    private void check(HistoryLine line, GroupPartition groupPartition, long offset) {
+        Progress end = processed.get(groupPartition);
         if (end == null) {
             return;
         }
-        findings.judged();
+        findings.countCheck();
         if (offset > end.end()) {
             findings.add(
-                    "offset " + offset + " of " + share.partition() + " is committed for " + share.group()
-                            + ", which has worked off what is before " + end.end(),
+                    "offset " + offset + " of " + groupPartition.partition() + " is committed for "
+                            + groupPartition.group() + ", which has only processed records before " + end.end(),
                     end.line(),
                     line.number());
         }
     }
 
     @Override
-    public void event(HistoryLine line, HistoryEvent event) {
-        if (event instanceof HistoryEvent.GaveUp gaveUp && !gaveUp.isLost()) {
-            Map<Share, Done> mine = handedOut.getOrDefault(gaveUp.process(), Map.of());
-            for (String partition : gaveUp.partitions()) {
-                Share share = new Share(gaveUp.group(), partition);
-                Done end = mine.get(share);
+    public void onEvent(HistoryLine line, HistoryEvent event) {
+        if (event instanceof HistoryEvent.Revoked revoked && !revoked.isLost()) {
+            Map<GroupPartition, Progress> deliveredToProcess = delivered.getOrDefault(revoked.process(), Map.of());
+            for (String partition : revoked.partitions()) {
+                GroupPartition groupPartition = new GroupPartition(revoked.group(), partition);
+                Progress end = deliveredToProcess.get(groupPartition);
                 if (end != null) {
-                    done.merge(share, end, Done::max);
+                    processed.merge(groupPartition, end, Progress::max);
                 }
             }
         }
@@ -105,6 +108,6 @@ final class CommittedTooFar implements Checker {
 
     @Override
     public Verdict verdict() {
-        return findings.verdict("nobody asked for committed offsets of a group that had polled");
+        return findings.verdict("no committed offsets were fetched for a group that had polled");
     }
 }

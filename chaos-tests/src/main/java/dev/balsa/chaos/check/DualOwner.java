@@ -1,13 +1,13 @@
 package dev.balsa.chaos.check;
 
-import dev.balsa.chaos.history.Answer;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.history.HistoryLine;
 import dev.balsa.chaos.history.Request;
+import dev.balsa.chaos.history.Response;
 import java.util.HashMap;
 import java.util.Map;
 
-/** One generation of a group, or one answer of its coordinator, gives a partition to two members. */
+/** Detects a partition assigned to two members in one generation or in one coordinator response. */
 final class DualOwner implements Checker {
     private final Findings findings = new Findings(Anomaly.DUAL_OWNER);
     private final Map<Claim, Owner> owners = new HashMap<>();
@@ -17,10 +17,10 @@ final class DualOwner implements Checker {
     private record Owner(String member, long line) {}
 
     @Override
-    public void event(HistoryLine line, HistoryEvent event) {
-        if (event instanceof HistoryEvent.Gained gained && gained.generation() != Answer.NONE) {
+    public void onEvent(HistoryLine line, HistoryEvent event) {
+        if (event instanceof HistoryEvent.Gained gained && gained.generation() != Response.NONE) {
             for (String partition : gained.partitions()) {
-                findings.judged();
+                findings.countCheck();
                 Claim claim = new Claim(gained.group(), gained.generation(), partition);
                 Owner owner = owners.putIfAbsent(claim, new Owner(gained.member(), line.number()));
                 if (owner != null && !owner.member().equals(gained.member())) {
@@ -35,18 +35,18 @@ final class DualOwner implements Checker {
     }
 
     @Override
-    public void succeeded(HistoryLine line, Operation operation, Answer answer) {
-        if (!(answer instanceof Answer.Owned owned)) {
+    public void onSucceeded(HistoryLine line, Operation operation, Response response) {
+        if (!(response instanceof Response.Owned owned)) {
             return;
         }
         Map<String, String> memberOf = new HashMap<>();
         for (Request.Ownership owner : owned.owners()) {
             for (String partition : owner.partitions()) {
-                findings.judged();
+                findings.countCheck();
                 String other = memberOf.putIfAbsent(partition, owner.member());
                 if (other != null && !other.equals(owner.member())) {
                     findings.add(
-                            "the coordinator says that " + partition + " belongs to " + other + " and to "
+                            "the coordinator reports that " + partition + " belongs to " + other + " and to "
                                     + owner.member(),
                             line.number());
                 }
@@ -56,6 +56,6 @@ final class DualOwner implements Checker {
 
     @Override
     public Verdict verdict() {
-        return findings.verdict("the history holds neither numbered generations nor answers about owners");
+        return findings.verdict("the history contains no numbered generations or ownership responses");
     }
 }

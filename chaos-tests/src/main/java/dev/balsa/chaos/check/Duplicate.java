@@ -1,60 +1,64 @@
 package dev.balsa.chaos.check;
 
 import dev.balsa.chaos.history.AckLevel;
-import dev.balsa.chaos.history.Answer;
 import dev.balsa.chaos.history.HistoryLine;
 import dev.balsa.chaos.history.Request;
+import dev.balsa.chaos.history.Response;
 import java.util.HashSet;
 import java.util.Set;
 
 /**
- * A record stands at two offsets. Without idempotence a retry may write it again, which is counted and no anomaly; with acks=0
- * there are no retries.
+ * Detects a record stored at two offsets. Duplicates from non-idempotent retries are counted but allowed, except with
+ * acks=0, which never retries.
  */
 final class Duplicate implements Checker {
-    private final RunFacts facts;
+    private final HistoryIndex historyIndex;
     private final Findings findings = new Findings(Anomaly.DUPLICATE);
-    private final Set<LogPlace> copies = new HashSet<>();
+    private final Set<PartitionOffset> copies = new HashSet<>();
     private long allowed;
 
-    Duplicate(RunFacts facts) {
-        this.facts = facts;
+    Duplicate(HistoryIndex historyIndex) {
+        this.historyIndex = historyIndex;
     }
 
-    /** Copies by producers without idempotence. */
+    /** Returns the number of duplicates from non-idempotent producers. */
     long allowed() {
         return allowed;
     }
 
     @Override
-    public void succeeded(HistoryLine line, Operation operation, Answer answer) {
-        if (answer instanceof Answer.Polled polled) {
+    public void onSucceeded(HistoryLine line, Operation operation, Response response) {
+        if (response instanceof Response.Polled polled) {
             polled.batches().forEach(batch -> polled(line, batch));
-        } else if (answer instanceof Answer.Sent && operation.request() instanceof Request.Send send) {
+        } else if (response instanceof Response.Sent && operation.request() instanceof Request.Send send) {
             for (long value : send.values()) {
-                int record = facts.records().ofValue(value);
-                if (facts.records().tellsOffset(record)) {
-                    judge(line, send.partition(), record, facts.records().ackedOffset(record));
+                int record = historyIndex.records().ofValue(value);
+                if (historyIndex.records().hasReliableAckedOffset(record)) {
+                    check(line, send.partition(), record, historyIndex.records().ackedOffset(record));
                 }
             }
         }
     }
 
-    private void polled(HistoryLine line, Answer.Batch batch) {
+    private void polled(HistoryLine line, Response.Batch batch) {
         for (int i = 0; i < batch.values().length; i++) {
-            int record = facts.records().ofValue(batch.values()[i]);
+            int record = historyIndex.records().ofValue(batch.values()[i]);
             if (record != Records.NONE) {
-                judge(line, batch.partition(), record, batch.offsets()[i]);
+                check(line, batch.partition(), record, batch.offsets()[i]);
             }
         }
     }
 
-    private void judge(HistoryLine line, String partition, int record, long offset) {
-        Records records = facts.records();
-        findings.judged();
+    private void check(HistoryLine line, String partition, int record, long offset) {
+        Records records = historyIndex.records();
+        findings.countCheck();
         long other = records.offset(record);
-        boolean isHere = facts.logs().get(records.partition(record)).name().equals(partition);
-        if (other == offset || other == Answer.NONE || !isHere || !copies.add(new LogPlace(partition, offset))) {
+        boolean isHere =
+                historyIndex.logs().get(records.partition(record)).name().equals(partition);
+        if (other == offset
+                || other == Response.NONE
+                || !isHere
+                || !copies.add(new PartitionOffset(partition, offset))) {
             return;
         }
         if (!records.isIdempotent(record) && records.acks(record) != AckLevel.NONE) {

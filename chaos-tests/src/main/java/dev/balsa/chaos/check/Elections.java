@@ -1,13 +1,13 @@
 package dev.balsa.chaos.check;
 
-import dev.balsa.chaos.history.Answer;
 import dev.balsa.chaos.history.HistoryEvent;
+import dev.balsa.chaos.history.Response;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
-/** Who led which partition in which term, as far as the harness learned it. */
+/** The leaders that the harness observed, by partition and term. */
 final class Elections {
     static final int UNKNOWN = -1;
 
@@ -24,20 +24,20 @@ final class Elections {
         return count;
     }
 
-    /** {@link #UNKNOWN} if the history does not say. */
+    /** Returns the leader of the term, or {@link #UNKNOWN}. */
     int leader(String partition, long term) {
         NavigableMap<Long, Integer> terms = leaders.getOrDefault(partition, new TreeMap<>());
         return terms.getOrDefault(term, UNKNOWN);
     }
 
     /**
-     * Whether a broker other than the leader of this term was elected afterwards.
+     * Whether a different broker was elected in a later term.
      *
-     * @param term {@link Answer#NONE} if unknown: then any change of the leader counts
+     * @param term {@link Response#NONE} if unknown, in which case any leader change counts
      */
-    boolean anotherFollowed(String partition, long term) {
+    boolean leaderChangedAfter(String partition, long term) {
         NavigableMap<Long, Integer> terms = leaders.getOrDefault(partition, new TreeMap<>());
-        if (term == Answer.NONE) {
+        if (term == Response.NONE) {
             return terms.values().stream().distinct().count() > 1;
         }
         Integer leader = terms.get(term);

@@ -8,9 +8,9 @@ final class FalseHealth implements Checker {
     private final Findings findings = new Findings(Anomaly.FALSE_HEALTH);
 
     @Override
-    public void event(HistoryLine line, HistoryEvent event) {
+    public void onEvent(HistoryLine line, HistoryEvent event) {
         if (event instanceof HistoryEvent.HealthChecked health && health.isHealthy()) {
-            findings.judged();
+            findings.countCheck();
             if (!health.atRisk().isEmpty()) {
                 findings.add(
                         "the cluster reported itself healthy, but "

@@ -5,9 +5,9 @@ import java.util.List;
 /**
  * One occurrence of an anomaly.
  *
- * @param lines of the history that prove it, as few as it takes, ascending
+ * @param lines the minimal history lines that prove it, ascending
  */
-public record Finding(String what, List<Long> lines) {
+public record Finding(String description, List<Long> lines) {
     public Finding {
         lines = lines.stream().filter(line -> line > 0).distinct().sorted().toList();
     }

@@ -1,43 +1,43 @@
 package dev.balsa.chaos.check;
 
-import dev.balsa.chaos.history.Answer;
 import dev.balsa.chaos.history.HistoryLine;
+import dev.balsa.chaos.history.Response;
 import java.util.HashMap;
 import java.util.Map;
 
-/** A reader was told a high watermark that is lower than one it had been told before. */
+/** Detects a consumer that saw the high watermark decrease. */
 final class HighWatermarkRegress implements Checker {
     private final Findings findings = new Findings(Anomaly.HIGH_WATERMARK_REGRESS);
-    private final Map<Reader, Told> told = new HashMap<>();
+    private final Map<Reader, Observation> highestSeen = new HashMap<>();
 
     private record Reader(int process, String partition) {}
 
-    private record Told(long highWatermark, long line) {}
+    private record Observation(long highWatermark, long line) {}
 
     @Override
-    public void succeeded(HistoryLine line, Operation operation, Answer answer) {
-        if (answer instanceof Answer.Polled polled) {
-            for (Answer.Batch batch : polled.batches()) {
-                if (batch.highWatermark() != Answer.NONE) {
-                    judge(line, new Reader(operation.process(), batch.partition()), batch.highWatermark());
+    public void onSucceeded(HistoryLine line, Operation operation, Response response) {
+        if (response instanceof Response.Polled polled) {
+            for (Response.Batch batch : polled.batches()) {
+                if (batch.highWatermark() != Response.NONE) {
+                    check(line, new Reader(operation.process(), batch.partition()), batch.highWatermark());
                 }
             }
         }
     }
 
-    private void judge(HistoryLine line, Reader reader, long highWatermark) {
-        Told before = told.get(reader);
+    private void check(HistoryLine line, Reader reader, long highWatermark) {
+        Observation before = highestSeen.get(reader);
         if (before == null || highWatermark >= before.highWatermark()) {
-            told.put(reader, new Told(highWatermark, line.number()));
+            highestSeen.put(reader, new Observation(highWatermark, line.number()));
         }
         if (before == null) {
             return;
         }
-        findings.judged();
+        findings.countCheck();
         if (highWatermark < before.highWatermark()) {
             findings.add(
-                    "process " + reader.process() + " was told " + before.highWatermark() + " and then " + highWatermark
-                            + " for " + reader.partition(),
+                    "process " + reader.process() + " saw high watermark " + before.highWatermark() + " and then "
+                            + highWatermark + " for " + reader.partition(),
                     before.line(),
                     line.number());
         }
@@ -45,6 +45,6 @@ final class HighWatermarkRegress implements Checker {
 
     @Override
     public Verdict verdict() {
-        return findings.verdict("no reader was told a high watermark twice");
+        return findings.verdict("no consumer received a high watermark twice");
     }
 }

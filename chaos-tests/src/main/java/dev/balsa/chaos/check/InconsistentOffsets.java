@@ -1,48 +1,52 @@
 package dev.balsa.chaos.check;
 
-import dev.balsa.chaos.history.Answer;
 import dev.balsa.chaos.history.HistoryLine;
 import dev.balsa.chaos.history.Request;
+import dev.balsa.chaos.history.Response;
 import java.util.HashSet;
 import java.util.Set;
 
-/** Two records were seen at one offset: by readers, or by who was told where a record is. */
+/** Detects two different records at one offset, in polls or acknowledgements. */
 final class InconsistentOffsets implements Checker {
-    private final RunFacts facts;
+    private final HistoryIndex historyIndex;
     private final Findings findings = new Findings(Anomaly.INCONSISTENT_OFFSETS);
-    private final Set<LogPlace> found = new HashSet<>();
+    private final Set<PartitionOffset> found = new HashSet<>();
 
-    InconsistentOffsets(RunFacts facts) {
-        this.facts = facts;
+    InconsistentOffsets(HistoryIndex historyIndex) {
+        this.historyIndex = historyIndex;
     }
 
     @Override
-    public void succeeded(HistoryLine line, Operation operation, Answer answer) {
-        if (answer instanceof Answer.Polled polled) {
-            for (Answer.Batch batch : polled.batches()) {
+    public void onSucceeded(HistoryLine line, Operation operation, Response response) {
+        if (response instanceof Response.Polled polled) {
+            for (Response.Batch batch : polled.batches()) {
                 for (int i = 0; i < batch.values().length; i++) {
-                    judge(line, batch.partition(), facts.records().ofValue(batch.values()[i]), batch.offsets()[i]);
+                    check(
+                            line,
+                            batch.partition(),
+                            historyIndex.records().ofValue(batch.values()[i]),
+                            batch.offsets()[i]);
                 }
             }
-        } else if (answer instanceof Answer.Sent && operation.request() instanceof Request.Send send) {
+        } else if (response instanceof Response.Sent && operation.request() instanceof Request.Send send) {
             for (long value : send.values()) {
-                int record = facts.records().ofValue(value);
-                if (facts.records().tellsOffset(record)) {
-                    judge(line, send.partition(), record, facts.records().ackedOffset(record));
+                int record = historyIndex.records().ofValue(value);
+                if (historyIndex.records().hasReliableAckedOffset(record)) {
+                    check(line, send.partition(), record, historyIndex.records().ackedOffset(record));
                 }
             }
         }
     }
 
-    private void judge(HistoryLine line, String partition, int record, long offset) {
-        Records records = facts.records();
-        findings.judged();
-        int other = facts.log(partition).recordAt(offset);
-        // What nobody sent is an anomaly of its own.
-        if (record == Records.NONE || other == RunFacts.INVENTED || other == record) {
+    private void check(HistoryLine line, String partition, int record, long offset) {
+        Records records = historyIndex.records();
+        findings.countCheck();
+        int other = historyIndex.log(partition).recordAt(offset);
+        // InventedRecord reports records that were never sent.
+        if (record == Records.NONE || other == HistoryIndex.INVENTED || other == record) {
             return;
         }
-        if (found.add(new LogPlace(partition, offset))) {
+        if (found.add(new PartitionOffset(partition, offset))) {
             findings.add(
                     "offset " + offset + " of " + partition + " is value " + records.value(other) + " and value "
                             + records.value(record),

@@ -1,11 +1,11 @@
 package dev.balsa.chaos.check;
 
-/** One poll returned a record again, or one from before. */
-final class InternalNonmonotonicPoll extends PollWalk {
+/** Detects a repeated or decreasing offset within one poll. */
+final class InternalNonmonotonicPoll extends PollOrderChecker {
     private final Findings findings = new Findings(Anomaly.INTERNAL_NONMONOTONIC_POLL);
 
-    InternalNonmonotonicPoll(RunFacts facts) {
-        super(facts);
+    InternalNonmonotonicPoll(HistoryIndex historyIndex) {
+        super(historyIndex);
     }
 
     @Override
@@ -13,7 +13,7 @@ final class InternalNonmonotonicPoll extends PollWalk {
         if (!step.isInternal()) {
             return;
         }
-        findings.judged();
+        findings.countCheck();
         if (step.ranks() < 1) {
             findings.add(step.text() + " within one poll", step.fromLine(), step.toLine());
         }

@@ -1,33 +1,33 @@
 package dev.balsa.chaos.check;
 
-import dev.balsa.chaos.history.Answer;
 import dev.balsa.chaos.history.HistoryLine;
 import dev.balsa.chaos.history.Request;
+import dev.balsa.chaos.history.Response;
 
-/** Records of one call of an idempotent producer stand in the log in another order. Others may stand between them. */
+/** Detects reordering within one send of an idempotent producer. Interleaving with other records is allowed. */
 final class InternalNonmonotonicSend implements Checker {
-    private final RunFacts facts;
+    private final HistoryIndex historyIndex;
     private final Findings findings = new Findings(Anomaly.INTERNAL_NONMONOTONIC_SEND);
 
-    InternalNonmonotonicSend(RunFacts facts) {
-        this.facts = facts;
+    InternalNonmonotonicSend(HistoryIndex historyIndex) {
+        this.historyIndex = historyIndex;
     }
 
     @Override
-    public void invoked(HistoryLine line, Operation operation) {
+    public void onInvoked(HistoryLine line, Operation operation) {
         if (!(operation.request() instanceof Request.Send send) || !send.idempotent()) {
             return;
         }
-        Records records = facts.records();
+        Records records = historyIndex.records();
         int before = Records.NONE;
         for (long value : send.values()) {
-            facts.steps().add(1);
+            historyIndex.steps().add(1);
             int record = records.ofValue(value);
-            if (records.offset(record) == Answer.NONE) {
+            if (records.offset(record) == Response.NONE) {
                 continue;
             }
             if (before != Records.NONE) {
-                findings.judged();
+                findings.countCheck();
                 if (records.offset(record) <= records.offset(before)) {
                     findings.add(
                             "values " + records.value(before) + " and " + value + " were sent in this order and are at "

@@ -1,11 +1,11 @@
 package dev.balsa.chaos.check;
 
-/** One poll left out a record that is in the log. */
-final class InternalPollSkip extends PollWalk {
+/** Detects a skipped record within one poll. */
+final class InternalPollSkip extends PollOrderChecker {
     private final Findings findings = new Findings(Anomaly.INTERNAL_POLL_SKIP);
 
-    InternalPollSkip(RunFacts facts) {
-        super(facts);
+    InternalPollSkip(HistoryIndex historyIndex) {
+        super(historyIndex);
     }
 
     @Override
@@ -13,10 +13,12 @@ final class InternalPollSkip extends PollWalk {
         if (!step.isInternal()) {
             return;
         }
-        findings.judged();
+        findings.countCheck();
         if (step.ranks() > 1) {
             findings.add(
-                    step.text() + " within one poll and left out " + leftOut(step), step.fromLine(), step.toLine());
+                    step.text() + " within one poll and skipped " + describeSkipped(step),
+                    step.fromLine(),
+                    step.toLine());
         }
     }
 

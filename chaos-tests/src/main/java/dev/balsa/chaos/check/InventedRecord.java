@@ -1,46 +1,50 @@
 package dev.balsa.chaos.check;
 
-import dev.balsa.chaos.history.Answer;
 import dev.balsa.chaos.history.HistoryLine;
+import dev.balsa.chaos.history.Response;
 import java.util.HashSet;
 import java.util.Set;
 
-/** A reader was given what nobody had sent to that partition: other bytes, another partition's record, or one of the future. */
+/**
+ * Detects a polled record that had not been sent to its partition: it is corrupt, belongs to another partition, or was
+ * sent later.
+ */
 final class InventedRecord implements Checker {
-    private final RunFacts facts;
+    private final HistoryIndex historyIndex;
     private final Findings findings = new Findings(Anomaly.INVENTED_RECORD);
-    private final Set<LogPlace> found = new HashSet<>();
+    private final Set<PartitionOffset> found = new HashSet<>();
 
-    InventedRecord(RunFacts facts) {
-        this.facts = facts;
+    InventedRecord(HistoryIndex historyIndex) {
+        this.historyIndex = historyIndex;
     }
 
     @Override
-    public void succeeded(HistoryLine line, Operation operation, Answer answer) {
-        if (answer instanceof Answer.Polled polled) {
-            for (Answer.Batch batch : polled.batches()) {
+    public void onSucceeded(HistoryLine line, Operation operation, Response response) {
+        if (response instanceof Response.Polled polled) {
+            for (Response.Batch batch : polled.batches()) {
                 for (int i = 0; i < batch.values().length; i++) {
-                    judge(line, batch.partition(), batch.offsets()[i], batch.values()[i]);
+                    check(line, batch.partition(), batch.offsets()[i], batch.values()[i]);
                 }
             }
         }
     }
 
-    private void judge(HistoryLine line, String partition, long offset, long value) {
-        findings.judged();
-        Records records = facts.records();
+    private void check(HistoryLine line, String partition, long offset, long value) {
+        findings.countCheck();
+        Records records = historyIndex.records();
         int record = records.ofValue(value);
         String where = " at offset " + offset + " of " + partition;
         if (record == Records.NONE) {
-            String what = value == Answer.Batch.FOREIGN ? "content" : "value " + value;
-            if (found.add(new LogPlace(partition, offset))) {
+            String what = value == Response.Batch.FOREIGN ? "content" : "value " + value;
+            if (found.add(new PartitionOffset(partition, offset))) {
                 findings.add(what + where + " was never sent", line.number());
             }
             return;
         }
-        String sentTo = facts.logs().get(records.partition(record)).name();
+        String sentTo = historyIndex.logs().get(records.partition(record)).name();
         boolean isHere = sentTo.equals(partition);
-        if ((!isHere || records.invokedLine(record) > line.number()) && found.add(new LogPlace(partition, offset))) {
+        if ((!isHere || records.invokedLine(record) > line.number())
+                && found.add(new PartitionOffset(partition, offset))) {
             findings.add(
                     "value " + value + where + (isHere ? " is sent later" : " was sent to " + sentTo),
                     records.invokedLine(record),

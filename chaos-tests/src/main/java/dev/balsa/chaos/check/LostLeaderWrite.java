@@ -2,19 +2,16 @@ package dev.balsa.chaos.check;
 
 import dev.balsa.chaos.history.AckLevel;
 
-/**
- * Acknowledged with acks=1 and not in the final read, although no other broker was elected afterwards and nobody damaged the disk of
- * the one that acknowledged.
- */
+/** Detects an acks=1 record missing from the final read, although the leader neither changed nor lost data. */
 final class LostLeaderWrite implements Checker {
-    private final RunFacts facts;
+    private final HistoryIndex historyIndex;
     private long allowed;
 
-    LostLeaderWrite(RunFacts facts) {
-        this.facts = facts;
+    LostLeaderWrite(HistoryIndex historyIndex) {
+        this.historyIndex = historyIndex;
     }
 
-    /** Lost with a change of the leader or with its disk, as acks=1 may be. */
+    /** Returns the number of records lost in a failover or with the leader's disk, which acks=1 allows. */
     long allowed() {
         return allowed;
     }
@@ -22,21 +19,21 @@ final class LostLeaderWrite implements Checker {
     @Override
     public Verdict verdict() {
         Findings findings = new Findings(Anomaly.LOST_LEADER_WRITE);
-        if (!facts.header().recordsElections()) {
+        if (!historyIndex.header().recordsElections()) {
             return findings.verdict("the history does not record elections");
         }
-        Records records = facts.records();
+        Records records = historyIndex.records();
         for (int record = 0; record < records.count(); record++) {
-            facts.steps().add(1);
-            PartitionLog log = facts.logs().get(records.partition(record));
+            historyIndex.steps().add(1);
+            PartitionLog log = historyIndex.logs().get(records.partition(record));
             if (!log.isDrained() || !records.isAcknowledged(record) || records.reached(record) != AckLevel.LEADER) {
                 continue;
             }
-            findings.judged();
+            findings.countCheck();
             if (records.isInFinalRead(record)) {
                 continue;
             }
-            if (isExcused(records, record, log)) {
+            if (isLossAllowed(records, record, log)) {
                 allowed++;
                 continue;
             }
@@ -50,10 +47,12 @@ final class LostLeaderWrite implements Checker {
         return findings.verdict("nothing was acknowledged with acks=1");
     }
 
-    /** Another broker was elected, or the only disk that had to have it was damaged. */
-    private boolean isExcused(Records records, int record, PartitionLog log) {
+    /** Whether the leader changed or lost data; only its disk had to store the record. */
+    private boolean isLossAllowed(Records records, int record, PartitionLog log) {
         long term = records.term(record);
-        return facts.elections().anotherFollowed(log.name(), term)
-                || facts.damages().hit(facts.elections().leader(log.name(), term), records.invokedLine(record));
+        return historyIndex.elections().leaderChangedAfter(log.name(), term)
+                || historyIndex
+                        .dataLossFaults()
+                        .affected(historyIndex.elections().leader(log.name(), term), records.invokedLine(record));
     }
 }

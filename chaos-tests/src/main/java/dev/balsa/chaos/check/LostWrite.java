@@ -1,28 +1,28 @@
 package dev.balsa.chaos.check;
 
 import dev.balsa.chaos.history.AckLevel;
-import dev.balsa.chaos.history.Answer;
+import dev.balsa.chaos.history.Response;
 
-/** Acknowledged as committed, and the final read went past its offset without it. */
+/** Detects a record acknowledged as committed that is missing although the final read passed its offset. */
 final class LostWrite implements Checker {
-    private final RunFacts facts;
+    private final HistoryIndex historyIndex;
 
-    LostWrite(RunFacts facts) {
-        this.facts = facts;
+    LostWrite(HistoryIndex historyIndex) {
+        this.historyIndex = historyIndex;
     }
 
     @Override
     public Verdict verdict() {
         Findings findings = new Findings(Anomaly.LOST_WRITE);
-        Records records = facts.records();
+        Records records = historyIndex.records();
         for (int record = 0; record < records.count(); record++) {
-            facts.steps().add(1);
-            PartitionLog log = facts.logs().get(records.partition(record));
-            if (!log.isDrained() || !isPromised(records, record)) {
+            historyIndex.steps().add(1);
+            PartitionLog log = historyIndex.logs().get(records.partition(record));
+            if (!log.isDrained() || !isAckedAsCommitted(records, record)) {
                 continue;
             }
-            findings.judged();
-            if (!records.isInFinalRead(record) && isPassed(records, record, log)) {
+            findings.countCheck();
+            if (!records.isInFinalRead(record) && isBeforeFinalReadEnd(records, record, log)) {
                 findings.add(
                         "value " + records.value(record) + " was acknowledged at offset "
                                 + records.ackedOffset(record) + " of " + log.name()
@@ -35,12 +35,12 @@ final class LostWrite implements Checker {
         return findings.verdict("nothing was acknowledged as committed in a partition with a final read");
     }
 
-    static boolean isPromised(Records records, int record) {
+    static boolean isAckedAsCommitted(Records records, int record) {
         return records.isAcknowledged(record) && records.reached(record) == AckLevel.ALL;
     }
 
-    static boolean isPassed(Records records, int record, PartitionLog log) {
+    static boolean isBeforeFinalReadEnd(Records records, int record, PartitionLog log) {
         long offset = records.ackedOffset(record);
-        return offset != Answer.NONE && offset < log.drainedEnd();
+        return offset != Response.NONE && offset < log.drainedEnd();
     }
 }

@@ -1,31 +1,34 @@
 package dev.balsa.chaos.check;
 
 import dev.balsa.chaos.history.AckLevel;
-import dev.balsa.chaos.history.Answer;
 import dev.balsa.chaos.history.HistoryLine;
 import dev.balsa.chaos.history.Request;
+import dev.balsa.chaos.history.Response;
 import java.util.HashMap;
 import java.util.Map;
 
-/** A record whose send began after another's acknowledgement as committed stands before it. Whoever sent them, with whatever acks. */
+/**
+ * Detects a record stored before another that was already acknowledged as committed when it was sent. Applies across
+ * producers and acks levels.
+ */
 final class NonlinearOrder implements Checker {
-    private final RunFacts facts;
+    private final HistoryIndex historyIndex;
     private final Findings findings = new Findings(Anomaly.NONLINEAR_ORDER);
     private final Map<String, Integer> highestAcknowledged = new HashMap<>();
 
-    NonlinearOrder(RunFacts facts) {
-        this.facts = facts;
+    NonlinearOrder(HistoryIndex historyIndex) {
+        this.historyIndex = historyIndex;
     }
 
     @Override
-    public void succeeded(HistoryLine line, Operation operation, Answer answer) {
-        if (answer instanceof Answer.Sent sent
+    public void onSucceeded(HistoryLine line, Operation operation, Response response) {
+        if (response instanceof Response.Sent sent
                 && sent.reached() == AckLevel.ALL
                 && operation.request() instanceof Request.Send send) {
             for (long value : send.values()) {
-                facts.steps().add(1);
-                int record = facts.records().ofValue(value);
-                if (facts.records().ackedOffset(record) != Answer.NONE) {
+                historyIndex.steps().add(1);
+                int record = historyIndex.records().ofValue(value);
+                if (historyIndex.records().ackedOffset(record) != Response.NONE) {
                     highestAcknowledged.merge(send.partition(), record, this::higher);
                 }
             }
@@ -33,11 +36,11 @@ final class NonlinearOrder implements Checker {
     }
 
     private int higher(int one, int other) {
-        return facts.records().ackedOffset(one) >= facts.records().ackedOffset(other) ? one : other;
+        return historyIndex.records().ackedOffset(one) >= historyIndex.records().ackedOffset(other) ? one : other;
     }
 
     @Override
-    public void invoked(HistoryLine line, Operation operation) {
+    public void onInvoked(HistoryLine line, Operation operation) {
         if (!(operation.request() instanceof Request.Send send)) {
             return;
         }
@@ -45,14 +48,14 @@ final class NonlinearOrder implements Checker {
         if (before == null) {
             return;
         }
-        Records records = facts.records();
+        Records records = historyIndex.records();
         for (long value : send.values()) {
-            facts.steps().add(1);
+            historyIndex.steps().add(1);
             int record = records.ofValue(value);
-            if (records.offset(record) == Answer.NONE) {
+            if (records.offset(record) == Response.NONE) {
                 continue;
             }
-            findings.judged();
+            findings.countCheck();
             if (records.offset(record) <= records.ackedOffset(before)) {
                 findings.add(
                         "value " + records.value(before) + " was acknowledged at offset "

@@ -1,8 +1,8 @@
 package dev.balsa.chaos.check;
 
-import dev.balsa.chaos.history.Answer;
 import dev.balsa.chaos.history.HistoryLine;
 import dev.balsa.chaos.history.Request;
+import dev.balsa.chaos.history.Response;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -12,29 +12,30 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * No order of a register's writes and reads explains what was read. As every write has a value of its own, n log n is enough
- * (Gibbons and Korach, Testing Shared Memories, 1997): between the first end and the last beginning of the operations on one
- * value, the register must hold it. Two such times must not overlap, and no other value may have to be in one of them.
+ * Detects a register history that is not linearizable. Written values are unique, so the check takes O(n log n)
+ * (Gibbons and Korach, Testing Shared Memories, 1997). The register must hold a value from the first completion to the
+ * last invocation of the operations on that value. These forward zones must not overlap, nor contain another value's
+ * zone.
  */
 final class NonlinearRegister implements Checker {
-    private final RunFacts facts;
+    private final HistoryIndex historyIndex;
     private final Findings findings = new Findings(Anomaly.NONLINEAR_REGISTER);
     private final Map<String, Map<Long, Zone>> registers = new HashMap<>();
-    /** Stands for the value before the first write. */
+    /** Sentinel for the value before the first write. */
     private static final long INITIAL = Long.MIN_VALUE;
 
-    NonlinearRegister(RunFacts facts) {
-        this.facts = facts;
+    NonlinearRegister(HistoryIndex historyIndex) {
+        this.historyIndex = historyIndex;
     }
 
-    /** The operations on one value. Lines are the clock: every event has its own. */
+    /** The operations on one value. Line numbers serve as unique timestamps. */
     private static final class Zone {
         private final long value;
         private long writeBegan;
         private long firstEnd = Long.MAX_VALUE;
         private long lastBegin;
         private long firstReadEnd = Long.MAX_VALUE;
-        private boolean isRefused;
+        private boolean isRejected;
         private boolean hasWrite;
 
         Zone(long value) {
@@ -55,7 +56,7 @@ final class NonlinearRegister implements Checker {
     }
 
     @Override
-    public void invoked(HistoryLine line, Operation operation) {
+    public void onInvoked(HistoryLine line, Operation operation) {
         if (operation.request() instanceof Request.Write write) {
             Zone zone = zone(write.register(), write.value());
             zone.hasWrite = true;
@@ -65,13 +66,13 @@ final class NonlinearRegister implements Checker {
     }
 
     @Override
-    public void succeeded(HistoryLine line, Operation operation, Answer answer) {
+    public void onSucceeded(HistoryLine line, Operation operation, Response response) {
         if (operation.request() instanceof Request.Write write) {
             Zone zone = zone(write.register(), write.value());
             zone.firstEnd = Math.min(zone.firstEnd, line.number());
-            findings.judged();
-        } else if (operation.request() instanceof Request.Read read && answer instanceof Answer.Value(Long value)) {
-            findings.judged();
+            findings.countCheck();
+        } else if (operation.request() instanceof Request.Read read && response instanceof Response.Value(Long value)) {
+            findings.countCheck();
             Zone zone = zone(read.register(), value == null ? INITIAL : value);
             zone.firstEnd = Math.min(zone.firstEnd, line.number());
             zone.firstReadEnd = Math.min(zone.firstReadEnd, line.number());
@@ -80,22 +81,22 @@ final class NonlinearRegister implements Checker {
     }
 
     @Override
-    public void refused(HistoryLine line, Operation operation) {
+    public void onRejected(HistoryLine line, Operation operation) {
         if (operation.request() instanceof Request.Write write) {
-            zone(write.register(), write.value()).isRefused = true;
+            zone(write.register(), write.value()).isRejected = true;
         }
     }
 
     @Override
     public Verdict verdict() {
-        registers.forEach(this::judge);
+        registers.forEach(this::check);
         return findings.verdict("no register was written or read");
     }
 
-    private void judge(String register, Map<Long, Zone> zones) {
+    private void check(String register, Map<Long, Zone> zones) {
         List<Zone> explained = new ArrayList<>();
         for (Zone zone : zones.values()) {
-            facts.steps().add(1);
+            historyIndex.steps().add(1);
             if (zone.value == INITIAL) {
                 zone.firstEnd = 0;
                 explained.add(zone);
@@ -111,8 +112,8 @@ final class NonlinearRegister implements Checker {
         String what = zone.text() + " of " + register;
         if (isRead && !zone.hasWrite) {
             findings.add(what + " was read and never written", zone.firstReadEnd);
-        } else if (isRead && zone.isRefused) {
-            findings.add(what + " was read, and its write was refused", zone.writeBegan, zone.firstReadEnd);
+        } else if (isRead && zone.isRejected) {
+            findings.add(what + " was read although its write was rejected", zone.writeBegan, zone.firstReadEnd);
         } else if (zone.firstReadEnd < zone.writeBegan) {
             findings.add(what + " was read before it was written", zone.firstReadEnd, zone.writeBegan);
         } else {
@@ -128,7 +129,7 @@ final class NonlinearRegister implements Checker {
         NavigableMap<Long, Zone> byBegin = new TreeMap<>();
         Zone longest = null;
         for (Zone zone : forwards) {
-            facts.steps().add(1);
+            historyIndex.steps().add(1);
             byBegin.put(zone.firstEnd, zone);
             if (longest != null && zone.firstEnd < longest.lastBegin) {
                 conflict(register, longest, zone);
@@ -138,7 +139,7 @@ final class NonlinearRegister implements Checker {
             }
         }
         for (Zone zone : zones) {
-            facts.steps().add(1);
+            historyIndex.steps().add(1);
             if (!zone.isForward()) {
                 Map.Entry<Long, Zone> around = byBegin.lowerEntry(zone.lastBegin);
                 if (around != null && zone.firstEnd < around.getValue().lastBegin) {

@@ -1,11 +1,11 @@
 package dev.balsa.chaos.check;
 
-/** A poll began at or before what the last one had returned. */
-final class NonmonotonicPoll extends PollWalk {
+/** Detects a poll that starts at or before the last offset of the previous poll. */
+final class NonmonotonicPoll extends PollOrderChecker {
     private final Findings findings = new Findings(Anomaly.NONMONOTONIC_POLL);
 
-    NonmonotonicPoll(RunFacts facts) {
-        super(facts);
+    NonmonotonicPoll(HistoryIndex historyIndex) {
+        super(historyIndex);
     }
 
     @Override
@@ -13,7 +13,7 @@ final class NonmonotonicPoll extends PollWalk {
         if (step.isInternal()) {
             return;
         }
-        findings.judged();
+        findings.countCheck();
         if (step.ranks() < 1) {
             findings.add(step.text(), step.fromLine(), step.toLine());
         }

@@ -1,19 +1,19 @@
 package dev.balsa.chaos.check;
 
-import dev.balsa.chaos.history.Answer;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.history.HistoryLine;
+import dev.balsa.chaos.history.Response;
 
-/** Sees the second pass, when {@link RunFacts} are known. Called in the order of the lines. */
+/** Receives the history lines in order during the second pass, when the {@link HistoryIndex} is complete. */
 interface Observer {
-    default void invoked(HistoryLine line, Operation operation) {}
+    default void onInvoked(HistoryLine line, Operation operation) {}
 
-    default void succeeded(HistoryLine line, Operation operation, Answer answer) {}
+    default void onSucceeded(HistoryLine line, Operation operation, Response response) {}
 
-    default void refused(HistoryLine line, Operation operation) {}
+    default void onRejected(HistoryLine line, Operation operation) {}
 
-    default void unknown(HistoryLine line, Operation operation) {}
+    default void onUnknown(HistoryLine line, Operation operation) {}
 
-    /** Everything that is not an operation. */
-    default void event(HistoryLine line, HistoryEvent event) {}
+    /** Called for every event that is not part of an operation. */
+    default void onEvent(HistoryLine line, HistoryEvent event) {}
 }

@@ -1,27 +1,27 @@
 package dev.balsa.chaos.check;
 
-import dev.balsa.chaos.history.Answer;
 import dev.balsa.chaos.history.HistoryLine;
 import dev.balsa.chaos.history.Request;
+import dev.balsa.chaos.history.Response;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A committed offset is lower than it was known to be before somebody asked for it or committed again, and nobody has reset it
- * since. While the order of a reset and a commit is open, neither raises what is known.
+ * Detects a fetched or committed offset below the one known when the request started, with no reset in between. Commits
+ * concurrent with a reset do not raise the known lower bound.
  */
 final class OffsetRegress implements Checker {
-    private final RunFacts facts;
+    private final HistoryIndex historyIndex;
     private final Findings findings = new Findings(Anomaly.OFFSET_REGRESS);
     private final Map<String, Map<String, State>> groups = new HashMap<>();
     private final Map<Long, Map<String, Seen>> atInvocation = new HashMap<>();
 
-    OffsetRegress(RunFacts facts) {
-        this.facts = facts;
+    OffsetRegress(HistoryIndex historyIndex) {
+        this.historyIndex = historyIndex;
     }
 
-    /** At least this offset, since this line. */
+    /** A lower bound on the committed offset, and the line that established it. */
     private record Floor(long offset, long line) {}
 
     private record Seen(@Nullable Floor floor, int resets) {}
@@ -44,7 +44,7 @@ final class OffsetRegress implements Checker {
             }
         }
 
-        void learned(long offset, long line, Seen seen) {
+        void observe(long offset, long line, Seen seen) {
             Floor before = floor;
             if (openResets == 0 && resets == seen.resets() && (before == null || offset > before.offset())) {
                 floor = new Floor(offset, line);
@@ -61,7 +61,7 @@ final class OffsetRegress implements Checker {
     }
 
     @Override
-    public void invoked(HistoryLine line, Operation operation) {
+    public void onInvoked(HistoryLine line, Operation operation) {
         Map<String, Seen> seen = new HashMap<>();
         if (operation.request() instanceof Request.Commit commit) {
             commit.offsets().forEach((partition, offset) -> {
@@ -76,12 +76,12 @@ final class OffsetRegress implements Checker {
         } else {
             return;
         }
-        facts.steps().add(seen.size());
+        historyIndex.steps().add(seen.size());
         atInvocation.put(operation.number(), seen);
     }
 
     @Override
-    public void succeeded(HistoryLine line, Operation operation, Answer answer) {
+    public void onSucceeded(HistoryLine line, Operation operation, Response response) {
         Map<String, Seen> seen = atInvocation.remove(operation.number());
         if (seen == null) {
             return;
@@ -92,39 +92,39 @@ final class OffsetRegress implements Checker {
                 if (commit.isReset()) {
                     state.openResets--;
                 } else {
-                    judge(line, operation, partition, state, seen.getOrDefault(partition, state.seen()), offset);
+                    check(line, operation, partition, state, seen.getOrDefault(partition, state.seen()), offset);
                 }
             });
         } else if (operation.request() instanceof Request.Committed committed
-                && answer instanceof Answer.Offsets offsets) {
-            seen.forEach((partition, before) -> judge(
+                && response instanceof Response.Offsets offsets) {
+            seen.forEach((partition, before) -> check(
                     line,
                     operation,
                     partition,
                     state(committed.group(), partition),
                     before,
-                    offsets.offsets().getOrDefault(partition, Answer.NONE)));
+                    offsets.offsets().getOrDefault(partition, Response.NONE)));
         }
     }
 
-    private void judge(HistoryLine line, Operation operation, String partition, State state, Seen seen, long offset) {
+    private void check(HistoryLine line, Operation operation, String partition, State state, Seen seen, long offset) {
         Floor floor = seen.floor();
         if (floor != null && state.resets == seen.resets()) {
-            findings.judged();
+            findings.countCheck();
             if (offset < floor.offset()) {
                 findings.add(
                         "the committed offset of " + partition + " was at least " + floor.offset() + " and is "
-                                + (offset == Answer.NONE ? "gone" : offset),
+                                + (offset == Response.NONE ? "gone" : offset),
                         floor.line(),
                         operation.line(),
                         line.number());
             }
         }
-        state.learned(offset, line.number(), seen);
+        state.observe(offset, line.number(), seen);
     }
 
     @Override
-    public void refused(HistoryLine line, Operation operation) {
+    public void onRejected(HistoryLine line, Operation operation) {
         atInvocation.remove(operation.number());
         if (operation.request() instanceof Request.Commit commit && commit.isReset()) {
             commit.offsets().keySet().forEach(partition -> state(commit.group(), partition).openResets--);
@@ -132,13 +132,13 @@ final class OffsetRegress implements Checker {
     }
 
     @Override
-    public void unknown(HistoryLine line, Operation operation) {
-        // A reset of unknown outcome stays open for good: it may still take place.
+    public void onUnknown(HistoryLine line, Operation operation) {
+        // A reset with an unknown outcome stays open, since it may still take effect.
         atInvocation.remove(operation.number());
     }
 
     @Override
     public Verdict verdict() {
-        return findings.verdict("no committed offset was known before a later commit or question");
+        return findings.verdict("no committed offset was known before a later commit or fetch");
     }
 }

@@ -8,9 +8,9 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** Finds the invocation of every outcome, and refuses a history in which they do not belong together. */
+/** Pairs each completion with its invocation, and rejects a history in which they do not match. */
 final class Operations {
-    private static final String ADVICE = "the harness that wrote this history is wrong";
+    private static final String ADVICE = "fix the harness that wrote this history";
 
     private final Map<Long, Operation> open = new LinkedHashMap<>();
     private long newest = -1;
@@ -29,7 +29,7 @@ final class Operations {
     Operation completed(HistoryLine line, int process, long number, String function) throws HistoryFormatException {
         Operation operation = open.remove(number);
         if (operation == null) {
-            String why = number > newest ? " was never invoked" : " is not under way";
+            String why = number > newest ? " was never invoked" : " is not in flight";
             throw new HistoryFormatException(line.number(), "operation " + number + why, ADVICE);
         }
         if (operation.process() != process || !operation.request().function().equals(function)) {
@@ -46,12 +46,12 @@ final class Operations {
         return operation;
     }
 
-    /** Those without an outcome. */
+    /** Returns the operations still in flight. */
     Collection<Operation> open() {
         return open.values();
     }
 
-    static HistoryFormatException broken(HistoryLine line, String what) {
+    static HistoryFormatException malformed(HistoryLine line, String what) {
         return new HistoryFormatException(line.number(), what, ADVICE);
     }
 

@@ -3,17 +3,17 @@ package dev.balsa.chaos.check;
 import com.carrotsearch.hppc.LongIntHashMap;
 import java.util.Arrays;
 
-/** Which record is known to stand at which offset of one partition. Offsets that nobody has seen a record at do not count. */
+/** The observed records of one partition by offset. Offsets without an observed record are ignored. */
 final class PartitionLog {
     private final String name;
-    private final Steps steps;
+    private final StepCounter steps;
     private final LongIntHashMap recordAt = new LongIntHashMap();
     private long[] sortedOffsets = {};
     private long drainedEnd = -1;
     private long drainedLine;
     private long acknowledgedCount;
 
-    PartitionLog(String name, Steps steps) {
+    PartitionLog(String name, StepCounter steps) {
         this.name = name;
         this.steps = steps;
     }
@@ -22,13 +22,13 @@ final class PartitionLog {
         return name;
     }
 
-    /** The first to name a record of an offset decides; others will be found to disagree. */
-    void known(long offset, int record) {
+    /** The first observation of an offset wins; checkers report conflicting ones. */
+    void observe(long offset, int record) {
         steps.add(1);
         recordAt.putIfAbsent(offset, record);
     }
 
-    /** No more offsets become known. */
+    /** Builds the rank index after the last observation. */
     void complete() {
         sortedOffsets = recordAt.keys().toArray();
         Arrays.sort(sortedOffsets);
@@ -40,7 +40,7 @@ final class PartitionLog {
         return recordAt.getOrDefault(offset, Records.NONE);
     }
 
-    /** How many known offsets are smaller; only of a known one, and after {@link #complete}. */
+    /** Returns the number of observed offsets below an observed offset. Call after {@link #complete}. */
     int rank(long offset) {
         int count = sortedOffsets.length;
         steps.add(1);
@@ -67,7 +67,7 @@ final class PartitionLog {
         return drainedEnd >= 0;
     }
 
-    /** The end of the final read. */
+    /** Returns the end offset of the final read. */
     long drainedEnd() {
         return drainedEnd;
     }
@@ -80,7 +80,7 @@ final class PartitionLog {
         acknowledgedCount++;
     }
 
-    /** How many sends were. */
+    /** Returns the number of acknowledged sends. */
     long acknowledgedCount() {
         return acknowledgedCount;
     }

@@ -1,11 +1,11 @@
 package dev.balsa.chaos.check;
 
-/** Between two polls of a reader a record of the log was left out. */
-final class PollSkip extends PollWalk {
+/** Detects a record skipped between two polls of a consumer. */
+final class PollSkip extends PollOrderChecker {
     private final Findings findings = new Findings(Anomaly.POLL_SKIP);
 
-    PollSkip(RunFacts facts) {
-        super(facts);
+    PollSkip(HistoryIndex historyIndex) {
+        super(historyIndex);
     }
 
     @Override
@@ -13,9 +13,9 @@ final class PollSkip extends PollWalk {
         if (step.isInternal()) {
             return;
         }
-        findings.judged();
+        findings.countCheck();
         if (step.ranks() > 1) {
-            findings.add(step.text() + " and left out " + leftOut(step), step.fromLine(), step.toLine());
+            findings.add(step.text() + " and skipped " + describeSkipped(step), step.fromLine(), step.toLine());
         }
     }
 

@@ -1,26 +1,26 @@
 package dev.balsa.chaos.check;
 
-import dev.balsa.chaos.history.Answer;
 import dev.balsa.chaos.history.HistoryLine;
+import dev.balsa.chaos.history.Response;
 
-/** A broker handed out a record together with a high watermark that does not cover it. */
+/** Detects a fetch response with a record at or above its high watermark. */
 final class ReadPastHighWatermark implements Checker {
     private final Findings findings = new Findings(Anomaly.READ_PAST_HIGH_WATERMARK);
 
     @Override
-    public void succeeded(HistoryLine line, Operation operation, Answer answer) {
-        if (answer instanceof Answer.Polled polled) {
-            for (Answer.Batch batch : polled.batches()) {
-                if (batch.highWatermark() != Answer.NONE) {
-                    judge(line, batch);
+    public void onSucceeded(HistoryLine line, Operation operation, Response response) {
+        if (response instanceof Response.Polled polled) {
+            for (Response.Batch batch : polled.batches()) {
+                if (batch.highWatermark() != Response.NONE) {
+                    check(line, batch);
                 }
             }
         }
     }
 
-    private void judge(HistoryLine line, Answer.Batch batch) {
+    private void check(HistoryLine line, Response.Batch batch) {
         for (long offset : batch.offsets()) {
-            findings.judged();
+            findings.countCheck();
             if (offset >= batch.highWatermark()) {
                 findings.add(
                         "offset " + offset + " of " + batch.partition() + " came with the high watermark "

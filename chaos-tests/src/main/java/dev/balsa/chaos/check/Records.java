@@ -2,22 +2,22 @@ package dev.balsa.chaos.check;
 
 import com.carrotsearch.hppc.LongIntHashMap;
 import dev.balsa.chaos.history.AckLevel;
-import dev.balsa.chaos.history.Answer;
 import dev.balsa.chaos.history.Request;
+import dev.balsa.chaos.history.Response;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** Every record that was sent, as columns; a record's number is its place in them. About seventy bytes each. */
+/** Columnar table of all sent records, addressed by row number. A record takes about 70 bytes. */
 final class Records {
     static final int NONE = -1;
-    private static final long NO_OFFSET = Answer.NONE;
+    private static final long NO_OFFSET = Response.NONE;
 
     private static final byte OK = 1;
-    private static final byte REFUSED = 2;
+    private static final byte REJECTED = 2;
     private static final byte IDEMPOTENT = 4;
     private static final byte IN_FINAL_READ = 8;
 
-    private final Steps steps;
+    private final StepCounter steps;
     private final LongIntHashMap byValue = new LongIntHashMap();
     private int count;
     private long[] values = new long[1024];
@@ -32,7 +32,7 @@ final class Records {
     private AckLevel[] acks = new AckLevel[1024];
     private @Nullable AckLevel[] reached = new @Nullable AckLevel[1024];
 
-    Records(Steps steps) {
+    Records(StepCounter steps) {
         this.steps = steps;
     }
 
@@ -40,7 +40,7 @@ final class Records {
         return count;
     }
 
-    /** {@link #NONE} if nobody has sent it. */
+    /** Returns the record with this value, or {@link #NONE} if it was never sent. */
     int ofValue(long value) {
         steps.add(1);
         return byValue.getOrDefault(value, NONE);
@@ -59,7 +59,7 @@ final class Records {
         invokedLines[count] = Math.toIntExact(line);
         ackedOffsets[count] = NO_OFFSET;
         readOffsets[count] = NO_OFFSET;
-        terms[count] = (int) Answer.NONE;
+        terms[count] = (int) Response.NONE;
         acks[count] = send.acks();
         flags[count] = send.idempotent() ? IDEMPOTENT : 0;
         count++;
@@ -80,7 +80,7 @@ final class Records {
         reached = Arrays.copyOf(reached, size);
     }
 
-    void acknowledged(int record, long line, Answer.Sent sent, int index) {
+    void acknowledged(int record, long line, Response.Sent sent, int index) {
         flags[record] |= OK;
         completedLines[record] = Math.toIntExact(line);
         reached[record] = sent.reached();
@@ -88,8 +88,8 @@ final class Records {
         ackedOffsets[record] = sent.offsets().length == 0 ? NO_OFFSET : sent.offsets()[index];
     }
 
-    void refused(int record, long line) {
-        flags[record] |= REFUSED;
+    void rejected(int record, long line) {
+        flags[record] |= REJECTED;
         completedLines[record] = Math.toIntExact(line);
     }
 
@@ -115,12 +115,12 @@ final class Records {
         return invokedLines[record];
     }
 
-    /** 0 if the outcome is unknown. */
+    /** Returns the line of the send's completion, or 0 if the outcome is unknown. */
     long completedLine(int record) {
         return completedLines[record];
     }
 
-    /** Of the first poll that returned it, 0 if none did. */
+    /** Returns the line of the first poll that returned the record, or 0. */
     long readLine(int record) {
         return readLines[record];
     }
@@ -129,8 +129,8 @@ final class Records {
         return (flags[record] & OK) != 0;
     }
 
-    boolean isRefused(int record) {
-        return (flags[record] & REFUSED) != 0;
+    boolean isRejected(int record) {
+        return (flags[record] & REJECTED) != 0;
     }
 
     boolean isIdempotent(int record) {
@@ -149,38 +149,38 @@ final class Records {
         return acks[record];
     }
 
-    /** Null if it was not acknowledged. */
+    /** Returns the acks level reached, or null if unacknowledged. */
     @Nullable
     AckLevel reached(int record) {
         return reached[record];
     }
 
-    /** Of the leader that acknowledged, {@link Answer#NONE} if not told. */
+    /** Returns the term of the acknowledging leader, or {@link Response#NONE}. */
     long term(int record) {
         return terms[record];
     }
 
-    /** {@link Answer#NONE} if not told. */
+    /** Returns the acknowledged offset, or {@link Response#NONE}. */
     long ackedOffset(int record) {
         return ackedOffsets[record];
     }
 
     /**
-     * Whether the acknowledged offset has to be the record's offset. With acks=1 another record may come to stand there, and
-     * without idempotence the copy that was acknowledged may be lost while an earlier one is not.
+     * Whether the record must be at its acknowledged offset. With acks=1 another record may replace it, and without
+     * idempotence the acknowledged copy may be lost while an earlier copy survives.
      */
-    boolean tellsOffset(int record) {
+    boolean hasReliableAckedOffset(int record) {
         return isAcknowledged(record)
                 && ackedOffsets[record] != NO_OFFSET
                 && (reached(record) == AckLevel.ALL || (isIdempotent(record) && isRead(record)));
     }
 
-    /** Whether it has to be in the log: acknowledged as committed, or read. */
+    /** Whether the record must be in the log because it was read or acknowledged as committed. */
     boolean isCommitted(int record) {
         return isRead(record) || reached(record) == AckLevel.ALL;
     }
 
-    /** Where it certainly stands in the log, {@link Answer#NONE} if nobody knows. */
+    /** Returns the record's confirmed offset, or {@link Response#NONE}. */
     long offset(int record) {
         if (isRead(record)) {
             return readOffsets[record];
@@ -188,7 +188,7 @@ final class Records {
         return isCommitted(record) ? ackedOffsets[record] : NO_OFFSET;
     }
 
-    /** Of whatever told that offset. */
+    /** Returns the line that confirmed the offset. */
     long offsetLine(int record) {
         return isRead(record) ? readLines[record] : completedLines[record];
     }

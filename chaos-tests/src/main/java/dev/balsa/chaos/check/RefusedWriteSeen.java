@@ -1,33 +1,36 @@
 package dev.balsa.chaos.check;
 
-/** The client was told that a record is definitely not written, and somebody has read it. */
+/** Detects a record that was read although its send was definitely rejected. */
 final class RefusedWriteSeen implements Checker {
-    private final RunFacts facts;
+    private final HistoryIndex historyIndex;
 
-    RefusedWriteSeen(RunFacts facts) {
-        this.facts = facts;
+    RefusedWriteSeen(HistoryIndex historyIndex) {
+        this.historyIndex = historyIndex;
     }
 
     @Override
     public Verdict verdict() {
         Findings findings = new Findings(Anomaly.REFUSED_WRITE_SEEN);
-        Records records = facts.records();
+        Records records = historyIndex.records();
         for (int record = 0; record < records.count(); record++) {
-            facts.steps().add(1);
-            if (!records.isRefused(record)) {
+            historyIndex.steps().add(1);
+            if (!records.isRejected(record)) {
                 continue;
             }
-            findings.judged();
+            findings.countCheck();
             if (records.isRead(record)) {
                 findings.add(
-                        "value " + records.value(record) + " was refused and is at offset " + records.offset(record)
+                        "value " + records.value(record) + " was rejected but is at offset " + records.offset(record)
                                 + " of "
-                                + facts.logs().get(records.partition(record)).name(),
+                                + historyIndex
+                                        .logs()
+                                        .get(records.partition(record))
+                                        .name(),
                         records.invokedLine(record),
                         records.completedLine(record),
                         records.readLine(record));
             }
         }
-        return findings.verdict("nothing was refused");
+        return findings.verdict("no send was rejected");
     }
 }

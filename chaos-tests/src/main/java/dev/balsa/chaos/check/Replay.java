@@ -7,18 +7,18 @@ import dev.balsa.chaos.history.HistoryLine;
 import java.io.IOException;
 import java.util.List;
 
-/** The second pass: hands every line to every observer, outcomes together with what was asked. */
+/** The second pass: delivers every line to every observer, pairing completions with their requests. */
 final class Replay {
     private final List<? extends Observer> observers;
-    private final Steps steps;
+    private final StepCounter steps;
     private final Operations operations = new Operations();
 
-    private Replay(List<? extends Observer> observers, Steps steps) {
+    private Replay(List<? extends Observer> observers, StepCounter steps) {
         this.observers = observers;
         this.steps = steps;
     }
 
-    static void run(History history, List<? extends Observer> observers, Steps steps) throws IOException {
+    static void run(History history, List<? extends Observer> observers, StepCounter steps) throws IOException {
         history.forEach(new Replay(observers, steps)::line);
     }
 
@@ -27,24 +27,24 @@ final class Replay {
         switch (line.event()) {
             case HistoryEvent.Invoked invoked -> {
                 Operation operation = operations.invoked(line, invoked);
-                observers.forEach(observer -> observer.invoked(line, operation));
+                observers.forEach(observer -> observer.onInvoked(line, operation));
             }
             case HistoryEvent.Succeeded ok -> {
                 Operation operation = operations.completed(line, ok.process(), ok.operation(), ok.function());
-                observers.forEach(observer -> observer.succeeded(line, operation, ok.answer()));
+                observers.forEach(observer -> observer.onSucceeded(line, operation, ok.response()));
             }
-            case HistoryEvent.Refused fail -> {
+            case HistoryEvent.Rejected fail -> {
                 Operation operation = operations.completed(line, fail.process(), fail.operation(), fail.function());
-                observers.forEach(observer -> observer.refused(line, operation));
+                observers.forEach(observer -> observer.onRejected(line, operation));
             }
             case HistoryEvent.Unknown info -> {
                 Operation operation = operations.completed(line, info.process(), info.operation(), info.function());
-                observers.forEach(observer -> observer.unknown(line, operation));
+                observers.forEach(observer -> observer.onUnknown(line, operation));
             }
             case HistoryEvent.Assigned _,
                     HistoryEvent.Sought _,
                     HistoryEvent.Gained _,
-                    HistoryEvent.GaveUp _,
+                    HistoryEvent.Revoked _,
                     HistoryEvent.Fault _,
                     HistoryEvent.Elected _,
                     HistoryEvent.PhaseBegan _,
@@ -52,7 +52,7 @@ final class Replay {
                     HistoryEvent.BrokerExited _,
                     HistoryEvent.Joined _,
                     HistoryEvent.HealthChecked _,
-                    HistoryEvent.Note _ -> observers.forEach(observer -> observer.event(line, line.event()));
+                    HistoryEvent.Note _ -> observers.forEach(observer -> observer.onEvent(line, line.event()));
         }
     }
 }

@@ -1,17 +1,17 @@
 package dev.balsa.chaos.check;
 
-import dev.balsa.chaos.history.Answer;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.history.HistoryLine;
 import dev.balsa.chaos.history.Request;
+import dev.balsa.chaos.history.Response;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** How much of what happened when, in slices of equal length: a picture of any run in bounded memory. */
+/** Aggregates a run's traffic into equal time slices, in bounded memory. */
 public final class Timeline implements Observer {
-    /** Of a whole run. */
+    /** Number of slices per run. */
     public static final int SLICES = 240;
 
     private static final int MAX_MARKS = 5_000;
@@ -20,14 +20,14 @@ public final class Timeline implements Observer {
     private final Map<String, Traffic> partitions = new TreeMap<>();
     private final List<Mark> marks = new ArrayList<>();
 
-    Timeline(RunFacts facts) {
-        this.sliceNs = facts.endNs() / SLICES + 1;
+    Timeline(HistoryIndex historyIndex) {
+        this.sliceNs = historyIndex.endNs() / SLICES + 1;
     }
 
-    /** Records of one partition by slice. */
+    /** Record counts of one partition by slice. */
     public static final class Traffic {
         private final long[] acknowledged = new long[SLICES];
-        private final long[] refused = new long[SLICES];
+        private final long[] rejected = new long[SLICES];
         private final long[] unknown = new long[SLICES];
         private final long[] read = new long[SLICES];
 
@@ -35,8 +35,8 @@ public final class Timeline implements Observer {
             return acknowledged.clone();
         }
 
-        public long[] refused() {
-            return refused.clone();
+        public long[] rejected() {
+            return rejected.clone();
         }
 
         public long[] unknown() {
@@ -48,7 +48,7 @@ public final class Timeline implements Observer {
         }
     }
 
-    /** Something at an instant. */
+    /** An instantaneous event. */
     public sealed interface Mark {
         long timeNs();
 
@@ -68,32 +68,32 @@ public final class Timeline implements Observer {
     }
 
     @Override
-    public void succeeded(HistoryLine line, Operation operation, Answer answer) {
+    public void onSucceeded(HistoryLine line, Operation operation, Response response) {
         if (operation.request() instanceof Request.Send send) {
             traffic(send.partition()).acknowledged[slice(line)] += send.values().length;
-        } else if (answer instanceof Answer.Polled polled) {
-            for (Answer.Batch batch : polled.batches()) {
+        } else if (response instanceof Response.Polled polled) {
+            for (Response.Batch batch : polled.batches()) {
                 traffic(batch.partition()).read[slice(line)] += batch.offsets().length;
             }
         }
     }
 
     @Override
-    public void refused(HistoryLine line, Operation operation) {
+    public void onRejected(HistoryLine line, Operation operation) {
         if (operation.request() instanceof Request.Send send) {
-            traffic(send.partition()).refused[slice(line)] += send.values().length;
+            traffic(send.partition()).rejected[slice(line)] += send.values().length;
         }
     }
 
     @Override
-    public void unknown(HistoryLine line, Operation operation) {
+    public void onUnknown(HistoryLine line, Operation operation) {
         if (operation.request() instanceof Request.Send send) {
             traffic(send.partition()).unknown[slice(line)] += send.values().length;
         }
     }
 
     @Override
-    public void event(HistoryLine line, HistoryEvent event) {
+    public void onEvent(HistoryLine line, HistoryEvent event) {
         if (marks.size() >= MAX_MARKS) {
             return;
         }
@@ -105,12 +105,12 @@ public final class Timeline implements Observer {
                 marks.add(new Mark.Exit(line.timeNs(), exited.broker(), exited.exitCode(), exited.isExpected()));
             case HistoryEvent.Invoked _,
                     HistoryEvent.Succeeded _,
-                    HistoryEvent.Refused _,
+                    HistoryEvent.Rejected _,
                     HistoryEvent.Unknown _,
                     HistoryEvent.Assigned _,
                     HistoryEvent.Sought _,
                     HistoryEvent.Gained _,
-                    HistoryEvent.GaveUp _,
+                    HistoryEvent.Revoked _,
                     HistoryEvent.Fault _,
                     HistoryEvent.Drained _,
                     HistoryEvent.Joined _,
@@ -123,7 +123,7 @@ public final class Timeline implements Observer {
         return sliceNs;
     }
 
-    /** By name. */
+    /** Returns the traffic by partition name. */
     public Map<String, Traffic> partitions() {
         return partitions;
     }

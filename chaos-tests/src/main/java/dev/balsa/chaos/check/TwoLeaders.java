@@ -5,7 +5,7 @@ import dev.balsa.chaos.history.HistoryLine;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Two brokers led the same partition in the same term. */
+/** Detects two leaders of one partition in the same term. */
 final class TwoLeaders implements Checker {
     private final Findings findings = new Findings(Anomaly.TWO_LEADERS);
     private final Map<Term, Leader> leaders = new HashMap<>();
@@ -15,9 +15,9 @@ final class TwoLeaders implements Checker {
     private record Leader(int broker, long line) {}
 
     @Override
-    public void event(HistoryLine line, HistoryEvent event) {
+    public void onEvent(HistoryLine line, HistoryEvent event) {
         if (event instanceof HistoryEvent.Elected elected) {
-            findings.judged();
+            findings.countCheck();
             Leader leader = leaders.putIfAbsent(
                     new Term(elected.partition(), elected.term()), new Leader(elected.broker(), line.number()));
             if (leader != null && leader.broker() != elected.broker()) {
@@ -32,6 +32,6 @@ final class TwoLeaders implements Checker {
 
     @Override
     public Verdict verdict() {
-        return findings.verdict("the history holds no elections");
+        return findings.verdict("the history contains no elections");
     }
 }

@@ -3,10 +3,10 @@ package dev.balsa.chaos.check;
 import java.util.List;
 
 /**
- * A time in which a partition acknowledged nothing.
+ * A window in which a partition acknowledged no sends.
  *
- * @param isOpen it did not acknowledge again before the final read
- * @param faults the numbers of those that lasted then, or had just ended
+ * @param isOpen whether the partition had not recovered by the final read
+ * @param faults ids of the faults that were active or had just ended
  */
 public record Unavailability(String partition, long fromNs, long untilNs, boolean isOpen, List<Integer> faults) {
     public long lengthNs() {

@@ -3,22 +3,22 @@ package dev.balsa.chaos.check;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.history.HistoryLine;
 
-/** A broker ended on its own. */
+/** Detects a broker exit that the harness did not cause. */
 final class UnexpectedExit implements Checker {
-    private final RunFacts facts;
+    private final HistoryIndex historyIndex;
     private final Findings findings = new Findings(Anomaly.UNEXPECTED_EXIT);
 
-    UnexpectedExit(RunFacts facts) {
-        this.facts = facts;
+    UnexpectedExit(HistoryIndex historyIndex) {
+        this.historyIndex = historyIndex;
     }
 
     @Override
-    public void event(HistoryLine line, HistoryEvent event) {
+    public void onEvent(HistoryLine line, HistoryEvent event) {
         if (event instanceof HistoryEvent.BrokerExited exited) {
-            findings.judged();
+            findings.countCheck();
             if (!exited.isExpected()) {
                 findings.add(
-                        "broker " + exited.broker() + " ended on its own with code " + exited.exitCode(),
+                        "broker " + exited.broker() + " exited unexpectedly with code " + exited.exitCode(),
                         line.number());
             }
         }
@@ -26,10 +26,10 @@ final class UnexpectedExit implements Checker {
 
     @Override
     public Verdict verdict() {
-        // A run in which no broker ended is judged too.
-        for (int broker = 0; broker < facts.header().brokers(); broker++) {
-            findings.judged();
+        // A run without exits also counts as checked.
+        for (int broker = 0; broker < historyIndex.header().brokers(); broker++) {
+            findings.countCheck();
         }
-        return findings.verdict("the history does not say how many brokers there are");
+        return findings.verdict("the history header has no broker count");
     }
 }

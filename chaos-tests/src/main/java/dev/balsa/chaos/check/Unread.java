@@ -1,24 +1,27 @@
 package dev.balsa.chaos.check;
 
-/** One reader was given a record, and the final read does not have it. Holds for every acks: what is read is committed. */
+/**
+ * Detects a polled record missing from the final read. Applies to every acks level, since only committed records are
+ * readable.
+ */
 final class Unread implements Checker {
-    private final RunFacts facts;
+    private final HistoryIndex historyIndex;
 
-    Unread(RunFacts facts) {
-        this.facts = facts;
+    Unread(HistoryIndex historyIndex) {
+        this.historyIndex = historyIndex;
     }
 
     @Override
     public Verdict verdict() {
         Findings findings = new Findings(Anomaly.UNREAD);
-        Records records = facts.records();
+        Records records = historyIndex.records();
         for (int record = 0; record < records.count(); record++) {
-            facts.steps().add(1);
-            PartitionLog log = facts.logs().get(records.partition(record));
-            if (!log.isDrained() || !records.isRead(record) || isBehindFinalRead(records, record, log)) {
+            historyIndex.steps().add(1);
+            PartitionLog log = historyIndex.logs().get(records.partition(record));
+            if (!log.isDrained() || !records.isRead(record) || isAfterFinalRead(records, record, log)) {
                 continue;
             }
-            findings.judged();
+            findings.countCheck();
             if (!records.isInFinalRead(record)) {
                 findings.add(
                         "value " + records.value(record) + " was read at offset " + records.offset(record) + " of "
@@ -30,8 +33,11 @@ final class Unread implements Checker {
         return findings.verdict("nothing was read in a partition with a final read");
     }
 
-    /** What was written after the final read had asked for the end: a send of unknown outcome may take effect late. */
-    private boolean isBehindFinalRead(Records records, int record, PartitionLog log) {
-        return records.readLine(record) > facts.finalReadLine() && records.offset(record) >= log.drainedEnd();
+    /**
+     * Whether the record was appended after the final read fetched the end offset. A send with an unknown outcome may
+     * take effect late.
+     */
+    private boolean isAfterFinalRead(Records records, int record, PartitionLog log) {
+        return records.readLine(record) > historyIndex.finalReadLine() && records.offset(record) >= log.drainedEnd();
     }
 }

@@ -8,33 +8,33 @@ import java.util.Set;
 
 /** Detects an acknowledged record that was lost in a rollback without a witness, although no health check reported a divergence. */
 final class UnreportedLoss implements Checker {
-    private final RunFacts facts;
+    private final HistoryIndex historyIndex;
     private final Set<Long> reportedRollbacks = new HashSet<>();
 
-    UnreportedLoss(RunFacts facts) {
-        this.facts = facts;
+    UnreportedLoss(HistoryIndex historyIndex) {
+        this.historyIndex = historyIndex;
     }
 
     @Override
-    public void event(HistoryLine line, HistoryEvent event) {
+    public void onEvent(HistoryLine line, HistoryEvent event) {
         if (event instanceof HistoryEvent.HealthChecked health && health.reportsDivergence()) {
-            facts.rollbacks().overlapping(line.number(), line.number()).ifPresent(reportedRollbacks::add);
+            historyIndex.rollbacks().overlapping(line.number(), line.number()).ifPresent(reportedRollbacks::add);
         }
     }
 
     @Override
     public Verdict verdict() {
         Findings findings = new Findings(Anomaly.UNREPORTED_LOSS);
-        Records records = facts.records();
+        Records records = historyIndex.records();
         for (int record = 0; record < records.count(); record++) {
-            PartitionLog log = facts.logs().get(records.partition(record));
-            if (!log.isDrained() || !LostWrite.isPromised(records, record) || records.isInFinalRead(record)) {
+            PartitionLog log = historyIndex.logs().get(records.partition(record));
+            if (!log.isDrained() || !LostWrite.isAckedAsCommitted(records, record) || records.isInFinalRead(record)) {
                 continue;
             }
             OptionalLong rollback =
-                    facts.rollbacks().overlapping(records.invokedLine(record), records.completedLine(record));
+                    historyIndex.rollbacks().overlapping(records.invokedLine(record), records.completedLine(record));
             if (rollback.isPresent()) {
-                findings.judged();
+                findings.countCheck();
                 if (!reportedRollbacks.contains(rollback.getAsLong())) {
                     findings.add(
                             "value " + records.value(record) + " of " + log.name()

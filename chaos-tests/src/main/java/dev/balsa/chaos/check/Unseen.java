@@ -1,27 +1,30 @@
 package dev.balsa.chaos.check;
 
-/** Acknowledged as committed, and the final read ended before it: the end of the log is gone, or readers cannot get there. */
+/**
+ * Detects a record acknowledged as committed that lies beyond the end of the final read: the log's tail is lost or
+ * unreadable.
+ */
 final class Unseen implements Checker {
-    private final RunFacts facts;
+    private final HistoryIndex historyIndex;
 
-    Unseen(RunFacts facts) {
-        this.facts = facts;
+    Unseen(HistoryIndex historyIndex) {
+        this.historyIndex = historyIndex;
     }
 
     @Override
     public Verdict verdict() {
         Findings findings = new Findings(Anomaly.UNSEEN);
-        Records records = facts.records();
+        Records records = historyIndex.records();
         for (int record = 0; record < records.count(); record++) {
-            facts.steps().add(1);
-            PartitionLog log = facts.logs().get(records.partition(record));
+            historyIndex.steps().add(1);
+            PartitionLog log = historyIndex.logs().get(records.partition(record));
             if (!log.isDrained()
-                    || !LostWrite.isPromised(records, record)
+                    || !LostWrite.isAckedAsCommitted(records, record)
                     || records.completedLine(record) > log.drainedLine()) {
                 continue;
             }
-            findings.judged();
-            if (!records.isInFinalRead(record) && !LostWrite.isPassed(records, record, log)) {
+            findings.countCheck();
+            if (!records.isInFinalRead(record) && !LostWrite.isBeforeFinalReadEnd(records, record, log)) {
                 findings.add(
                         "value " + records.value(record) + " was acknowledged, and the final read of " + log.name()
                                 + " ended at " + log.drainedEnd() + " without it",

@@ -2,23 +2,23 @@ package dev.balsa.chaos.check;
 
 import java.util.List;
 
-/** What is known about one anomaly after a whole history. */
+/** The result of checking a history for one anomaly. */
 public sealed interface Verdict {
     Anomaly anomaly();
 
-    /** @param judged how many things were looked at: records, steps, or answers, whatever the promise is about */
-    record Absent(Anomaly anomaly, long judged) implements Verdict {}
+    /** @param checked number of records, steps or responses checked, depending on the property */
+    record Absent(Anomaly anomaly, long checked) implements Verdict {}
 
     /**
-     * @param count occurrences
-     * @param examples the first of them
+     * @param count number of occurrences
+     * @param examples the first occurrences
      */
-    record Found(Anomaly anomaly, long judged, long count, List<Finding> examples) implements Verdict {
+    record Found(Anomaly anomaly, long checked, long count, List<Finding> examples) implements Verdict {
         public Found {
             examples = List.copyOf(examples);
         }
     }
 
-    /** The history holds nothing that this could be judged by. */
-    record NotJudged(Anomaly anomaly, String why) implements Verdict {}
+    /** The history contains nothing to which the property applies. */
+    record NotChecked(Anomaly anomaly, String reason) implements Verdict {}
 }

@@ -7,47 +7,47 @@ import dev.balsa.chaos.plan.PlannedFault;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The rule that a run which could not have found anything is no success. */
+/** Decides whether a run is void: too small or incomplete to have revealed an anomaly. */
 final class VoidRun {
     private VoidRun() {}
 
-    /** Why the run proves nothing; empty if it does. */
-    static List<String> reasons(RunFacts facts) {
+    /** Returns the reasons why the run is inconclusive; empty for a valid run. */
+    static List<String> reasons(HistoryIndex historyIndex) {
         List<String> reasons = new ArrayList<>();
-        long operations = facts.records().count() + facts.recordsReturned();
-        if (operations < facts.header().floor().operations()) {
-            reasons.add(operations + " operations, and "
-                    + facts.header().floor().operations() + " are the least that count");
+        long operations = historyIndex.records().count() + historyIndex.recordsReturned();
+        if (operations < historyIndex.header().minimumActivity().operations()) {
+            reasons.add(operations + " operations, but at least "
+                    + historyIndex.header().minimumActivity().operations() + " are required");
         }
-        if (facts.faultCount() < facts.header().floor().faults()) {
-            reasons.add(facts.faultCount() + " faults, and "
-                    + facts.header().floor().faults() + " are the least that count");
+        if (historyIndex.faultCount() < historyIndex.header().minimumActivity().faults()) {
+            reasons.add(historyIndex.faultCount() + " faults, but at least "
+                    + historyIndex.header().minimumActivity().faults() + " are required");
         }
-        planned(facts, reasons);
-        if (facts.faultCount() > 0 && !facts.wasAcknowledgedAfterFirstFault()) {
+        planned(historyIndex, reasons);
+        if (historyIndex.faultCount() > 0 && !historyIndex.wasAcknowledgedAfterFirstFault()) {
             reasons.add("nothing was acknowledged after the first fault");
         }
-        reasons.addAll(facts.loads().reasons(facts.faultCount() > 0));
-        for (PartitionLog log : facts.logs()) {
+        reasons.addAll(historyIndex.loads().voidReasons(historyIndex.faultCount() > 0));
+        for (PartitionLog log : historyIndex.logs()) {
             if (log.acknowledgedCount() > 0 && !log.isDrained()) {
                 reasons.add("the final read of " + log.name() + " did not reach its end");
             }
         }
-        if (!facts.hasEnded()) {
+        if (!historyIndex.hasEnded()) {
             reasons.add("the history ends before the run does");
         }
         return reasons;
     }
 
-    private static void planned(RunFacts facts, List<String> reasons) {
-        if (facts.header().plan().isEmpty()) {
+    private static void planned(HistoryIndex historyIndex, List<String> reasons) {
+        if (historyIndex.header().plan().isEmpty()) {
             return;
         }
         try {
-            Plan plan = PlanText.parse(facts.header().plan());
+            Plan plan = PlanText.parse(historyIndex.header().plan());
             long missing = plan.faults().stream()
                     .map(PlannedFault::id)
-                    .filter(id -> !facts.injectedFaults().contains(id))
+                    .filter(id -> !historyIndex.injectedFaults().contains(id))
                     .count();
             if (missing > 0) {
                 reasons.add(missing + " of " + plan.faults().size() + " planned faults were not injected");

@@ -1,20 +1,20 @@
 package dev.balsa.chaos.check;
 
-import dev.balsa.chaos.history.Answer;
 import dev.balsa.chaos.history.HistoryLine;
 import dev.balsa.chaos.history.Request;
+import dev.balsa.chaos.history.Response;
 
-/** A send was answered with success before it was as safe as its producer had asked for. */
+/** Detects a send acknowledged at a weaker acks level than requested. */
 final class WeakAcknowledgement implements Checker {
     private final Findings findings = new Findings(Anomaly.WEAK_ACKNOWLEDGEMENT);
 
     @Override
-    public void succeeded(HistoryLine line, Operation operation, Answer answer) {
-        if (answer instanceof Answer.Sent sent && operation.request() instanceof Request.Send send) {
-            findings.judged();
+    public void onSucceeded(HistoryLine line, Operation operation, Response response) {
+        if (response instanceof Response.Sent sent && operation.request() instanceof Request.Send send) {
+            findings.countCheck();
             if (sent.reached().compareTo(send.acks()) < 0) {
                 findings.add(
-                        "asked for acks=" + send.acks().text() + ", answered with "
+                        "requested acks=" + send.acks().text() + ", acknowledged with "
                                 + sent.reached().text(),
                         operation.line(),
                         line.number());

@@ -1,6 +1,6 @@
 /**
- * Judges a history: one class for each anomaly, in two passes over the file and memory that grows with the records sent, not with
- * how often they are read. It must not know how a history was made.
+ * History checkers, one class per anomaly. They read the history twice and use memory proportional to the records sent,
+ * however often those are read. They must not depend on the harness that wrote the history.
  */
 @NullMarked
 package dev.balsa.chaos.check;

@@ -2,13 +2,13 @@ package dev.balsa.chaos.cluster;
 
 import java.util.List;
 
-/** How one {@code balsa} command ended. */
+/** The exit code and output of a {@code balsa} command. */
 public record CommandResult(List<String> arguments, int exitCode, String output, String errors) {
-    /** @throws AssertionError with everything the command said, if it failed */
+    /** @throws AssertionError with the command's output if it failed */
     public CommandResult expectSuccess() {
         if (exitCode != 0) {
             throw new AssertionError(
-                    "balsa " + String.join(" ", arguments) + " ended with " + exitCode + "\n" + output + errors);
+                    "balsa " + String.join(" ", arguments) + " exited with code " + exitCode + "\n" + output + errors);
         }
         return this;
     }

@@ -19,32 +19,32 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * A cluster started by {@code balsa up} from the class path of this JVM, in a directory and on ports of its own. Everything
- * that was started ends with {@link #close} or with this JVM; what a killed run left is ended by the next one in the same directory.
+ * A cluster started by {@code balsa up} from this JVM's class path, with its own directory and ports. Its processes are
+ * killed on {@link #close} or JVM exit. If a run is killed, the next run in the same directory cleans up.
  */
 public final class ProcessCluster implements AutoCloseable {
     private static final String DISTRIBUTION = "balsa.distribution";
-    private static final long COMMAND_PATIENCE_SECONDS = 120;
+    private static final long COMMAND_TIMEOUT_SECONDS = 120;
 
     private final Path home;
     private final int brokers;
     private final PortBlock ports;
     private final List<String> configs;
-    private final Thread endsWithJvm;
+    private final Thread shutdownHook;
 
     private ProcessCluster(Path home, int brokers, PortBlock ports, List<String> configs) {
         this.home = home;
         this.brokers = brokers;
         this.ports = ports;
         this.configs = configs;
-        this.endsWithJvm = Thread.ofPlatform().name("balsa-cluster").unstarted(this::killRunning);
-        Runtime.getRuntime().addShutdownHook(endsWithJvm);
+        this.shutdownHook = Thread.ofPlatform().name("balsa-cluster").unstarted(this::killRunning);
+        Runtime.getRuntime().addShutdownHook(shutdownHook);
     }
 
     /**
      * Prepares a new cluster without starting it.
      *
-     * @param home holds the cluster's directory and profile; what an earlier run left in it is ended and deleted
+     * @param home holds the cluster directory and profile; a cluster left by an earlier run is stopped and deleted
      * @param configs broker options, each as {@code key=value}
      */
     public static ProcessCluster in(Path home, int brokers, List<String> configs) throws IOException {
@@ -57,7 +57,7 @@ public final class ProcessCluster implements AutoCloseable {
         return cluster;
     }
 
-    /** Starts what is missing and waits until it serves. */
+    /** Starts all brokers that are not running and waits until they are ready. */
     public CommandResult up() throws IOException {
         List<String> arguments = new ArrayList<>(List.of(
                 "up",
@@ -92,7 +92,7 @@ public final class ProcessCluster implements AutoCloseable {
         return brokers;
     }
 
-    /** Starts a broker that is down as a child of this process, so that its exit code can be had. */
+    /** Starts a stopped broker as a child of this process, so that its exit code is available. */
     public Process start(int brokerId) throws IOException {
         Path home = brokerDirectory(brokerId);
         List<String> command = launcher();
@@ -103,19 +103,19 @@ public final class ProcessCluster implements AutoCloseable {
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(
                         home.resolve("server.log").toFile()))
                 .start();
-        // As `balsa up` does, which would start a second one otherwise.
+        // Without a PID file, `balsa up` would start a second process.
         PidFile.in(home).write(process.toHandle());
         return process;
     }
 
-    /** {@code kill -9}. Returns when the process is gone. */
+    /** Sends SIGKILL and waits for the process to exit. */
     public void kill(int brokerId) throws IOException {
         ProcessHandle process = process(brokerId);
         process.destroyForcibly();
         process.onExit().join();
     }
 
-    /** {@code kill -9} of all at once. */
+    /** Sends SIGKILL to all brokers simultaneously. */
     public void killAll() throws IOException {
         List<ProcessHandle> processes = new ArrayList<>();
         for (int id = 1; id <= brokers; id++) {
@@ -125,12 +125,12 @@ public final class ProcessCluster implements AutoCloseable {
         processes.forEach(process -> process.onExit().join());
     }
 
-    /** SIGSTOP: the process keeps its connections but does nothing. */
+    /** Sends SIGSTOP. The process keeps its connections open. */
     public void pause(int brokerId) throws IOException {
         signal("STOP", brokerId);
     }
 
-    /** SIGCONT. */
+    /** Sends SIGCONT. */
     public void resume(int brokerId) throws IOException {
         signal("CONT", brokerId);
     }
@@ -141,7 +141,7 @@ public final class ProcessCluster implements AutoCloseable {
                 .orElseThrow(() -> new IOException("broker " + brokerId + " is not running"));
     }
 
-    /** Runs a {@code balsa} command that speaks to this cluster. */
+    /** Runs a {@code balsa} command against this cluster. */
     public CommandResult balsa(String... arguments) throws IOException {
         return balsa(InputStream.nullInputStream(), arguments);
     }
@@ -160,20 +160,21 @@ public final class ProcessCluster implements AutoCloseable {
         builder.redirectOutput(output.toFile()).redirectError(errors.toFile());
         try {
             Process process = builder.start();
-            IOException unread = null;
+            IOException inputFailure = null;
             try (var stdin = process.getOutputStream()) {
                 input.transferTo(stdin);
             } catch (IOException e) {
-                // A command that refuses its input ends before it has read all of it.
-                unread = e;
+                // A command that rejects its input exits before reading all of it.
+                inputFailure = e;
             }
-            if (!process.waitFor(COMMAND_PATIENCE_SECONDS, TimeUnit.SECONDS)) {
+            if (!process.waitFor(COMMAND_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 process.destroyForcibly();
-                throw new IOException("balsa " + String.join(" ", arguments) + " did not end within "
-                        + COMMAND_PATIENCE_SECONDS + " s: " + Files.readString(errors));
+                throw new IOException("balsa " + String.join(" ", arguments) + " did not exit within "
+                        + COMMAND_TIMEOUT_SECONDS + " s: " + Files.readString(errors));
             }
-            if (unread != null && process.exitValue() == 0) {
-                throw new IOException("balsa " + String.join(" ", arguments) + " succeeded without its input", unread);
+            if (inputFailure != null && process.exitValue() == 0) {
+                throw new IOException(
+                        "balsa " + String.join(" ", arguments) + " succeeded without reading its input", inputFailure);
             }
             return new CommandResult(
                     List.of(arguments),
@@ -189,7 +190,10 @@ public final class ProcessCluster implements AutoCloseable {
         }
     }
 
-    /** The installed command if {@value #DISTRIBUTION} names one, otherwise the same code from the class path of this JVM. */
+    /**
+     * Returns the command line of {@code balsa}: from the installation named by {@value #DISTRIBUTION} if set,
+     * otherwise from this JVM's class path.
+     */
     public static List<String> launcher() {
         String distribution = System.getProperty(DISTRIBUTION);
         if (distribution != null) {
@@ -209,9 +213,9 @@ public final class ProcessCluster implements AutoCloseable {
     @Override
     public void close() throws IOException {
         try {
-            Runtime.getRuntime().removeShutdownHook(endsWithJvm);
+            Runtime.getRuntime().removeShutdownHook(shutdownHook);
         } catch (IllegalStateException e) {
-            // The JVM ends, and the hook does what is left to do.
+            // The JVM is shutting down, so the hook cleans up.
             return;
         }
         killRunning();
@@ -226,12 +230,13 @@ public final class ProcessCluster implements AutoCloseable {
                     process.onExit().join();
                 });
             } catch (IOException e) {
-                throw new UncheckedIOException("which process is broker " + id + " cannot be read", e);
+                throw new UncheckedIOException(
+                        "Failed to read the PID file of broker " + id + "; it may still be running", e);
             }
         }
     }
 
-    /** Deletes all that its brokers have written; they must have ended. */
+    /** Deletes the cluster's files. The brokers must have exited. */
     public void delete() throws IOException {
         delete(home);
     }

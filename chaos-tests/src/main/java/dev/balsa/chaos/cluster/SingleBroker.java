@@ -19,8 +19,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A cluster of one broker inside this JVM, for looking at many disks one after the other: a process for each would take longer to
- * start than all the rest. Its replicas have no others, so whatever it holds came from its own disk.
+ * A single-broker cluster inside this JVM, for inspecting many disk images without the cost of starting a process for
+ * each. It has no peers, so all its data comes from its own disk.
  */
 public final class SingleBroker implements AutoCloseable {
     private static final long READY_NANOS = TimeUnit.SECONDS.toNanos(20);
@@ -36,9 +36,9 @@ public final class SingleBroker implements AutoCloseable {
     }
 
     /**
-     * Starts it with the data directory as it is and waits until it leads and serves.
+     * Starts the broker on the given data directory and waits until it is ready.
      *
-     * @throws IOException if it refuses to start; says why
+     * @throws IOException if the broker fails to start
      */
     public static SingleBroker start(Path directory, FileIo files) throws IOException {
         ConcurrentLinkedQueue<String> fatal = new ConcurrentLinkedQueue<>();
@@ -86,7 +86,7 @@ public final class SingleBroker implements AutoCloseable {
         while (!broker.isReady()) {
             if (System.nanoTime() - deadlineNanos > 0 || !fatal.isEmpty()) {
                 close();
-                throw new IOException("it does not serve: " + fatal);
+                throw new IOException("The broker did not become ready: " + fatal);
             }
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(5));
         }

@@ -1,6 +1,6 @@
 /**
- * Clusters of real broker processes, driven through the {@code balsa} command as a person would. It kills what it started and
- * cleans up what an earlier run left; it must not reach into a broker.
+ * Clusters of real broker processes, driven through the {@code balsa} command. This package kills the processes it
+ * started and cleans up after earlier runs. It must not access broker internals.
  */
 @NullMarked
 package dev.balsa.chaos.cluster;

@@ -6,7 +6,7 @@ import picocli.CommandLine.HelpCommand;
 @Command(
         name = "chaos",
         mixinStandardHelpOptions = true,
-        description = "Breaks clusters on purpose, and judges what they did.",
+        description = "Injects faults into clusters and checks their guarantees.",
         subcommands = {
             RunCommand.class,
             ListCommand.class,

@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Objects;
 import picocli.CommandLine;
 
-/** The {@code balsa} command with everything of this module in it; the launcher starts it where that is wanted. */
+/**
+ * Entry point of the {@code balsa} command extended with this module's subcommands. The launcher selects it when
+ * needed.
+ */
 public final class ChaosMain {
     private ChaosMain() {}
 
@@ -15,7 +18,7 @@ public final class ChaosMain {
         System.exit(commandLine().execute(arguments));
     }
 
-    /** The whole command tree, ready to execute; tests run it in their own process. */
+    /** Builds the full command tree. Tests execute it in-process. */
     public static CommandLine commandLine() {
         CommandLine balsa = Balsa.commandLine();
         for (Object command : List.of(new ChaosCommand(), new VerifyCommand())) {
@@ -29,6 +32,6 @@ public final class ChaosMain {
                 instanceof SimulateCommand simulate) {
             simulate.plugIn(new ClusterSimulator());
         }
-        return HelpOption.everywhere(balsa);
+        return HelpOption.addToAll(balsa);
     }
 }

@@ -18,30 +18,29 @@ import java.nio.file.Path;
 import java.util.Locale;
 import java.util.Objects;
 
-/** {@code balsa simulate --cluster}. */
+/** Implements {@code balsa simulate --cluster}. */
 final class ClusterSimulator implements ClusterSimulation {
     private static final String LOG_LEVEL = "BALSA_LOG_LEVEL";
     private static final int MAX_MINIMISING_RUNS = 60;
     private static final int TAIL_LINES = 40;
 
     @Override
-    public int run(Order order, Terminal terminal) throws InterruptedException {
-        // Thousands of brokers start and end, and none of them is news, nor why: one without power says that its
-        // disk has failed. Before the first of them has a logger.
-        // Brokers that lose their leaders and their disks have much to warn of here; and commands bring a level of
-        // their own.
+    public int run(Request request, Terminal terminal) throws InterruptedException {
+        // Thousands of simulated brokers would log expected restarts, lost leaders and disk failures. Override the
+        // command's log level before the first logger is created.
         System.setProperty(LOG_LEVEL, Objects.requireNonNullElse(System.getenv(LOG_LEVEL), "off"));
         BrokerLogging.install();
-        VirtualOptions options = (order.operatorFaults() ? VirtualOptions.OPERATOR_FAULTS : VirtualOptions.DEFAULT)
-                .withBrokers(order.nodes());
-        return order.isReplay() ? replay(order, options, terminal) : many(order, options, terminal);
+        VirtualOptions options = (request.operatorFaults() ? VirtualOptions.OPERATOR_FAULTS : VirtualOptions.DEFAULT)
+                .withBrokers(request.nodes());
+        return request.isReplay() ? replay(request, options, terminal) : runSeeds(request, options, terminal);
     }
 
-    private static int many(Order order, VirtualOptions options, Terminal terminal) throws InterruptedException {
+    private static int runSeeds(Request request, VirtualOptions options, Terminal terminal)
+            throws InterruptedException {
         long startedNanos = System.nanoTime();
         VirtualSeeds.Summary summary =
-                VirtualSeeds.run(order.from(), order.seeds(), order.threads(), options, result -> {
-                    if (order.verbose() || !result.passed()) {
+                VirtualSeeds.run(request.from(), request.seeds(), request.threads(), options, result -> {
+                    if (request.verbose() || !result.passed()) {
                         terminal.progress(result.toString());
                     }
                 });
@@ -56,7 +55,7 @@ final class ClusterSimulator implements ClusterSimulation {
                 summary.faults(),
                 summary.simulatedMs() / 1e3,
                 seconds));
-        if (order.operatorFaults()) {
+        if (request.operatorFaults()) {
             terminal.line(summary.reportedLosses()
                     + " acknowledged records were lost in rollbacks without a witness and reported by cluster health");
         }
@@ -68,16 +67,16 @@ final class ClusterSimulator implements ClusterSimulation {
         return ExitCode.FAILED;
     }
 
-    private static int replay(Order order, VirtualOptions options, Terminal terminal) {
-        VirtualOptions asked = order.verbose() ? options.withLines(terminal::line) : options;
-        if (order.onlyFaults() != null) {
-            Plan full = VirtualRun.plan(order.from(), asked);
-            asked = asked.withPlan(full.with(full.faults().stream()
-                    .filter(fault -> order.onlyFaults().contains(fault.id()))
+    private static int replay(Request request, VirtualOptions options, Terminal terminal) {
+        VirtualOptions replayOptions = request.verbose() ? options.withLines(terminal::line) : options;
+        if (request.onlyFaults() != null) {
+            Plan full = VirtualRun.plan(request.from(), replayOptions);
+            replayOptions = replayOptions.withPlan(full.with(full.faults().stream()
+                    .filter(fault -> request.onlyFaults().contains(fault.id()))
                     .toList()));
         }
-        VirtualResult result = VirtualRun.run(order.from(), asked);
-        Path file = order.history();
+        VirtualResult result = VirtualRun.run(request.from(), replayOptions);
+        Path file = request.history();
         if (file != null) {
             write(file, result);
             terminal.line("balsa chaos report " + file);
@@ -86,7 +85,7 @@ final class ClusterSimulator implements ClusterSimulation {
         if (result.passed()) {
             return ExitCode.OK;
         }
-        if (order.onlyFaults() == null) {
+        if (request.onlyFaults() == null) {
             explain(result, options, terminal);
         }
         return ExitCode.FAILED;
@@ -97,11 +96,13 @@ final class ClusterSimulator implements ClusterSimulation {
             HistoryFile.write(file, result.history());
         } catch (IOException e) {
             throw new CommandFailure(
-                    ExitCode.FAILED, "the history cannot be written: " + e.getMessage(), "give --history another file");
+                    ExitCode.FAILED,
+                    "the history cannot be written: " + e.getMessage(),
+                    "pass a writable path to --history");
         }
     }
 
-    /** Shows the failure with as few faults as it takes, and how to see it again. */
+    /** Minimises the failing plan and prints it with the command that reproduces the failure. */
     private static void explain(VirtualResult failing, VirtualOptions options, Terminal terminal) {
         Plan full = VirtualRun.plan(failing.seed(), options);
         Plan smallest = PlanMinimizer.minimise(
@@ -111,12 +112,12 @@ final class ClusterSimulator implements ClusterSimulation {
                                 .passed())
                 .smallest();
         VirtualResult shown = VirtualRun.run(failing.seed(), options.withPlan(smallest));
-        terminal.line("seed " + failing.seed() + " with the fewest faults that were found to fail:");
+        terminal.line("seed " + failing.seed() + " with the smallest failing plan found:");
         PlanText.lines(smallest).forEach(terminal::line);
         terminal.line(shown.toString());
         shown.tail().stream()
                 .skip(Math.max(0, shown.tail().size() - TAIL_LINES))
                 .forEach(terminal::line);
-        terminal.line("again: " + options.replayCommand(failing.seed()));
+        terminal.line("reproduce: " + options.replayCommand(failing.seed()));
     }
 }

@@ -6,8 +6,8 @@ import picocli.CommandLine.Command;
         name = "fault",
         mixinStandardHelpOptions = true,
         description = {
-            "Breaks brokers of any cluster for a while, if they were started with fault.injection.enable=true.",
-            "Every fault heals itself when its time is over."
+            "Injects temporary faults into brokers started with fault.injection.enable=true.",
+            "Every fault heals automatically when it expires."
         },
         subcommands = {FaultInjectCommand.class, FaultListCommand.class, FaultHealCommand.class},
         synopsisSubcommandLabel = "COMMAND",

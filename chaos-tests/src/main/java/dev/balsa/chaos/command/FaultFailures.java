@@ -4,15 +4,15 @@ import dev.balsa.chaos.remote.FaultApi;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
 
-/** What brokers that do not let themselves be broken mean for a command. */
+/** Maps fault injection errors to command failures. */
 final class FaultFailures {
     private FaultFailures() {}
 
-    static CommandFailure failure(FaultApi.FaultApiException problem) {
+    static CommandFailure failure(FaultApi.FaultApiException exception) {
         return new CommandFailure(
-                problem.isOff() ? ExitCode.CONFLICT : ExitCode.UNAVAILABLE,
-                String.valueOf(problem.getMessage()),
-                problem.isOff() ? "balsa up --config fault.injection.enable=true" : "balsa cluster status");
+                exception.isOff() ? ExitCode.CONFLICT : ExitCode.UNAVAILABLE,
+                String.valueOf(exception.getMessage()),
+                exception.isOff() ? "balsa up --config fault.injection.enable=true" : "balsa cluster status");
     }
 
     static void checkBroker(FaultApi api, int broker) {

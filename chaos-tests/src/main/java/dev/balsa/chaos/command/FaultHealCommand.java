@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "heal",
         mixinStandardHelpOptions = true,
-        description = "Heals faults before their time is over.",
+        description = "Heals faults before they expire.",
         footer = {"", "Examples:", "  balsa chaos fault heal", "  balsa chaos fault heal --broker 2 4 5"})
 final class FaultHealCommand implements Callable<Integer> {
     @Mixin
@@ -28,7 +28,7 @@ final class FaultHealCommand implements Callable<Integer> {
     @Mixin
     private Connection connection = new Connection();
 
-    @Option(names = "--broker", paramLabel = "ID", description = "Of this broker only (default: of all).")
+    @Option(names = "--broker", paramLabel = "ID", description = "Heal only this broker (default: all).")
     private @Nullable Integer broker;
 
     @Parameters(arity = "0..*", paramLabel = "FAULT", description = "Ids of faults of this broker (default: all).")
@@ -39,7 +39,7 @@ final class FaultHealCommand implements Callable<Integer> {
         Integer only = broker;
         if (!ids.isEmpty() && only == null) {
             throw new CommandFailure(
-                    ExitCode.USAGE, "ids of faults belong to one broker", "--broker ID, see balsa chaos fault list");
+                    ExitCode.USAGE, "fault ids require --broker", "--broker ID, see balsa chaos fault list");
         }
         try (BalsaAdmin admin = new BalsaAdmin(connection.options());
                 FaultApi api = FaultApi.of(admin)) {

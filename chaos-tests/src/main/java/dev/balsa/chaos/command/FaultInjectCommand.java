@@ -17,7 +17,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "inject",
         mixinStandardHelpOptions = true,
-        description = "Breaks one broker for a while.",
+        description = "Injects a temporary fault into one broker.",
         footer = {
             "",
             "Examples:",
@@ -39,7 +39,7 @@ final class FaultInjectCommand implements Callable<Integer> {
             names = "--for",
             paramLabel = "SECONDS",
             defaultValue = "10",
-            description = "After which it heals itself, up to 3600 (default: ${DEFAULT-VALUE}).")
+            description = "Duration of the fault, up to 3600 (default: ${DEFAULT-VALUE}).")
     private double seconds;
 
     @Override

@@ -16,7 +16,7 @@ import picocli.CommandLine.Mixin;
 @Command(
         name = "list",
         mixinStandardHelpOptions = true,
-        description = "Shows what is injected at every broker and has not healed, and how often it has struck.")
+        description = "Lists the active faults of every broker and how often each was triggered.")
 final class FaultListCommand implements Callable<Integer> {
     @Mixin
     private Terminal terminal = new Terminal();
@@ -27,8 +27,8 @@ final class FaultListCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         Table table = new Table("BROKER", "ID", "FAULT", "LEFT MS", "STRIKES");
-        FaultApi.FaultApiException lastProblem = null;
-        int answers = 0;
+        FaultApi.FaultApiException lastError = null;
+        int responses = 0;
         try (BalsaAdmin admin = new BalsaAdmin(connection.options());
                 FaultApi api = FaultApi.of(admin)) {
             for (int broker : api.brokers()) {
@@ -36,15 +36,15 @@ final class FaultListCommand implements Callable<Integer> {
                     for (ActiveFault active : api.list(broker).getFaultsList()) {
                         table.row(broker, active.getId(), text(active), active.getLeftMs(), active.getStrikes());
                     }
-                    answers++;
+                    responses++;
                 } catch (FaultApi.FaultApiException e) {
                     terminal.progress(String.valueOf(e.getMessage()));
-                    lastProblem = e;
+                    lastError = e;
                 }
             }
         }
-        if (answers == 0 && lastProblem != null) {
-            throw FaultFailures.failure(lastProblem);
+        if (responses == 0 && lastError != null) {
+            throw FaultFailures.failure(lastError);
         }
         table.lines().forEach(terminal::line);
         return ExitCode.OK;

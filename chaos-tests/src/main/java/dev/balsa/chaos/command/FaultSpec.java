@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** A fault at a broker, on the command line. */
+/** The command-line arguments that describe a fault and its broker. */
 final class FaultSpec {
-    /** Which way messages go. */
+    /** Message direction. */
     enum Way {
         IN,
         OUT,
@@ -28,25 +28,25 @@ final class FaultSpec {
             index = "1",
             paramLabel = "FAULT",
             description = {
-                "drop-messages: Raft messages between brokers are lost (--percent, --peers, --way).",
-                "delay-messages: they leave later (--ms, --peers).",
-                "delay-syncs: syncs to disk take longer (--ms).",
-                "fail-syncs: the next sync fails, and the broker ends.",
-                "fill-disk: files do not grow.",
-                "pause: nothing is taken, sent or synced.",
-                "offset-clock: the wall clock is off (--ms).",
-                "kill: the process ends as with kill -9; nobody starts it again."
+                "drop-messages: drop Raft messages between brokers (--percent, --peers, --way).",
+                "delay-messages: delay outgoing Raft messages (--ms, --peers).",
+                "delay-syncs: delay every fsync (--ms).",
+                "fail-syncs: fail the next fsync, which stops the broker.",
+                "fill-disk: prevent files from growing.",
+                "pause: stop receiving, sending and syncing.",
+                "offset-clock: shift the wall clock (--ms).",
+                "kill: terminate the process like kill -9, without a restart."
             })
     private String name = "";
 
-    @Option(names = "--ms", paramLabel = "N", description = "How long a delay is, or how far off a clock.")
+    @Option(names = "--ms", paramLabel = "N", description = "Delay or clock offset in milliseconds.")
     private @Nullable Long ms;
 
     @Option(
             names = "--percent",
             paramLabel = "N",
             defaultValue = "100",
-            description = "How many messages are lost, 1 to 100 (default: ${DEFAULT-VALUE}).")
+            description = "Percentage of messages to drop, 1 to 100 (default: ${DEFAULT-VALUE}).")
     private int percent;
 
     @Option(
@@ -60,7 +60,7 @@ final class FaultSpec {
             names = "--way",
             paramLabel = "WAY",
             defaultValue = "BOTH",
-            description = "Messages that come in, go out, or both: in, out, both (default: both).")
+            description = "Direction of the affected messages: in, out, both (default: both).")
     private Way way = Way.BOTH;
 
     int broker() {
@@ -71,7 +71,7 @@ final class FaultSpec {
         return name;
     }
 
-    /** @throws CommandFailure if it is unknown or incomplete */
+    /** @throws CommandFailure if the fault is unknown or lacks an option */
     Fault fault() {
         return switch (name) {
             case "drop-messages" -> BrokerFaults.dropMessages(percent(), direction(), peers);

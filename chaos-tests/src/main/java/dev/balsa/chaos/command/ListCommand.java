@@ -15,7 +15,7 @@ import picocli.CommandLine.Mixin;
 @Command(
         name = "list",
         mixinStandardHelpOptions = true,
-        description = "Shows the scenarios of balsa chaos run with the faults of each, and the loads.")
+        description = "Lists the scenarios of balsa chaos run, their faults, and the workloads.")
 final class ListCommand implements Callable<Integer> {
     @Mixin
     private Terminal terminal = new Terminal();

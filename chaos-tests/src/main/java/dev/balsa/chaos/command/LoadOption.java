@@ -10,16 +10,16 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Option;
 
-/** What clients do in a run. */
+/** The {@code --load} option, which selects the workloads. */
 final class LoadOption {
     @Option(
             names = "--load",
             paramLabel = "NAME,...",
             split = ",",
-            description = "What clients do, see balsa chaos list (default: everything that stands there).")
+            description = "Workloads to run, see balsa chaos list (default: all).")
     private List<String> names = new ArrayList<>();
 
-    /** @throws CommandFailure naming what there is, if one is unknown */
+    /** @throws CommandFailure if a workload name is unknown */
     Set<LoadKind> kinds() {
         if (names.isEmpty()) {
             return LoadKind.all();
@@ -30,12 +30,12 @@ final class LoadOption {
                     .orElseThrow(() -> new CommandFailure(
                             ExitCode.USAGE,
                             "there is no load " + name,
-                            "some of " + text(LoadKind.all()) + ", separated by commas")));
+                            "one or more of " + text(LoadKind.all()) + ", separated by commas")));
         }
         return kinds;
     }
 
-    /** As the option takes it. */
+    /** Returns the selection as an option value. */
     String text() {
         return text(kinds());
     }

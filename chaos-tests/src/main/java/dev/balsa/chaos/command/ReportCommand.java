@@ -19,8 +19,8 @@ import picocli.CommandLine.Parameters;
         name = "report",
         mixinStandardHelpOptions = true,
         description = {
-            "Judges a history and writes results.json and report.html.",
-            "Exit code 0: no promise was broken, in a run that could have shown it; 1: otherwise."
+            "Checks a history and writes results.json and report.html.",
+            "Exit code 0: no property was violated; 1: a violation or an inconclusive run."
         },
         footer = {"", "Example:", "  balsa chaos report history.jsonl --output /tmp/report"})
 final class ReportCommand implements Callable<Integer> {
@@ -33,16 +33,19 @@ final class ReportCommand implements Callable<Integer> {
             description = "A history, or the directory of a run; docs/history-format.md describes it.")
     private Path file = Path.of("");
 
-    @Option(names = "--output", paramLabel = "DIR", description = "Where to write (default: beside the history).")
+    @Option(
+            names = "--output",
+            paramLabel = "DIR",
+            description = "Output directory (default: the history's directory).")
     private @Nullable Path output;
 
     @Override
     public Integer call() throws IOException {
         try {
-            Path history = Files.isDirectory(file) ? file.resolve(JudgedHistory.FILE) : file;
+            Path history = Files.isDirectory(file) ? file.resolve(HistoryReporter.FILE) : file;
             Path parent = history.toAbsolutePath().getParent();
             Path directory = output != null ? output : parent != null ? parent : Path.of("");
-            return JudgedHistory.exitCode(JudgedHistory.judge(history, directory, terminal));
+            return HistoryReporter.exitCode(HistoryReporter.checkAndReport(history, directory, terminal));
         } catch (HistoryFormatException e) {
             throw new CommandFailure(ExitCode.USAGE, file + ": " + e.getMessage(), "a file that follows the format");
         } catch (NoSuchFileException e) {

@@ -1,8 +1,8 @@
 package dev.balsa.chaos.command;
 
 import dev.balsa.chaos.check.Anomaly;
-import dev.balsa.chaos.check.Judge;
-import dev.balsa.chaos.check.Judgement;
+import dev.balsa.chaos.check.CheckResult;
+import dev.balsa.chaos.check.HistoryChecker;
 import dev.balsa.chaos.history.HistoryFile;
 import dev.balsa.chaos.history.HistoryHeader;
 import dev.balsa.chaos.lab.LabCapability;
@@ -16,8 +16,8 @@ import dev.balsa.chaos.plan.PlanMinimizer;
 import dev.balsa.chaos.plan.PlanOptions;
 import dev.balsa.chaos.plan.PlanText;
 import dev.balsa.chaos.plan.PlanValidator;
+import dev.balsa.chaos.run.AnomalyMonitor;
 import dev.balsa.chaos.run.ChaosRun;
-import dev.balsa.chaos.run.ConvictionWatch;
 import dev.balsa.chaos.run.PlanShrinker;
 import dev.balsa.chaos.run.RunOptions;
 import dev.balsa.chaos.run.Scenario;
@@ -47,7 +47,7 @@ import picocli.CommandLine.Parameters;
         name = "run",
         mixinStandardHelpOptions = true,
         description = {
-            "Starts a cluster of its own, breaks it for a while under load, and judges what it did.",
+            "Starts a temporary cluster, injects faults under load, and checks the history.",
             "The scenarios kills and operator run on plain processes and need no privileges.",
             "Network, disk, clock and resource faults need Linux and root: each broker gets a network namespace and a volume, which are removed at the end."
         },
@@ -61,9 +61,9 @@ import picocli.CommandLine.Parameters;
 final class RunCommand implements Callable<Integer> {
     private static final int PARTITIONS = 6;
     private static final long QUIET_MS = 5_000;
-    /** Faults for so long at most, and the brokers do without what only pays later. */
+    /** Plans up to this duration use broker settings tuned for short runs. */
     private static final long SHORT_MS = 60_000;
-    /** Of one sender, and of a plan: less would prove little. */
+    /** Operations required per second of the plan for the run to be conclusive. */
     private static final long MIN_OPERATIONS_PER_SECOND = 20;
 
     @Mixin
@@ -77,43 +77,40 @@ final class RunCommand implements Callable<Integer> {
             description = "See balsa chaos list (default: ${DEFAULT-VALUE}).")
     private String scenario = "everything";
 
-    @Option(
-            names = "--seed",
-            paramLabel = "S",
-            description = "Decides which faults happen and when (default: a new one).")
+    @Option(names = "--seed", paramLabel = "S", description = "Seed of the fault plan (default: random).")
     private @Nullable Long seed;
 
     @Option(
             names = "--seconds",
             paramLabel = "N",
             defaultValue = "60",
-            description = "How long faults happen, 10 to 86400 (default: ${DEFAULT-VALUE}).")
+            description = "Duration of the fault phase, 10 to 86400 (default: ${DEFAULT-VALUE}).")
     private int seconds;
 
     @Option(
             names = "--brokers",
             paramLabel = "N",
             defaultValue = "3",
-            description = "1 to 9 (default: ${DEFAULT-VALUE}).")
+            description = "Number of brokers, 1 to 9 (default: ${DEFAULT-VALUE}).")
     private int brokers;
 
     @Option(
             names = "--rate",
             paramLabel = "N",
             defaultValue = "50",
-            description = "Calls a second of each of ten producers, 1 to 1000 (default: ${DEFAULT-VALUE}).")
+            description = "Sends per second for each of ten producers, 1 to 1000 (default: ${DEFAULT-VALUE}).")
     private int rate;
 
     @Mixin
     private LoadOption load = new LoadOption();
 
-    @Option(names = "--plan", paramLabel = "FILE", description = "A plan instead of a scenario and a seed.")
+    @Option(names = "--plan", paramLabel = "FILE", description = "Plan file to run instead of a scenario and seed.")
     private @Nullable Path planFile;
 
     @Option(
             names = "--output",
             paramLabel = "DIR",
-            description = "For history, plan and report (default: chaos-SEED in this directory).")
+            description = "Directory for the history, plan and report (default: ./chaos-SEED).")
     private @Nullable Path output;
 
     @Option(
@@ -130,24 +127,24 @@ final class RunCommand implements Callable<Integer> {
             paramLabel = "N",
             defaultValue = "20",
             description =
-                    "How many smaller plans are tried after a run that broke a promise, 0 to 1000 (default: ${DEFAULT-VALUE}).")
+                    "Maximum number of smaller plans to try after a violation, 0 to 1000 (default: ${DEFAULT-VALUE}).")
     private int tries;
 
     @Option(
             names = "--try-minutes",
             paramLabel = "N",
             defaultValue = "30",
-            description = "After how long no other one is begun, 1 to 1440 (default: ${DEFAULT-VALUE}).")
+            description = "Time limit for starting smaller plans, 1 to 1440 (default: ${DEFAULT-VALUE}).")
     private int tryMinutes;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        check("--seconds", seconds, 10, 86_400);
-        check("--brokers", brokers, 1, 9);
-        check("--rate", rate, 1, 1_000);
-        check("--network", network, 1, 249);
-        check("--tries", tries, 0, 1_000);
-        check("--try-minutes", tryMinutes, 1, 1_440);
+        requireInRange("--seconds", seconds, 10, 86_400);
+        requireInRange("--brokers", brokers, 1, 9);
+        requireInRange("--rate", rate, 1, 1_000);
+        requireInRange("--network", network, 1, 249);
+        requireInRange("--tries", tries, 0, 1_000);
+        requireInRange("--try-minutes", tryMinutes, 1, 1_440);
         Plan plan = plan(load.kinds());
         Path directory = (output != null ? output : Path.of("chaos-" + plan.seed())).toAbsolutePath();
         Files.createDirectories(directory);
@@ -161,16 +158,16 @@ final class RunCommand implements Callable<Integer> {
         }
         Path planCopy = directory.resolve("plan.txt");
         Files.write(planCopy, PlanText.lines(plan));
-        Path history = directory.resolve(JudgedHistory.FILE);
+        Path history = directory.resolve(HistoryReporter.FILE);
         RunOptions options = options(plan, directory.resolve("cluster"), replay(planCopy));
         new ChaosRun(options, line -> terminal.line("seed " + plan.seed() + ": " + line)).run(history);
-        Judgement judgement = JudgedHistory.judge(history, directory, terminal);
-        terminal.line("again: " + options.replay());
-        Set<Anomaly> broken = JudgedHistory.found(judgement);
-        if (!broken.isEmpty() && tries > 0) {
-            shrink(plan, broken, directory);
+        CheckResult checkResult = HistoryReporter.checkAndReport(history, directory, terminal);
+        terminal.line("reproduce: " + options.replay());
+        Set<Anomaly> anomalies = HistoryReporter.found(checkResult);
+        if (!anomalies.isEmpty() && tries > 0) {
+            shrink(plan, anomalies, directory);
         }
-        return JudgedHistory.exitCode(judgement);
+        return HistoryReporter.exitCode(checkResult);
     }
 
     private static List<String> privilegedFaults(Plan plan) {
@@ -197,26 +194,26 @@ final class RunCommand implements Callable<Integer> {
                 PARTITIONS,
                 rate,
                 QUIET_MS,
-                new HistoryHeader.Floor(
+                new HistoryHeader.MinimumActivity(
                         plan.durationMs() / 1_000 * MIN_OPERATIONS_PER_SECOND,
                         plan.faults().size()));
     }
 
-    /** Leaves the smallest plan that was seen to break the same, and the history of the last run that did. */
-    private void shrink(Plan plan, Set<Anomaly> broken, Path directory) throws IOException, InterruptedException {
-        terminal.line("looking for a smaller plan that breaks this, for at most " + tries + " plans and " + tryMinutes
-                + " minutes; --tries 0 does without");
+    /** Saves the smallest plan that reproduces the anomaly, and the history of its run. */
+    private void shrink(Plan plan, Set<Anomaly> anomalies, Path directory) throws IOException, InterruptedException {
+        terminal.line("searching for a smaller failing plan, for at most " + tries + " plans and " + tryMinutes
+                + " minutes; --tries 0 skips this");
         Path attempt = directory.resolve("try.jsonl");
-        Set<Anomaly> wanted = PlanShrinker.worthKeeping(broken);
-        Set<Anomaly> brokenBySmallest = EnumSet.copyOf(broken);
+        Set<Anomaly> wanted = PlanShrinker.anomaliesToReproduce(anomalies);
+        Set<Anomaly> anomaliesOfSmallest = EnumSet.copyOf(anomalies);
         PlanShrinker.Trial trial = smaller -> {
             Files.deleteIfExists(attempt);
-            ConvictionWatch watch = new ConvictionWatch(attempt, wanted);
+            AnomalyMonitor watch = new AnomalyMonitor(attempt, wanted);
             new ChaosRun(options(smaller, directory.resolve("try"), ""), watch, line -> {}).run(attempt);
-            Set<Anomaly> found = JudgedHistory.found(Judge.judge(HistoryFile.open(attempt)));
+            Set<Anomaly> found = HistoryReporter.found(HistoryChecker.check(HistoryFile.open(attempt)));
             if (found.stream().anyMatch(wanted::contains)) {
-                brokenBySmallest.clear();
-                brokenBySmallest.addAll(found);
+                anomaliesOfSmallest.clear();
+                anomaliesOfSmallest.addAll(found);
                 Files.move(attempt, directory.resolve("regression.jsonl"), StandardCopyOption.REPLACE_EXISTING);
             }
             return found;
@@ -227,12 +224,12 @@ final class RunCommand implements Callable<Integer> {
         Files.deleteIfExists(attempt);
         Path regression = directory.resolve("regression.txt");
         String origin = "the smallest of " + (result.runs() + 1) + " plans, "
-                + (result.isComplete() ? "no step makes it smaller" : "not everything was tried") + "; began with "
+                + (result.isComplete() ? "fully minimised" : "search limit reached") + "; began with "
                 + plan.faults().size() + " faults";
-        Files.write(regression, PlanShrinker.regression(result.smallest(), brokenBySmallest, origin));
+        Files.write(regression, PlanShrinker.regression(result.smallest(), anomaliesOfSmallest, origin));
         terminal.line(result.smallest().faults().size() + " of " + plan.faults().size() + " faults are enough: "
                 + regression);
-        terminal.line("again: " + replay(regression));
+        terminal.line("reproduce: " + replay(regression));
     }
 
     private Plan plan(Set<LoadKind> kinds) throws IOException {
@@ -249,7 +246,7 @@ final class RunCommand implements Callable<Integer> {
                 .orElseThrow(() ->
                         new CommandFailure(ExitCode.USAGE, "there is no scenario " + scenario, "balsa chaos list"));
         if (chosen == Scenario.OPERATOR) {
-            check("--brokers", brokers, 3, 9);
+            requireInRange("--brokers", brokers, 3, 9);
         }
         long chosenSeed = seed != null ? seed : ThreadLocalRandom.current().nextInt(1, Integer.MAX_VALUE);
         return validator.retainValid(chosen.plan(
@@ -275,7 +272,7 @@ final class RunCommand implements Callable<Integer> {
         }
     }
 
-    private static void check(String option, int value, int min, int max) {
+    private static void requireInRange(String option, int value, int min, int max) {
         if (value < min || value > max) {
             throw new CommandFailure(
                     ExitCode.USAGE, option + " has to be from " + min + " to " + max, "balsa chaos run --help");

@@ -16,21 +16,20 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "sample",
         mixinStandardHelpOptions = true,
-        description =
-                "Writes the history of a cluster that does not exist and keeps every promise: to look at, and to measure.",
+        description = "Writes a synthetic history without anomalies, as an example or to benchmark the checker.",
         footer = {"", "Example:", "  balsa chaos sample /tmp/sample.jsonl --operations 1000000"})
 final class SampleCommand implements Callable<Integer> {
     @Mixin
     private Terminal terminal = new Terminal();
 
-    @Parameters(index = "0", paramLabel = "FILE", description = "Where to write; replaced if it is there.")
+    @Parameters(index = "0", paramLabel = "FILE", description = "Output file; overwritten if it exists.")
     private Path file = Path.of("");
 
     @Option(
             names = "--operations",
             paramLabel = "N",
             defaultValue = "100000",
-            description = "Records sent and returned, about (default: ${DEFAULT-VALUE}).")
+            description = "Approximate number of records sent and returned (default: ${DEFAULT-VALUE}).")
     private long operations;
 
     @Option(names = "--seed", paramLabel = "S", defaultValue = "1", description = "Default: ${DEFAULT-VALUE}.")

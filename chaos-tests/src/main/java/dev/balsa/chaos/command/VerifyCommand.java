@@ -1,6 +1,6 @@
 package dev.balsa.chaos.command;
 
-import dev.balsa.chaos.check.Judgement;
+import dev.balsa.chaos.check.CheckResult;
 import dev.balsa.chaos.check.Verdict;
 import dev.balsa.chaos.remote.VerifyOptions;
 import dev.balsa.chaos.remote.VerifyRun;
@@ -25,11 +25,11 @@ import picocli.CommandLine.Option;
         name = "verify",
         mixinStandardHelpOptions = true,
         description = {
-            "Checks that a running cluster keeps its promises: loads it for a while, writes down every request and answer, and judges"
-                    + " them.",
-            "If its brokers were started with fault.injection.enable=true they are broken meanwhile; every fault heals itself. All"
-                    + " topics and groups of the run have names of their own and are deleted at the end.",
-            "Exit code 0: every promise was kept, 1: one was broken, 2: the run proves nothing."
+            "Verifies the guarantees of a running cluster: runs a workload, records every request and"
+                    + " response, and checks the history.",
+            "Brokers started with fault.injection.enable=true also receive faults, which heal "
+                    + "automatically. The run uses its own topics and groups and deletes them at the end.",
+            "Exit code 0: all properties held, 1: a property was violated, 2: the run was inconclusive."
         },
         footer = {
             "",
@@ -54,43 +54,40 @@ final class VerifyCommand implements Callable<Integer> {
             names = "--seconds",
             paramLabel = "N",
             defaultValue = "30",
-            description = "How long the cluster is under load, 10 to 86400 (default: ${DEFAULT-VALUE}).")
+            description = "Duration of the workload, 10 to 86400 (default: ${DEFAULT-VALUE}).")
     private int seconds;
 
     @Option(
             names = "--rate",
             paramLabel = "N",
             defaultValue = "20",
-            description = "Calls a second of each producer, 1 to 1000 (default: ${DEFAULT-VALUE}).")
+            description = "Sends per second for each producer, 1 to 1000 (default: ${DEFAULT-VALUE}).")
     private int rate;
 
-    @Option(
-            names = "--seed",
-            paramLabel = "S",
-            description = "Decides which faults happen and when (default: a new one).")
+    @Option(names = "--seed", paramLabel = "S", description = "Seed of the fault plan (default: random).")
     private @Nullable Long seed;
 
-    @Option(names = "--no-faults", description = "Break nothing, whatever the brokers allow.")
-    private boolean isSpared;
+    @Option(names = "--no-faults", description = "Inject no faults, even if the brokers allow it.")
+    private boolean noFaults;
 
     @Option(
             names = "--output",
             paramLabel = "DIR",
-            description = "For history and report (default: verify-SEED in this directory).")
+            description = "Directory for the history and report (default: ./verify-SEED).")
     private @Nullable Path output;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        check("--seconds", seconds, 10, 86_400);
-        check("--rate", rate, 1, 1_000);
+        requireInRange("--seconds", seconds, 10, 86_400);
+        requireInRange("--rate", rate, 1, 1_000);
         Set<LoadKind> kinds = load.kinds();
         long chosenSeed = seed != null ? seed : ThreadLocalRandom.current().nextInt(1, Integer.MAX_VALUE);
         Map<String, String> client = connection.options();
         Path directory = (output != null ? output : Path.of("verify-" + chosenSeed)).toAbsolutePath();
         Files.createDirectories(directory);
-        // A second run at the same cluster, with the same seed too, must not meet what the first one left.
+        // A unique name isolates this run from leftovers of earlier runs, even with the same seed.
         String name = "balsa-verify-" + Long.toString(System.currentTimeMillis(), Character.MAX_RADIX);
-        Path history = directory.resolve(JudgedHistory.FILE);
+        Path history = directory.resolve(HistoryReporter.FILE);
         new VerifyRun(
                         new VerifyOptions(
                                 client,
@@ -100,13 +97,13 @@ final class VerifyCommand implements Callable<Integer> {
                                 PARTITIONS,
                                 rate,
                                 kinds,
-                                !isSpared,
+                                !noFaults,
                                 replay(client, chosenSeed)),
                         terminal::progress)
                 .run(history);
-        Judgement judgement = JudgedHistory.judge(history, directory, terminal);
-        judgement.verdicts().forEach(verdict -> terminal.line(line(verdict)));
-        return switch (judgement.outcome()) {
+        CheckResult checkResult = HistoryReporter.checkAndReport(history, directory, terminal);
+        checkResult.verdicts().forEach(verdict -> terminal.line(line(verdict)));
+        return switch (checkResult.outcome()) {
             case PASSED -> ExitCode.OK;
             case FAILED -> ExitCode.FAILED;
             case VOID -> VOID;
@@ -115,21 +112,21 @@ final class VerifyCommand implements Callable<Integer> {
 
     private String replay(Map<String, String> client, long chosenSeed) {
         return "balsa verify --bootstrap " + client.get("bootstrap.servers") + " --seconds " + seconds + " --rate "
-                + rate + " --seed " + chosenSeed + " --load " + load.text() + (isSpared ? " --no-faults" : "");
+                + rate + " --seed " + chosenSeed + " --load " + load.text() + (noFaults ? " --no-faults" : "");
     }
 
     private static String line(Verdict verdict) {
         return switch (verdict) {
-            case Verdict.Absent(var anomaly, long judged) ->
-                "kept        " + anomaly.text() + ": " + anomaly.promise() + " (" + judged + " judged)";
+            case Verdict.Absent(var anomaly, long checked) ->
+                "kept        " + anomaly.text() + ": " + anomaly.property() + " (" + checked + " checked)";
             case Verdict.Found found ->
-                "BROKEN      " + found.anomaly().text() + ": " + found.anomaly().promise() + " (" + found.count()
-                        + " of " + found.judged() + ")";
-            case Verdict.NotJudged(var anomaly, String why) -> "not judged  " + anomaly.text() + ": " + why;
+                "BROKEN      " + found.anomaly().text() + ": " + found.anomaly().property() + " (" + found.count()
+                        + " of " + found.checked() + ")";
+            case Verdict.NotChecked(var anomaly, String reason) -> "not checked " + anomaly.text() + ": " + reason;
         };
     }
 
-    private static void check(String option, int value, int min, int max) {
+    private static void requireInRange(String option, int value, int min, int max) {
         if (value < min || value > max) {
             throw new CommandFailure(
                     ExitCode.USAGE, option + " has to be from " + min + " to " + max, "balsa verify --help");

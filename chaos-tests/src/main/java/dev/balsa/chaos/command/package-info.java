@@ -1,7 +1,4 @@
-/**
- * {@code balsa chaos}: a command of the command line that lives here, because this module knows the command line and not the other
- * way round.
- */
+/** The {@code balsa chaos} commands. They live here because this module depends on the CLI, not the reverse. */
 @NullMarked
 package dev.balsa.chaos.command;
 

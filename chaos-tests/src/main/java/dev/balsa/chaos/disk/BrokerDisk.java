@@ -6,13 +6,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** Where one broker keeps its data: a volume of its own whose power can be cut, or just a directory. Any thread. */
+/** A broker's storage: either a dedicated volume that supports power cuts, or a plain directory. Thread-safe. */
 public final class BrokerDisk implements AutoCloseable {
     /**
-     * For brokers whose power is to be cut. A cut takes what the system has in its memory, not what a disk has in its own; with this option
-     * the journal is written through the system's memory, so that a missing sync loses records.
+     * Broker option for power-cut tests. A simulated cut drops the page cache but not the device's cache. With this
+     * option the journal is written through the page cache, so a missing fsync loses records.
      */
-    public static final String LOSES_WHAT_IS_NOT_SYNCED = "fault.injection.enable=true";
+    public static final String BUFFERED_JOURNAL_OPTION = "fault.injection.enable=true";
 
     private final Path root;
     private final @Nullable LoopVolume volume;
@@ -25,9 +25,9 @@ public final class BrokerDisk implements AutoCloseable {
     }
 
     /**
-     * A new file system.
+     * Creates a new file system.
      *
-     * @param home for the image and the mount point; must exist
+     * @param home existing directory for the image and the mount point
      */
     public static BrokerDisk volume(Path home, long sizeBytes) throws IOException {
         Path mountPoint = home.resolve("disk");
@@ -45,7 +45,7 @@ public final class BrokerDisk implements AutoCloseable {
         return root.resolve("data");
     }
 
-    /** Nothing reaches the disk any more, and what was not synced is lost. End the broker, then {@link #restorePower}. */
+    /** Stops all writes and drops unsynced data. Kill the broker before calling {@link #restorePower}. */
     public synchronized void cutPower() throws IOException {
         hasPower = false;
         requireVolume().cutPower();
@@ -57,11 +57,7 @@ public final class BrokerDisk implements AutoCloseable {
         removeUnlessFilled();
     }
 
-    /**
-     * Takes a copy. A volume is copied atomically; the writer of a plain directory must be paused.
-     *
-     * @param name of the copy
-     */
+    /** Takes a named copy. A volume is copied atomically; the writer of a plain directory must be paused. */
     public synchronized void copy(String name) throws IOException {
         if (volume == null) {
             Shell.run("cp", "-R", data().toString(), copyFile(name).toString());
@@ -70,7 +66,7 @@ public final class BrokerDisk implements AutoCloseable {
         }
     }
 
-    /** Everything is again as it was when that copy was taken, which is used up. The broker must have ended. */
+    /** Replaces the disk's contents with the named copy, consuming it. The broker must have exited. */
     public synchronized void restoreCopy(String name) throws IOException {
         if (volume == null) {
             wipe();
@@ -80,7 +76,7 @@ public final class BrokerDisk implements AutoCloseable {
         }
         hasPower = true;
         isFilled = false;
-        // The copy may be of a time when it was full, which nobody would undo.
+        // The copy may contain the filler file of a disk-full fault that has since been healed.
         removeUnlessFilled();
     }
 
@@ -88,7 +84,7 @@ public final class BrokerDisk implements AutoCloseable {
         return root.resolveSibling("disk-" + name + (volume == null ? "" : ".img"));
     }
 
-    /** Takes all the space there is; nothing of a disk without power. */
+    /** Allocates all free space. A no-op while the disk has no power. */
     public synchronized void fill() throws IOException {
         requireVolume();
         if (!hasPower) {
@@ -97,11 +93,11 @@ public final class BrokerDisk implements AutoCloseable {
         isFilled = true;
         long freeBytes = Files.getFileStore(root).getUsableSpace();
         if (freeBytes > 0) {
-            Shell.run("fallocate", "-l", Long.toString(freeBytes), hog().toString());
+            Shell.run("fallocate", "-l", Long.toString(freeBytes), fillerFile().toString());
         }
     }
 
-    /** Gives back what {@link #fill} took; a disk without power when it has power again. */
+    /** Releases the space taken by {@link #fill}. Deferred while the disk has no power. */
     public synchronized void free() throws IOException {
         isFilled = false;
         if (hasPower) {
@@ -109,14 +105,14 @@ public final class BrokerDisk implements AutoCloseable {
         }
     }
 
-    /** After a power cut as well: what was deleted before may be back. */
+    /** Also needed after a power cut, which may undo an unsynced deletion. */
     private void removeUnlessFilled() throws IOException {
         if (!isFilled) {
-            Files.deleteIfExists(hog());
+            Files.deleteIfExists(fillerFile());
         }
     }
 
-    /** Deletes everything. The broker must have ended. */
+    /** Deletes all files. The broker must have exited. */
     public synchronized void wipe() throws IOException {
         Shell.run("find", root.toString(), "-mindepth", "1", "-not", "-name", "lost+found", "-delete");
     }
@@ -128,13 +124,13 @@ public final class BrokerDisk implements AutoCloseable {
         }
     }
 
-    private Path hog() {
+    private Path fillerFile() {
         return root.resolve("hog");
     }
 
     private LoopVolume requireVolume() {
         if (volume == null) {
-            throw new IllegalStateException(root + " is a directory on this machine's disk: that cannot be done to it");
+            throw new IllegalStateException(root + " is a plain directory, but this fault requires a loop volume");
         }
         return volume;
     }

@@ -4,16 +4,16 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** What this machine lets the harness do, found out by doing it. */
+/** Probes which disk faults this machine supports. */
 public final class Capability {
     private static final long PROBE_BYTES = 16L << 20;
 
     private Capability() {}
 
     /**
-     * Why power cuts cannot be simulated here, empty if they can.
+     * Returns the reason why power cuts cannot be simulated here, or an empty string if they can.
      *
-     * @param scratch a directory of the caller's
+     * @param scratch directory for temporary files
      */
     public static String missingForPowerCuts(Path scratch) {
         try {

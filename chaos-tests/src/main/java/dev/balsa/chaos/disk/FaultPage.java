@@ -9,11 +9,11 @@ import java.nio.file.StandardOpenOption;
 import java.time.Instant;
 
 /**
- * A page of memory shared with one broker's process, in which {@link FaultyLibc} finds what to do. It outlives the process: a broker
- * that is started again finds the same faults. Any thread may write; a change takes effect with the process's next call.
+ * A memory page shared with a broker process, from which {@link FaultyLibc} reads the active faults. Faults persist
+ * across broker restarts. Thread-safe; a change takes effect on the process's next libc call.
  */
 public final class FaultPage {
-    // The words of struct faults, in its order.
+    // Word indexes of the fields of struct faults.
     private static final int SYNC_FAILS = 0;
     private static final int SYNC_LIES = 1;
     private static final int SYNC_DELAY_US = 2;
@@ -31,7 +31,7 @@ public final class FaultPage {
         this.words = words;
     }
 
-    /** @param file created, or set to no fault at all */
+    /** Creates the file, or clears all faults in an existing one. */
     public static FaultPage create(Path file) throws IOException {
         try (FileChannel channel = FileChannel.open(
                 file,
@@ -49,30 +49,30 @@ public final class FaultPage {
         return file;
     }
 
-    /** Syncs answer EIO. */
+    /** Makes fsync fail with EIO. */
     public void failSyncs(boolean isOn) {
         put(SYNC_FAILS, isOn ? 1 : 0);
     }
 
-    /** Syncs succeed and do nothing. */
+    /** Makes fsync report success without syncing. */
     public void lieAboutSyncs(boolean isOn) {
         put(SYNC_LIES, isOn ? 1 : 0);
     }
 
-    /** @param delayMs more for every sync; 0: as fast as the disk is */
+    /** @param delayMs extra latency of each fsync; 0 for none */
     public void slowSyncs(int delayMs) {
         put(SYNC_DELAY_US, delayMs * 1_000L);
     }
 
-    /** Reads and writes answer EIO. */
+    /** Makes reads and writes fail with EIO. */
     public void failIo(boolean isOn) {
         put(IO_FAILS, isOn ? 1 : 0);
     }
 
     /**
-     * From now on the wall clock is wrong by so much and goes at another pace; the monotonic clock is not touched.
+     * Offsets the wall clock and changes its rate. The monotonic clock is unaffected.
      *
-     * @param percent of the right pace, at least 1
+     * @param percent rate relative to real time, at least 1
      */
     public void setClock(long jumpMs, int percent) {
         Instant now = Instant.now();
@@ -83,7 +83,7 @@ public final class FaultPage {
         put(CLOCK_PERCENT, percent);
     }
 
-    /** The wall clock is right again. */
+    /** Restores the real wall clock. */
     public void resetClock() {
         put(CLOCK_PERCENT, 0);
     }

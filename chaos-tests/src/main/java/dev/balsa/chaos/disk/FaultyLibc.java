@@ -9,8 +9,8 @@ import java.nio.file.StandardCopyOption;
 import java.util.Map;
 
 /**
- * The library that makes files and clock of a process misbehave on command; see {@code faulty-libc.c}. Compiled on the machine that
- * uses it, which needs a C compiler.
+ * An {@code LD_PRELOAD} library that injects file and clock faults; see {@code faulty-libc.c}. It is compiled at run
+ * time, which requires a C compiler.
  */
 public final class FaultyLibc {
     private static final String SOURCE = "faulty-libc.c";
@@ -21,13 +21,13 @@ public final class FaultyLibc {
         this.library = library;
     }
 
-    /** @param directory for the source and the library; must exist */
+    /** @param directory existing directory for the source and the library */
     public static FaultyLibc compile(Path directory) throws IOException {
         Path source = directory.resolve(SOURCE);
         Path library = directory.resolve("faulty-libc.so").toAbsolutePath();
         try (InputStream text = FaultyLibc.class.getResourceAsStream(SOURCE)) {
             if (text == null) {
-                throw new IOException(SOURCE + " is missing in the class path");
+                throw new IOException(SOURCE + " is missing from the class path");
             }
             Files.copy(text, source, StandardCopyOption.REPLACE_EXISTING);
         }
@@ -35,7 +35,7 @@ public final class FaultyLibc {
         return new FaultyLibc(library);
     }
 
-    /** What the process has to find in its environment. */
+    /** Returns the environment variables that load the library into a process. */
     public Map<String, String> environment(FaultPage page, Path root) {
         return Map.of(
                 "LD_PRELOAD", library.toString(),

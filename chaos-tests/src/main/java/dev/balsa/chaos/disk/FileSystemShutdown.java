@@ -11,8 +11,8 @@ import java.lang.invoke.MethodHandle;
 import java.nio.file.Path;
 
 /**
- * The shutdown call of ext4 and XFS, made for testing crash consistency: the file system stops at once and forgets what
- * was not written to the device.
+ * The shutdown ioctl of ext4 and XFS, intended for crash-consistency tests: the file system stops immediately and
+ * discards data not yet written to the device.
  */
 final class FileSystemShutdown {
     /** {@code _IOR('X', 125, __u32)}, the same number for both file systems. */
@@ -22,7 +22,7 @@ final class FileSystemShutdown {
 
     private FileSystemShutdown() {}
 
-    // The only way to an ioctl without native code of our own.
+    // The foreign function API is the only way to call ioctl without our own native code.
     @SuppressWarnings("restricted")
     static void shutdown(Path mountPoint) throws IOException {
         try (Arena arena = Arena.ofConfined()) {
@@ -48,7 +48,7 @@ final class FileSystemShutdown {
             int closed = (int) close.invokeExact(descriptor);
             if (result != 0 || closed != 0) {
                 throw new IOException(
-                        "the file system on " + mountPoint + " refused to shut down (needs root and ext4 or XFS)");
+                        "the file system on " + mountPoint + " failed to shut down (requires root and ext4 or XFS)");
             }
         } catch (IOException e) {
             throw e;

@@ -10,8 +10,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * An ext4 file system on a file of its own, whose power can be cut: what was not synced is then gone, as after a real power
- * failure. Needs root and loop devices.
+ * A loop-mounted ext4 file system that can simulate a power cut, losing all unsynced data. Requires root and loop
+ * devices.
  */
 public final class LoopVolume implements AutoCloseable {
     private static final int UNMOUNT_TRIES = 100;
@@ -25,7 +25,7 @@ public final class LoopVolume implements AutoCloseable {
         this.mountPoint = mountPoint;
     }
 
-    /** Makes a new file system and mounts it; an older one of the same place is removed first. */
+    /** Creates and mounts a file system, replacing any earlier one at the same paths. */
     public static LoopVolume create(Path image, Path mountPoint, long sizeBytes) throws IOException {
         removeLeftover(mountPoint);
         Files.createDirectories(mountPoint);
@@ -37,7 +37,7 @@ public final class LoopVolume implements AutoCloseable {
         try (RandomAccessFile file = new RandomAccessFile(image.toFile(), "rw")) {
             file.setLength(sizeBytes);
         }
-        // Without lazy initialisation nothing writes to the volume but its user.
+        // Disable lazy initialization, which would write to the volume in the background.
         Shell.run("mkfs.ext4", "-q", "-F", "-E", "lazy_itable_init=0,lazy_journal_init=0", image.toString());
         LoopVolume volume = new LoopVolume(image, mountPoint);
         volume.mount();
@@ -45,8 +45,8 @@ public final class LoopVolume implements AutoCloseable {
     }
 
     /**
-     * A copy of the image as it is at this moment, under whatever is written meanwhile, mounted at another place: what a power cut
-     * now would leave. It does not hold what only the page cache of the file system has.
+     * Copies the image while it is in use and mounts the copy. The result is a crash image: it lacks data that is only
+     * in the file system's page cache.
      */
     public LoopVolume copy(Path copiedImage, Path copiedMountPoint) throws IOException {
         removeLeftover(copiedMountPoint);
@@ -58,9 +58,9 @@ public final class LoopVolume implements AutoCloseable {
     }
 
     /**
-     * A copy of the image at one instant, under whatever is written meanwhile: as much as a broker has synced, and more.
+     * Copies the image atomically while it is in use. The copy contains at least all synced data.
      *
-     * @param isAlive false after {@link #cutPower}: then it is what the cut has left
+     * @param isAlive false after {@link #cutPower}, in which case the copy contains the data that survived
      */
     void snapshot(Path copiedImage, boolean isAlive) throws IOException {
         if (isAlive) {
@@ -75,14 +75,14 @@ public final class LoopVolume implements AutoCloseable {
         }
     }
 
-    /** Mounts another image in the place of this one, which is lost. The processes that used it must have ended. */
+    /** Replaces this image with another and remounts. All processes using the volume must have exited. */
     void replaceBy(Path otherImage) throws IOException {
         unmount();
         Files.move(otherImage, image, StandardCopyOption.REPLACE_EXISTING);
         mount();
     }
 
-    /** Unmounts whatever an earlier run left at this place. */
+    /** Unmounts a volume left at this mount point by an earlier run. */
     public static void removeLeftover(Path mountPoint) throws IOException {
         if (isMounted(mountPoint)) {
             Shell.run("umount", "-l", mountPoint.toString());
@@ -94,14 +94,14 @@ public final class LoopVolume implements AutoCloseable {
     }
 
     /**
-     * Cuts the power: nothing more reaches the image, and what the page cache held is lost. The processes that use the volume
-     * get errors from now on; end them, then {@link #restorePower}.
+     * Stops all writes to the image and drops the page cache. Processes using the volume get I/O errors; kill them
+     * before calling {@link #restorePower}.
      */
     public void cutPower() throws IOException {
         FileSystemShutdown.shutdown(mountPoint);
     }
 
-    /** Mounts the volume again, as after a reboot. The processes that used it must have ended. */
+    /** Remounts the volume, as after a reboot. All processes using it must have exited. */
     public void restorePower() throws IOException {
         unmount();
         mount();
@@ -121,7 +121,7 @@ public final class LoopVolume implements AutoCloseable {
     }
 
     private void unmount() throws IOException {
-        // A killed process may hold the volume for some moments more.
+        // A killed process may briefly keep the volume busy.
         for (int i = 1; ; i++) {
             try {
                 Shell.run("umount", mountPoint.toString());

@@ -1,5 +1,6 @@
 /**
- * Disks that can lose power: loop-mounted file systems and what the machine allows of them. Nothing here knows brokers.
+ * Disk fault injection: loop-mounted file systems that can lose power, and probes for their support. Independent of
+ * broker code.
  */
 @NullMarked
 package dev.balsa.chaos.disk;

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** Asks the coordinator again and again what is committed, in a thread of its own. */
+/** Polls a group's committed offsets on a background thread. */
 final class CommittedSampler implements AutoCloseable {
     private static final long PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
@@ -29,12 +29,12 @@ final class CommittedSampler implements AutoCloseable {
         this.group = group;
         this.topic = topic;
         this.partitions = partitions;
-        this.newest = new Sample(System.nanoTime(), nothing());
+        this.newest = new Sample(System.nanoTime(), noOffsets());
         this.thread = new Thread(this::run, "committed offsets");
         thread.start();
     }
 
-    private long[] nothing() {
+    private long[] noOffsets() {
         long[] offsets = new long[partitions];
         Arrays.fill(offsets, -1);
         return offsets;
@@ -42,18 +42,18 @@ final class CommittedSampler implements AutoCloseable {
 
     private void run() {
         while (!isStopping) {
-            long begunNanos = System.nanoTime();
+            long startNanos = System.nanoTime();
             try {
-                take(admin.groups().committed(group));
-            } catch (BalsaException unanswered) {
-                // While brokers are killed there may be nobody to answer: what counts is what is said.
+                addSample(admin.groups().committed(group));
+            } catch (BalsaException unavailable) {
+                // The coordinator may be unavailable while brokers are killed; skip this sample.
             }
-            LockSupport.parkNanos(begunNanos + PERIOD_NANOS - System.nanoTime());
+            LockSupport.parkNanos(startNanos + PERIOD_NANOS - System.nanoTime());
         }
     }
 
-    private void take(Map<TopicPartition, Long> committed) {
-        long[] offsets = nothing();
+    private void addSample(Map<TopicPartition, Long> committed) {
+        long[] offsets = noOffsets();
         committed.forEach((partition, offset) -> {
             if (partition.topic().equals(topic)) {
                 offsets[partition.partition()] = offset;

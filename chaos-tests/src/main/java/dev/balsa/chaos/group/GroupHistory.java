@@ -3,12 +3,12 @@ package dev.balsa.chaos.group;
 import java.util.List;
 
 /**
- * Everything that is known of a run.
+ * The history of a consumer group run.
  *
- * @param committed what the coordinator said, in the order it was asked
- * @param brokerKills when brokers were missing, and a moment longer
- * @param standstills of each partition: when nothing that was written to it was acknowledged
- * @param ends of the partitions
+ * @param committed samples of the committed offsets, in order
+ * @param brokerKills periods in which a broker was down, plus a grace period
+ * @param producerStalls periods without an acknowledged write, by partition
+ * @param ends end offsets by partition
  * @param sessionNanos the members' session timeout
  */
 public record GroupHistory(
@@ -16,7 +16,7 @@ public record GroupHistory(
         List<Sample> committed,
         List<Action> actions,
         List<MemberHistory.Span> brokerKills,
-        List<List<MemberHistory.Span>> standstills,
+        List<List<MemberHistory.Span>> producerStalls,
         long[] ends,
         long sessionNanos) {
     /**
@@ -27,15 +27,15 @@ public record GroupHistory(
     public record Sample(long atNanos, long[] offsets) {}
 
     /**
-     * Something that was done.
+     * An action of the harness.
      *
-     * @param member whom it was done to, empty for brokers and for nothing
+     * @param member the affected member, or empty if there is none
      */
     public record Action(Kind kind, String member, long atNanos) {}
 
-    /** What can be done. */
+    /** The type of an action. */
     public enum Kind {
-        /** As long a look as at everything else: what the machine does by itself. */
+        /** A control period of the same length, which measures machine noise. */
         NOTHING,
         JOIN,
         CLOSE,
@@ -43,13 +43,13 @@ public record GroupHistory(
         /** A static member was killed and starts again. */
         RETURN,
         PAUSE,
-        /** A static member was frozen, and another process takes its place. */
+        /** A static member was paused and replaced by another process. */
         REPLACE,
         RESUME,
         COORDINATOR_KILL;
 
-        /** The others hear of it only when the session is over. */
-        boolean isSilent() {
+        /** Whether the group detects the action only when the session expires. */
+        boolean needsSessionTimeout() {
             return switch (this) {
                 case KILL, PAUSE -> true;
                 case NOTHING, JOIN, CLOSE, RETURN, REPLACE, RESUME, COORDINATOR_KILL -> false;
@@ -62,10 +62,10 @@ public record GroupHistory(
         committed = List.copyOf(committed);
         actions = List.copyOf(actions);
         brokerKills = List.copyOf(brokerKills);
-        standstills = standstills.stream().map(List::copyOf).toList();
+        producerStalls = producerStalls.stream().map(List::copyOf).toList();
     }
 
-    boolean wereAllBrokersThere(long fromNanos, long toNanos) {
+    boolean wereAllBrokersUp(long fromNanos, long toNanos) {
         return brokerKills.stream().noneMatch(kill -> kill.overlaps(fromNanos, toNanos));
     }
 

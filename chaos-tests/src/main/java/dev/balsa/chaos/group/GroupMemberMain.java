@@ -25,9 +25,10 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A member in a process of its own: reads, commits what it has read, and writes both down before it says so to anybody. Makes itself
- * ready, of which its history is the sign, joins when the first line of its standard input says as whom, an instance id or {@code -},
- * and closes when that input ends. Arguments: bootstrap, group, topic, session timeout in ms, file of the history.
+ * A group member process that polls and commits, and records each step before reporting it to the group.
+ *
+ * <p>It creates its history file to signal readiness, joins after reading an instance id or {@code -} from standard
+ * input, and closes at end of input. Arguments: bootstrap servers, group, topic, session timeout in ms, history file.
  */
 public final class GroupMemberMain implements ConsumerRebalanceListener {
     static final String DYNAMIC = "-";
@@ -54,10 +55,10 @@ public final class GroupMemberMain implements ConsumerRebalanceListener {
         options.put("enable.auto.commit", false);
         options.put("partition.assignment.strategy", "sticky");
         options.put("session.timeout.ms", Integer.parseInt(arguments[3]));
-        // A held heartbeat that dies with its coordinator leaves the one before it as the last that was heard.
+        // If the coordinator dies while holding a heartbeat, the session counts from the previous heartbeat.
         options.put("heartbeat.interval.ms", Integer.parseInt(arguments[3]) / 12);
         warmUp(options, arguments[2]);
-        // Not buffered: what is written has left the process when the call returns, and outlives it.
+        // Unbuffered, so that every recorded event survives a kill.
         try (OutputStream history = Files.newOutputStream(Path.of(arguments[4]), StandardOpenOption.CREATE_NEW)) {
             String instanceId = firstLine();
             if (instanceId.isEmpty()) {
@@ -78,7 +79,7 @@ public final class GroupMemberMain implements ConsumerRebalanceListener {
         }
     }
 
-    /** Reads from the end for a moment, without being a member: loads what a consumer is made of. */
+    /** Polls briefly without joining the group, to load the consumer's classes. */
     private static void warmUp(Map<String, Object> options, String topic) {
         Map<String, Object> reader = new HashMap<>(options);
         reader.put("auto.offset.reset", "latest");
@@ -94,7 +95,7 @@ public final class GroupMemberMain implements ConsumerRebalanceListener {
         }
     }
 
-    /** Empty if the input ends before there is one. */
+    /** Reads one line of standard input; empty at end of input. */
     private static String firstLine() throws IOException {
         StringBuilder line = new StringBuilder();
         for (int read = System.in.read(); read >= 0 && read != '\n'; read = System.in.read()) {
@@ -116,7 +117,7 @@ public final class GroupMemberMain implements ConsumerRebalanceListener {
     private void run() {
         try {
             while (!isClosing) {
-                take(consumer.poll(POLL));
+                recordPoll(consumer.poll(POLL));
                 commit();
             }
         } catch (FencedInstanceIdException e) {
@@ -126,7 +127,7 @@ public final class GroupMemberMain implements ConsumerRebalanceListener {
         write(new MemberEvent.Closing(System.nanoTime()));
     }
 
-    private void take(ConsumerRecords<byte[], byte[]> records) {
+    private void recordPoll(ConsumerRecords<byte[], byte[]> records) {
         long nowNanos = System.nanoTime();
         long epoch = consumer.groupMetadata().memberEpoch();
         for (TopicPartition partition : records.partitions()) {
@@ -135,18 +136,18 @@ public final class GroupMemberMain implements ConsumerRebalanceListener {
             for (int i = 0; i < polled.size(); i++) {
                 if (polled.get(i).offset() != first + i) {
                     throw new AssertionError(partition + ": offset "
-                            + polled.get(i).offset() + " came where " + (first + i) + " was due");
+                            + polled.get(i).offset() + " arrived where " + (first + i) + " was expected");
                 }
             }
             write(new MemberEvent.Read(nowNanos, epoch, partition.partition(), first, first + polled.size() - 1));
         }
     }
 
-    /** One at a time; what fails is covered by the next one. */
+    /** Keeps one commit in flight. The next commit covers a failed one. */
     private void commit() {
-        long begunNanos = System.nanoTime();
+        long startNanos = System.nanoTime();
         if (isCommitting
-                || begunNanos - commitDueNanos < 0
+                || startNanos - commitDueNanos < 0
                 || consumer.assignment().isEmpty()) {
             return;
         }
@@ -154,12 +155,12 @@ public final class GroupMemberMain implements ConsumerRebalanceListener {
         consumer.commitAsync((offsets, failure) -> {
             isCommitting = false;
             long nowNanos = System.nanoTime();
-            commitDueNanos = failure == null ? begunNanos + COMMIT_NANOS : nowNanos;
+            commitDueNanos = failure == null ? startNanos + COMMIT_NANOS : nowNanos;
             write(
                     failure == null
-                            ? new MemberEvent.Committed(begunNanos, nowNanos)
+                            ? new MemberEvent.Committed(startNanos, nowNanos)
                             : new MemberEvent.CommitFailed(
-                                    begunNanos, nowNanos, failure.getClass().getSimpleName()));
+                                    startNanos, nowNanos, failure.getClass().getSimpleName()));
         });
     }
 
@@ -171,13 +172,13 @@ public final class GroupMemberMain implements ConsumerRebalanceListener {
 
     @Override
     public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
-        long begunNanos = System.nanoTime();
+        long startNanos = System.nanoTime();
         try {
             consumer.commitSync();
-            write(new MemberEvent.Committed(begunNanos, System.nanoTime()));
+            write(new MemberEvent.Committed(startNanos, System.nanoTime()));
         } catch (BalsaException e) {
             write(new MemberEvent.CommitFailed(
-                    begunNanos, System.nanoTime(), e.getClass().getSimpleName()));
+                    startNanos, System.nanoTime(), e.getClass().getSimpleName()));
         }
         write(new MemberEvent.Revoked(System.nanoTime(), numbers(partitions)));
     }

@@ -6,36 +6,33 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/**
- * One line of a member's history. Times are nanoseconds of the machine's monotonic clock, which on Linux all processes share, so
- * that those of several members compare.
- */
+/** One line of a member's history. Times are monotonic nanoseconds, which are comparable across processes on Linux. */
 public sealed interface MemberEvent {
     long atNanos();
 
-    /** It reads these partitions from now on, in this epoch of its own. */
+    /** The member was assigned these partitions in this member epoch. */
     record Assigned(long atNanos, long epoch, Set<Integer> partitions) implements MemberEvent {}
 
-    /** It has stopped reading these and is about to say so. */
+    /** The member stopped reading these partitions and is about to acknowledge the revocation. */
     record Revoked(long atNanos, Set<Integer> partitions) implements MemberEvent {}
 
-    /** It was removed, or has to think so. */
+    /** The member was evicted, or must assume so. */
     record Lost(long atNanos, Set<Integer> partitions) implements MemberEvent {}
 
-    /** What one poll returned of one partition: every offset from the first to the last. */
+    /** The inclusive offset range that one poll returned for one partition. */
     record Read(long atNanos, long epoch, int partition, long firstOffset, long lastOffset) implements MemberEvent {}
 
-    record Committed(long begunNanos, long atNanos) implements MemberEvent {}
+    record Committed(long startNanos, long atNanos) implements MemberEvent {}
 
-    record CommitFailed(long begunNanos, long atNanos, String reason) implements MemberEvent {}
+    record CommitFailed(long startNanos, long atNanos, String reason) implements MemberEvent {}
 
-    /** It begins to close. */
+    /** The member started closing. */
     record Closing(long atNanos) implements MemberEvent {}
 
-    /** Another process has its place. */
+    /** Another process took over the member's instance id. */
     record Fenced(long atNanos) implements MemberEvent {}
 
-    /** The line of a history, without its end. */
+    /** Returns the history line, without a line break. */
     default String line() {
         return switch (this) {
             case Assigned(long at, long epoch, Set<Integer> partitions) -> "A " + at + " " + epoch + text(partitions);
@@ -54,7 +51,7 @@ public sealed interface MemberEvent {
         return partitions.stream().map(String::valueOf).collect(Collectors.joining(",", " ", ""));
     }
 
-    /** @throws IllegalArgumentException if it is no line that was written whole */
+    /** @throws IllegalArgumentException if the line is malformed or truncated */
     static MemberEvent parse(String line) {
         String[] words = line.split(" ", -1);
         try {
@@ -76,7 +73,7 @@ public sealed interface MemberEvent {
                 default -> throw new IllegalArgumentException("unknown line: " + line);
             };
         } catch (ArrayIndexOutOfBoundsException | NumberFormatException e) {
-            throw new IllegalArgumentException("broken line: " + line, e);
+            throw new IllegalArgumentException("malformed line: " + line, e);
         }
     }
 

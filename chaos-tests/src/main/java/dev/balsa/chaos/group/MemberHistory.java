@@ -8,13 +8,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one member process did, and what was done to it.
+ * The history of one member process.
  *
- * @param events as it wrote them down
- * @param pauses when it was frozen
+ * @param events the events it recorded, in order
+ * @param pauses the periods in which it was paused
  */
 public record MemberHistory(String name, List<MemberEvent> events, List<Span> pauses) {
-    /** Some time on the machine's monotonic clock. */
+    /** An interval on the machine's monotonic clock. */
     public record Span(long fromNanos, long toNanos) {
         boolean overlaps(long from, long to) {
             return from <= toNanos && to >= fromNanos;
@@ -37,7 +37,7 @@ public record MemberHistory(String name, List<MemberEvent> events, List<Span> pa
         return pauses.stream().anyMatch(pause -> pause.overlaps(fromNanos, toNanos));
     }
 
-    /** What it read, and how each came to its end. */
+    /** Returns the member's periods of partition ownership. */
     List<Ownership> ownerships() {
         List<Ownership> all = new ArrayList<>();
         List<Ownership> open = new ArrayList<>();

@@ -12,11 +12,11 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** A {@link GroupMemberMain} and what is done to it. One thread at a time. */
+/** Controls a {@link GroupMemberMain} process. Not thread-safe. */
 final class MemberProcess implements AutoCloseable {
     private static final long CLOSE_SECONDS = 30;
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final String name;
     private final Path file;
@@ -32,10 +32,10 @@ final class MemberProcess implements AutoCloseable {
     }
 
     /**
-     * Starts a process that is ready to join. A JVM that starts takes a core for a second or two: what the others feel of that is
-     * nothing that a group does to them, and on machines of their own they would not.
+     * Starts a process and waits until it is ready to join. Joining is a separate step so that JVM startup, which takes
+     * a core for a second or two, does not distort the measurements.
      *
-     * @param directory for its history and what it says
+     * @param directory location of the history and log files
      */
     static MemberProcess start(String name, Path directory, String bootstrap, String group, String topic, int sessionMs)
             throws IOException {
@@ -63,11 +63,11 @@ final class MemberProcess implements AutoCloseable {
     }
 
     private void awaitReady() throws IOException {
-        long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
+        long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
         while (!Files.exists(file)) {
             if (!process.isAlive() || System.nanoTime() - deadlineNanos > 0) {
                 process.destroyForcibly();
-                throw new IOException(name + " does not get ready; see " + file.resolveSibling(name + ".log"));
+                throw new IOException(name + " did not become ready; see " + file.resolveSibling(name + ".log"));
             }
             LockSupport.parkNanos(Duration.ofMillis(20).toNanos());
         }
@@ -102,7 +102,7 @@ final class MemberProcess implements AutoCloseable {
         return process.isAlive();
     }
 
-    /** SIGKILL; gone when it returns. */
+    /** Sends SIGKILL and waits for the exit. */
     void kill() {
         process.destroyForcibly();
         process.onExit().join();
@@ -116,22 +116,22 @@ final class MemberProcess implements AutoCloseable {
 
     /** SIGCONT. */
     void resume() throws IOException {
-        // Before the signal: everything that it does later it does awake.
+        // End the pause before signalling, so that all later events fall outside it.
         pauses.add(new Span(pausedNanos, System.nanoTime()));
         signal("CONT");
         pausedNanos = 0;
     }
 
-    /** Lets it close and waits for its end. */
+    /** Closes the member gracefully and waits for the exit. */
     void leave() throws IOException, InterruptedException {
         process.getOutputStream().close();
-        awaitEnd();
+        awaitExit();
     }
 
-    /** Waits until it ends by itself, and well. */
-    void awaitEnd() throws IOException, InterruptedException {
+    /** Waits for the process to exit with code 0. */
+    void awaitExit() throws IOException, InterruptedException {
         if (!process.waitFor(CLOSE_SECONDS, TimeUnit.SECONDS)) {
-            throw new IOException(name + " does not end; see " + file.resolveSibling(name + ".log"));
+            throw new IOException(name + " did not exit; see " + file.resolveSibling(name + ".log"));
         }
         if (process.exitValue() != 0) {
             throw new IOException(

@@ -3,11 +3,11 @@ package dev.balsa.chaos.group;
 import java.util.ArrayList;
 import java.util.List;
 
-/** One partition in the hands of one member, from its assignment to its end. */
+/** The period in which one member owned one partition. */
 final class Ownership {
-    /** How it ended. */
+    /** The reason the ownership ended. */
     enum End {
-        /** It is the last thing known of the member: it was killed, or is still reading. */
+        /** No end was recorded: the member was killed or is still reading. */
         OPEN,
         REVOKED,
         LOST
@@ -59,7 +59,7 @@ final class Ownership {
         return epoch;
     }
 
-    /** The highest in which it read. */
+    /** Returns the highest epoch in which the member read. */
     long lastEpoch() {
         return lastEpoch;
     }
@@ -68,7 +68,7 @@ final class Ownership {
         return fromNanos;
     }
 
-    /** Its end, or its last sign of life. */
+    /** Returns the end time, or the time of the last activity if still open. */
     long endNanos() {
         return endNanos;
     }
@@ -77,7 +77,7 @@ final class Ownership {
         return end;
     }
 
-    /** It reads what it was never given. */
+    /** Whether the member read the partition without an assignment. */
     boolean isUnassigned() {
         return isUnassigned;
     }

@@ -1,7 +1,4 @@
-/**
- * Consumer groups under fire: member processes that write down what they do, what happens to them, and a judge that finds in their
- * histories what must not be.
- */
+/** Fault tests for consumer groups: member processes that record their histories, and a checker for those histories. */
 @NullMarked
 package dev.balsa.chaos.group;
 

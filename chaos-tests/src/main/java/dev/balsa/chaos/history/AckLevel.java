@@ -2,7 +2,7 @@ package dev.balsa.chaos.history;
 
 import com.google.gson.annotations.SerializedName;
 
-/** What a producer waits for, and what a broker says it has reached. */
+/** The acks level that a producer requests or a broker reports. */
 public enum AckLevel {
     @SerializedName("0")
     NONE("0"),
@@ -17,7 +17,7 @@ public enum AckLevel {
         this.text = text;
     }
 
-    /** As people spell it, and as the format does. */
+    /** Returns the value used in configuration and histories. */
     public String text() {
         return text;
     }

@@ -7,13 +7,13 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Single lines of a history, as the format has them, for people to look at. */
+/** Extracts individual history lines for display. */
 public final class Excerpt {
     private static final int MAX_CHARS = 400;
 
     private Excerpt() {}
 
-    /** By number; those that the history does not have are left out, long ones end in an ellipsis. */
+    /** Returns the lines by number, omitting missing ones and truncating long ones. */
     public static Map<Long, String> of(History history, Collection<Long> numbers) throws IOException {
         Set<Long> wanted = new TreeSet<>(numbers);
         Map<Long, String> lines = new TreeMap<>();

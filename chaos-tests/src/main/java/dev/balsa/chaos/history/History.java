@@ -2,18 +2,18 @@ package dev.balsa.chaos.history;
 
 import java.io.IOException;
 
-/** A history that can be read from its beginning as often as somebody wants, without being in memory. */
+/** A history that can be streamed repeatedly without being held in memory. */
 public interface History {
     HistoryHeader header();
 
     /**
-     * Hands over every event in order.
+     * Passes every event to the sink in order.
      *
-     * @throws HistoryFormatException at the first line that breaks the format
+     * @throws HistoryFormatException at the first malformed line
      */
     void forEach(Sink sink) throws IOException;
 
-    /** Takes events; what it does not accept ends the reading. */
+    /** Receives events. An exception aborts the iteration. */
     @FunctionalInterface
     interface Sink {
         void line(HistoryLine line) throws IOException;

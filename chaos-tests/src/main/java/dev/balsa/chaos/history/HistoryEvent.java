@@ -4,31 +4,31 @@ import com.google.gson.annotations.SerializedName;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What happened, in the order of the lines of a history. */
+/** The event recorded in one line of a history. */
 public sealed interface HistoryEvent {
-    /** Of an event that happened to no client. */
-    int NOBODY = -1;
+    /** The process id of events that belong to no client. */
+    int NO_PROCESS = -1;
 
-    /** The client that did it, {@link #NOBODY} for the others. */
+    /** Returns the client's process id, or {@link #NO_PROCESS}. */
     default int process() {
-        return NOBODY;
+        return NO_PROCESS;
     }
 
-    /** A request is about to leave; {@code operation} is unique in the history. */
+    /** A request is about to be sent; {@code operation} is unique in the history. */
     record Invoked(int process, long operation, Request request) implements HistoryEvent {}
 
-    /** It certainly happened. */
-    record Succeeded(int process, long operation, String function, Answer answer) implements HistoryEvent {}
+    /** The operation definitely took effect. */
+    record Succeeded(int process, long operation, String function, Response response) implements HistoryEvent {}
 
-    /** It certainly did not happen and never will. */
-    record Refused(
+    /** The operation did not and will never take effect. */
+    record Rejected(
             @SerializedName("p") int process,
             @SerializedName("op") long operation,
             @SerializedName("f") String function,
             @IfAbsent("''") String error)
             implements HistoryEvent {}
 
-    /** Whether it happened, or still will, is unknown. */
+    /** The operation may have taken effect, or may do so later. */
     record Unknown(
             @SerializedName("p") int process,
             @SerializedName("op") long operation,
@@ -36,20 +36,20 @@ public sealed interface HistoryEvent {
             @IfAbsent("''") String error)
             implements HistoryEvent {}
 
-    /** The process reads exactly these partitions from now on, by its own choice. */
+    /** The process manually assigned itself exactly these partitions. */
     record Assigned(@SerializedName("p") int process, List<String> partitions) implements HistoryEvent {}
 
-    /** The process goes on at this offset of a partition, by its own choice. */
+    /** The process called seek on a partition. */
     record Sought(
             @SerializedName("p") int process,
             @SerializedName("k") String partition,
             long offset) implements HistoryEvent {}
 
     /**
-     * A group gave partitions to a member.
+     * A group assigned partitions to a member.
      *
-     * @param generation the same number for everything that the group gave in one generation; {@link Answer#NONE} if the group
-     *     protocol has no number that is comparable between members
+     * @param generation the group generation, or {@link Response#NONE} if the protocol has none that is comparable
+     *     between members
      */
     record Gained(
             @SerializedName("p") int process,
@@ -60,11 +60,11 @@ public sealed interface HistoryEvent {
             implements HistoryEvent {}
 
     /**
-     * A member gave partitions back, or learned that they are not its own any more.
+     * A member's partitions were revoked or lost.
      *
-     * @param isLost it was not asked: others may have owned them before this moment
+     * @param isLost whether they were lost, in which case other members may already own them
      */
-    record GaveUp(
+    record Revoked(
             @SerializedName("p") int process, String group, String member, List<String> partitions, boolean isLost)
             implements HistoryEvent {}
 
@@ -73,15 +73,16 @@ public sealed interface HistoryEvent {
         BEGIN,
         @SerializedName("heal")
         HEAL,
-        /** It could not be injected, and counts for nothing. */
+        /** Injection failed, so the fault is not counted. */
         @SerializedName("failed")
         FAILED
     }
 
     /**
-     * @param id the fault's number in its plan
-     * @param fault and {@code target}: as in the plan's text
-     * @param brokers whom it hit
+     * @param id the fault's id in its plan
+     * @param fault the fault in plan syntax
+     * @param target the target in plan syntax
+     * @param brokers the affected brokers
      */
     record Fault(
             int id,
@@ -90,14 +91,14 @@ public sealed interface HistoryEvent {
             @IfAbsent("''") String target,
             @IfAbsent("[]") List<Integer> brokers)
             implements HistoryEvent {
-        /** Of its kind, without what stands in brackets. */
+        /** Returns the name of the fault kind, without arguments. */
         public String name() {
             int bracket = fault.indexOf('(');
             return bracket < 0 ? fault : fault.substring(0, bracket);
         }
     }
 
-    /** A broker leads a partition in this term. Partition {@code @metadata} is the group of the controllers. */
+    /** A broker leads a partition in this term. Partition {@code @metadata} is the controller quorum. */
     record Elected(@SerializedName("k") String partition, int broker, long term) implements HistoryEvent {}
 
     enum Phase {
@@ -123,14 +124,14 @@ public sealed interface HistoryEvent {
             @SerializedName("k") String partition,
             @SerializedName("end") long endOffset) implements HistoryEvent {}
 
-    /** A broker's process ended. */
+    /** A broker process exited. */
     record BrokerExited(
             int broker,
             @SerializedName("code") int exitCode,
             @SerializedName("expected") @IfAbsent("false") boolean isExpected)
             implements HistoryEvent {}
 
-    /** A client begins its work, as part of this load; a load that got nothing done proves nothing. */
+    /** A client of this workload started. A workload that makes no progress voids the run. */
     record Joined(@SerializedName("p") int process, String load) implements HistoryEvent {}
 
     /**
@@ -146,6 +147,6 @@ public sealed interface HistoryEvent {
             @IfAbsent("[]") List<String> atRisk)
             implements HistoryEvent {}
 
-    /** Anything for people. */
+    /** Free text that the checkers ignore. */
     record Note(String text, @IfAbsent("null") @Nullable Integer broker) implements HistoryEvent {}
 }

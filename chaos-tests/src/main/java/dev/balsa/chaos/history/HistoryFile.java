@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Streams a history from a file. */
 public final class HistoryFile implements History {
-    /** A poll of some hundred thousand records; more is not a line but another kind of file. */
+    /** Fits a poll of several hundred thousand records. A longer line suggests that the file is not a history. */
     private static final int MAX_LINE_CHARS = 16 << 20;
 
     private final Path path;
@@ -27,7 +27,7 @@ public final class HistoryFile implements History {
         try (Lines lines = new Lines(path)) {
             String first = lines.next();
             if (first == null) {
-                throw new HistoryFormatException(1, "the file is empty", "name a file that a history was written to");
+                throw new HistoryFormatException(1, "the file is empty", "specify a history file");
             }
             return new HistoryFile(path, HistoryJson.decodeHeader(first));
         }
@@ -69,8 +69,8 @@ public final class HistoryFile implements History {
             if (lines.endedWithinLine()) {
                 throw new HistoryFormatException(
                         e.line(),
-                        "the file ends within this line, so its writer was ended early",
-                        "remove the line to judge what was recorded before it",
+                        "the file ends within this line, so its writer was interrupted",
+                        "remove the line to check the preceding events",
                         e);
             }
             throw e;

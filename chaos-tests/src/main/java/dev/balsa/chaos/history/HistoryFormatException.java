@@ -2,7 +2,7 @@ package dev.balsa.chaos.history;
 
 import java.io.IOException;
 
-/** A line of a history breaks the format. The message names the line and what to do. */
+/** Thrown for a malformed history. The message gives the line and a remedy. */
 public final class HistoryFormatException extends IOException {
     private static final long serialVersionUID = 1L;
 
@@ -18,7 +18,7 @@ public final class HistoryFormatException extends IOException {
         this.line = line;
     }
 
-    /** From 1. */
+    /** Returns the 1-based line number. */
     public long line() {
         return line;
     }

@@ -3,14 +3,14 @@ package dev.balsa.chaos.history;
 import java.util.List;
 
 /**
- * The first line of a history: what was run, what makes it void, and what its harness records.
+ * The first line of a history, which describes the run.
  *
- * @param name of the run or scenario
- * @param plan the text of the fault plan, line by line
- * @param replay the exact command that runs this again; empty if there is none
- * @param started ISO-8601, for people
- * @param recordsElections whether every change of a partition's leader is in the history
- * @param floor below which the run proves nothing
+ * @param name the name of the run or scenario
+ * @param plan the lines of the fault plan
+ * @param replay the command that reproduces the run, or empty
+ * @param started ISO-8601 start time, for display
+ * @param recordsElections whether the history contains every leader change
+ * @param minimumActivity the thresholds below which the run is inconclusive
  */
 public record HistoryHeader(
         String name,
@@ -20,7 +20,7 @@ public record HistoryHeader(
         String replay,
         String started,
         boolean recordsElections,
-        Floor floor,
+        MinimumActivity minimumActivity,
         Limits limits) {
     /** The version of the format that this code writes, and the newest it reads. */
     public static final int VERSION = 1;
@@ -31,16 +31,16 @@ public record HistoryHeader(
 
     /**
      * @param operations records sent or returned
-     * @param faults injected
+     * @param faults faults injected
      */
-    public record Floor(long operations, int faults) {
-        /** For those who do not say: a history that nobody could take for a test that ran. */
-        public static final Floor DEFAULT = new Floor(1000, 1);
+    public record MinimumActivity(long operations, int faults) {
+        /** Applies when the header sets no minimum, so that a trivial history cannot pass. */
+        public static final MinimumActivity DEFAULT = new MinimumActivity(1000, 1);
     }
 
     /**
-     * @param gapMs shorter times without an acknowledged send are not called unavailability
-     * @param recoveryMs within which every partition acknowledges again once all faults are healed
+     * @param gapMs the shortest gap between acknowledgements that counts as unavailability
+     * @param recoveryMs the time allowed for each partition to recover after all faults are healed
      */
     public record Limits(int gapMs, int recoveryMs) {
         public static final Limits DEFAULT = new Limits(100, 5000);

@@ -27,12 +27,12 @@ final class HistoryJson {
     private static final Map<String, Class<? extends HistoryEvent>> EVENTS = Map.ofEntries(
             Map.entry("invoke", HistoryEvent.Invoked.class),
             Map.entry("ok", HistoryEvent.Succeeded.class),
-            Map.entry("fail", HistoryEvent.Refused.class),
+            Map.entry("fail", HistoryEvent.Rejected.class),
             Map.entry("info", HistoryEvent.Unknown.class),
             Map.entry("assign", HistoryEvent.Assigned.class),
             Map.entry("seek", HistoryEvent.Sought.class),
             Map.entry("gained", HistoryEvent.Gained.class),
-            Map.entry("revoked", HistoryEvent.GaveUp.class),
+            Map.entry("revoked", HistoryEvent.Revoked.class),
             Map.entry("fault", HistoryEvent.Fault.class),
             Map.entry("election", HistoryEvent.Elected.class),
             Map.entry("phase", HistoryEvent.PhaseBegan.class),
@@ -47,15 +47,15 @@ final class HistoryJson {
 
     /** By the value of {@code f}. */
     private static final Map<String, Signature> OPERATIONS = Map.of(
-            "send", new Signature(Request.Send.class, Answer.Sent.class),
-            "poll", new Signature(Request.Poll.class, Answer.Polled.class),
-            "commit", new Signature(Request.Commit.class, Answer.Done.class),
-            "committed", new Signature(Request.Committed.class, Answer.Offsets.class),
-            "owners", new Signature(Request.Owners.class, Answer.Owned.class),
-            "end", new Signature(Request.End.class, Answer.EndOffset.class),
-            "write", new Signature(Request.Write.class, Answer.Done.class),
-            "read", new Signature(Request.Read.class, Answer.Value.class),
-            "admin", new Signature(Request.Admin.class, Answer.Done.class));
+            "send", new Signature(Request.Send.class, Response.Sent.class),
+            "poll", new Signature(Request.Poll.class, Response.Polled.class),
+            "commit", new Signature(Request.Commit.class, Response.Done.class),
+            "committed", new Signature(Request.Committed.class, Response.Offsets.class),
+            "owners", new Signature(Request.Owners.class, Response.Owned.class),
+            "end", new Signature(Request.End.class, Response.EndOffset.class),
+            "write", new Signature(Request.Write.class, Response.Done.class),
+            "read", new Signature(Request.Read.class, Response.Value.class),
+            "admin", new Signature(Request.Admin.class, Response.Done.class));
 
     private static final Gson GSON = new GsonBuilder()
             .setStrictness(Strictness.STRICT)
@@ -67,7 +67,7 @@ final class HistoryJson {
                     long[].class, (JsonDeserializer<long[]>) (json, _, _) -> fromArray(json.getAsJsonArray()))
             .create();
 
-    private record Signature(Class<? extends Request> request, Class<? extends Answer> response) {}
+    private record Signature(Class<? extends Request> request, Class<? extends Response> response) {}
 
     private record Envelope(long t, String type) {}
 
@@ -103,8 +103,8 @@ final class HistoryJson {
                 header.replay(),
                 header.started(),
                 header.recordsElections(),
-                header.floor().operations(),
-                header.floor().faults(),
+                header.minimumActivity().operations(),
+                header.minimumActivity().faults(),
                 header.limits().gapMs(),
                 header.limits().recoveryMs());
         return GSON.toJson(flat) + "\n";
@@ -114,17 +114,17 @@ final class HistoryJson {
     static String encode(long timeNs, HistoryEvent event) {
         JsonObject json = new JsonObject();
         json.addProperty("t", timeNs);
-        if (event.process() != HistoryEvent.NOBODY) {
+        if (event.process() != HistoryEvent.NO_PROCESS) {
             json.addProperty("p", event.process());
         }
-        boolean isLost = event instanceof HistoryEvent.GaveUp revoked && revoked.isLost();
+        boolean isLost = event instanceof HistoryEvent.Revoked revoked && revoked.isLost();
         json.addProperty("type", isLost ? "lost" : EVENT_NAMES.get(event.getClass()));
         if (event instanceof HistoryEvent.Invoked(int process, long operation, Request request)) {
             merge(json, new Call(process, operation, request.function()), request);
         } else if (event
-                instanceof HistoryEvent.Succeeded(int process, long operation, String function, Answer response)) {
+                instanceof HistoryEvent.Succeeded(int process, long operation, String function, Response response)) {
             merge(json, new Call(process, operation, function), response);
-            if (response instanceof Answer.Sent sent && sent.offsets().length == 0) {
+            if (response instanceof Response.Sent sent && sent.offsets().length == 0) {
                 json.remove("offsets");
             }
         } else {
@@ -157,7 +157,7 @@ final class HistoryJson {
                     flat.replay(),
                     flat.started(),
                     flat.recordsElections(),
-                    new HistoryHeader.Floor(flat.minOperations(), flat.minFaults()),
+                    new HistoryHeader.MinimumActivity(flat.minOperations(), flat.minFaults()),
                     new HistoryHeader.Limits(flat.gapMs(), flat.recoveryMs()));
         });
     }
@@ -199,7 +199,7 @@ final class HistoryJson {
             }
             case "revoked", "lost" -> {
                 json.addProperty("isLost", type.equals("lost"));
-                yield GSON.fromJson(json, HistoryEvent.GaveUp.class);
+                yield GSON.fromJson(json, HistoryEvent.Revoked.class);
             }
             default -> GSON.fromJson(json, lookUp(EVENTS, "type", type));
         };
@@ -219,10 +219,10 @@ final class HistoryJson {
                 throw new InvalidField("v has to be a list of numbers");
             }
             RecordValidation.requireNotNegative("a value", send.values());
-        } else if (payload instanceof Answer.Sent sent) {
+        } else if (payload instanceof Response.Sent sent) {
             RecordValidation.requireNotNegative("an offset", sent.offsets());
-        } else if (payload instanceof Answer.Polled polled) {
-            for (Answer.Batch batch : polled.batches()) {
+        } else if (payload instanceof Response.Polled polled) {
+            for (Response.Batch batch : polled.batches()) {
                 if (batch.offsets().length != batch.values().length) {
                     throw new InvalidField("a batch needs k, and as many offsets as v");
                 }
@@ -236,7 +236,7 @@ final class HistoryJson {
     private static JsonArray toArray(long[] values) {
         JsonArray array = new JsonArray(values.length);
         for (long value : values) {
-            array.add(value == Answer.Batch.FOREIGN ? null : (Long) value);
+            array.add(value == Response.Batch.FOREIGN ? null : (Long) value);
         }
         return array;
     }
@@ -244,7 +244,8 @@ final class HistoryJson {
     private static long[] fromArray(JsonArray array) {
         long[] values = new long[array.size()];
         Arrays.setAll(
-                values, i -> array.get(i).isJsonNull() ? Answer.Batch.FOREIGN : RecordValidation.integer(array.get(i)));
+                values,
+                i -> array.get(i).isJsonNull() ? Response.Batch.FOREIGN : RecordValidation.integer(array.get(i)));
         return values;
     }
 }

@@ -1,7 +1,7 @@
 package dev.balsa.chaos.history;
 
 /**
- * @param number in the file, from 1; the header is line 1
- * @param timeNs monotonic, since the history began
+ * @param number the 1-based line number; the header is line 1
+ * @param timeNs monotonic time since the start of the history
  */
 public record HistoryLine(long number, long timeNs, HistoryEvent event) {}

@@ -15,23 +15,24 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Streams a history to a file. Any thread may record. The order of the lines is the order in which calls of this class took
- * effect, so that a request recorded before it is sent and an answer recorded after it came enclose what happened between them.
- * Memory is bounded: who records while the file is far behind waits; nothing is ever dropped.
+ * Streams a history to a file. Thread-safe.
+ *
+ * <p>Lines appear in call order, so an operation's invocation and completion enclose everything that happened during
+ * it. The queue is bounded: callers block when it is full, and no event is dropped.
  */
 public final class HistoryWriter implements AutoCloseable {
-    /** Of what waits for the file: an event weighs one, and one more for each record it holds. */
-    private static final int MAX_WAITING = 200_000;
+    /** Queue capacity. An event weighs one, plus one per record. */
+    private static final int MAX_QUEUED_WEIGHT = 200_000;
 
     private final ReentrantLock lock = new ReentrantLock();
-    private final Condition room = lock.newCondition();
-    private final Condition work = lock.newCondition();
+    private final Condition notFull = lock.newCondition();
+    private final Condition notEmpty = lock.newCondition();
     private final LongSupplier nanoTime;
-    private final long beganNs;
+    private final long startNs;
     private final BufferedWriter file;
     private final Thread thread;
-    private ArrayDeque<Stamped> waiting = new ArrayDeque<>();
-    private int waitingWeight;
+    private ArrayDeque<Stamped> queue = new ArrayDeque<>();
+    private int queuedWeight;
     private long nextOperation = 1;
     private boolean isClosing;
     private @Nullable IOException failure;
@@ -41,19 +42,19 @@ public final class HistoryWriter implements AutoCloseable {
     private HistoryWriter(BufferedWriter file, LongSupplier nanoTime) {
         this.file = file;
         this.nanoTime = nanoTime;
-        this.beganNs = nanoTime.getAsLong();
+        this.startNs = nanoTime.getAsLong();
         this.thread = Thread.ofPlatform().name("history").daemon().unstarted(this::run);
     }
 
     /**
-     * @param file created, or replaced
+     * @param file the file to create or overwrite
      * @param nanoTime a monotonic clock in nanoseconds
      */
     public static HistoryWriter create(Path file, HistoryHeader header, LongSupplier nanoTime) throws IOException {
         BufferedWriter out = Files.newBufferedWriter(file, StandardCharsets.UTF_8);
         try {
             out.write(HistoryJson.encode(header));
-            // A run that dies at once leaves a history that says which one it was.
+            // Flush, so that even a run that crashes immediately can be identified.
             out.flush();
         } catch (IOException e) {
             out.close();
@@ -64,7 +65,7 @@ public final class HistoryWriter implements AutoCloseable {
         return writer;
     }
 
-    /** To be called before the request leaves. Returns the number that its completion has to name. */
+    /** Records an invocation; call before sending the request. Returns the operation id for its completion. */
     public long invoked(int process, Request request) {
         lock.lock();
         try {
@@ -76,29 +77,30 @@ public final class HistoryWriter implements AutoCloseable {
         }
     }
 
-    /** To be called after the answer came, once for each operation, as its two siblings. */
-    public void succeeded(int process, long operation, Request request, Answer answer) {
-        append(new HistoryEvent.Succeeded(process, operation, request.function(), answer), 1 + weight(answer));
+    /** Records a success; call after the response arrives. Each operation completes exactly once. */
+    public void succeeded(int process, long operation, Request request, Response response) {
+        append(new HistoryEvent.Succeeded(process, operation, request.function(), response), 1 + weight(response));
     }
 
-    /** Only if the answer says that it was not done and never will be. */
-    public void refused(int process, long operation, Request request, String error) {
-        append(new HistoryEvent.Refused(process, operation, request.function(), error), 1);
+    /** Records a definite failure: the operation did not and will never take effect. */
+    public void rejected(int process, long operation, Request request, String error) {
+        append(new HistoryEvent.Rejected(process, operation, request.function(), error), 1);
     }
 
     public void unknown(int process, long operation, Request request, String error) {
         append(new HistoryEvent.Unknown(process, operation, request.function(), error), 1);
     }
 
-    /** Everything that is not an operation. */
+    /** Records an event that is not part of an operation. */
     public void event(HistoryEvent event) {
         switch (event) {
-            case HistoryEvent.Invoked _, HistoryEvent.Succeeded _, HistoryEvent.Refused _, HistoryEvent.Unknown _ ->
-                throw new IllegalArgumentException("operations have methods of their own: " + event);
+            case HistoryEvent.Invoked _, HistoryEvent.Succeeded _, HistoryEvent.Rejected _, HistoryEvent.Unknown _ ->
+                throw new IllegalArgumentException(
+                        "use the invocation and completion methods for operations: " + event);
             case HistoryEvent.Assigned _,
                     HistoryEvent.Sought _,
                     HistoryEvent.Gained _,
-                    HistoryEvent.GaveUp _,
+                    HistoryEvent.Revoked _,
                     HistoryEvent.Fault _,
                     HistoryEvent.Elected _,
                     HistoryEvent.PhaseBegan _,
@@ -114,10 +116,10 @@ public final class HistoryWriter implements AutoCloseable {
         return request instanceof Request.Send send ? send.values().length : 0;
     }
 
-    private static int weight(Answer answer) {
+    private static int weight(Response response) {
         int weight = 0;
-        if (answer instanceof Answer.Polled polled) {
-            for (Answer.Batch batch : polled.batches()) {
+        if (response instanceof Response.Polled polled) {
+            for (Response.Batch batch : polled.batches()) {
                 weight += 1 + batch.offsets().length;
             }
         }
@@ -127,19 +129,19 @@ public final class HistoryWriter implements AutoCloseable {
     private void append(HistoryEvent event, int weight) {
         lock.lock();
         try {
-            // One event may weigh more than all the room there is.
-            while (waitingWeight > 0 && waitingWeight + weight > MAX_WAITING && failure == null && !isClosing) {
-                room.awaitUninterruptibly();
+            // An empty queue accepts an event that exceeds the capacity.
+            while (queuedWeight > 0 && queuedWeight + weight > MAX_QUEUED_WEIGHT && failure == null && !isClosing) {
+                notFull.awaitUninterruptibly();
             }
             if (failure != null) {
-                throw new UncheckedIOException("the history cannot be written; the run proves nothing", failure);
+                throw new UncheckedIOException("failed to write the history; the run is inconclusive", failure);
             }
             if (isClosing) {
-                throw new IllegalStateException("the history is closed: end every client before it");
+                throw new IllegalStateException("the history is closed; stop all clients before closing it");
             }
-            waiting.add(new Stamped(nanoTime.getAsLong() - beganNs, event));
-            waitingWeight += weight;
-            work.signal();
+            queue.add(new Stamped(nanoTime.getAsLong() - startNs, event));
+            queuedWeight += weight;
+            notEmpty.signal();
         } finally {
             lock.unlock();
         }
@@ -156,56 +158,56 @@ public final class HistoryWriter implements AutoCloseable {
         } catch (IOException e) {
             failed(e);
         } catch (RuntimeException e) {
-            // A list that somebody changed after recording it, for example: those who wait must hear of it.
+            // For example, a list modified after it was recorded. Blocked callers must see the failure.
             failed(new IOException("an event could not be encoded", e));
         }
     }
 
-    /** Everything that waits; nothing when it is over. */
+    /** Waits for events and drains the queue. Returns an empty list once closed. */
     private List<Stamped> take() {
         lock.lock();
         try {
-            while (waiting.isEmpty() && !isClosing) {
-                work.awaitUninterruptibly();
+            while (queue.isEmpty() && !isClosing) {
+                notEmpty.awaitUninterruptibly();
             }
-            List<Stamped> taken = new ArrayList<>(waiting);
-            waiting = new ArrayDeque<>();
-            waitingWeight = 0;
-            room.signalAll();
+            List<Stamped> taken = new ArrayList<>(queue);
+            queue = new ArrayDeque<>();
+            queuedWeight = 0;
+            notFull.signalAll();
             return taken;
         } finally {
             lock.unlock();
         }
     }
 
-    private void failed(IOException problem) {
+    private void failed(IOException exception) {
         lock.lock();
         try {
-            failure = problem;
-            waiting = new ArrayDeque<>();
-            waitingWeight = 0;
-            room.signalAll();
+            failure = exception;
+            queue = new ArrayDeque<>();
+            queuedWeight = 0;
+            notFull.signalAll();
         } finally {
             lock.unlock();
         }
     }
 
-    /** Writes what is left. */
+    /** Writes the queued events and closes the file. */
     @Override
     public void close() throws IOException {
         lock.lock();
         try {
             isClosing = true;
-            work.signalAll();
-            room.signalAll();
+            notEmpty.signalAll();
+            notFull.signalAll();
         } finally {
             lock.unlock();
         }
         joinUninterruptibly();
         file.close();
-        IOException problem = failure;
-        if (problem != null) {
-            throw problem;
+        IOException exception = failure;
+        if (exception != null) {
+            throw exception;
         }
     }
 

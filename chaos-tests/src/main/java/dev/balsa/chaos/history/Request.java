@@ -5,16 +5,18 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What a client asks for. Partitions are named {@code topic-number}. Lists and maps are not copied and must not change. */
+/**
+ * A client request. Partitions are named {@code topic-number}. Lists and maps are not copied and must not be modified.
+ */
 public sealed interface Request {
-    /** The name of the kind of operation in the format. */
+    /** Returns the operation's name in the history format. */
     String function();
 
     /**
-     * Records of one partition, in this order.
+     * Sends records to one partition, in order.
      *
-     * @param idempotent whether the producer promises no duplicates and keeps the order of its calls
-     * @param values one for each record; no other record of the whole history has the same
+     * @param idempotent whether the producer guarantees ordering and no duplicates
+     * @param values one per record, unique across the history
      */
     record Send(
             @SerializedName("k") String partition,
@@ -28,7 +30,7 @@ public sealed interface Request {
         }
     }
 
-    /** Reads on from the reader's positions. A member reads what its group gives it, everybody else what was assigned. */
+    /** Polls the partitions assigned by the group, or assigned manually if the group is null. */
     record Poll(@IfAbsent("null") @Nullable String group) implements Request {
         @Override
         public String function() {
@@ -37,10 +39,10 @@ public sealed interface Request {
     }
 
     /**
-     * Sets the next offsets to read.
+     * Commits the next offsets to read.
      *
      * @param member empty if the group has no members
-     * @param isReset meant to go back; anything else is expected only to go forward
+     * @param isReset whether the offsets may decrease
      */
     record Commit(
             String group,
@@ -54,7 +56,7 @@ public sealed interface Request {
         }
     }
 
-    /** Asks for the next offsets to read of a group. */
+    /** Fetches a group's committed offsets. */
     record Committed(String group) implements Request {
         @Override
         public String function() {
@@ -62,7 +64,7 @@ public sealed interface Request {
         }
     }
 
-    /** Asks the coordinator who owns what. */
+    /** Fetches a group's assignment from its coordinator. */
     record Owners(String group) implements Request {
         @Override
         public String function() {
@@ -70,7 +72,7 @@ public sealed interface Request {
         }
     }
 
-    /** Asks for the offset after the last committed record, linearizable. */
+    /** Fetches the offset after the last committed record. Linearizable. */
     record End(@SerializedName("k") String partition) implements Request {
         @Override
         public String function() {
@@ -78,7 +80,7 @@ public sealed interface Request {
         }
     }
 
-    /** Sets a register, for example an option of a topic; no other write of this register has the same value. */
+    /** Sets a register, such as a topic option. Values are unique per register. */
     record Write(String register, @SerializedName("v") long value) implements Request {
         @Override
         public String function() {
@@ -93,7 +95,7 @@ public sealed interface Request {
         }
     }
 
-    /** Any other call that changes the cluster; shown, and judged only by what it does to others. */
+    /** Any other call that changes the cluster. Only its effects on other operations are checked. */
     record Admin(@IfAbsent("''") String what) implements Request {
         @Override
         public String function() {
@@ -101,6 +103,6 @@ public sealed interface Request {
         }
     }
 
-    /** Partitions of one owner as the coordinator tells it. */
+    /** One member's partitions, as reported by the coordinator. */
     record Ownership(String member, List<String> partitions) {}
 }

@@ -1,6 +1,6 @@
 /**
- * What clients asked and were told, and what was done to the cluster, as JSON lines that any harness can write: see
- * docs/history-format.md. It records and reads back; it judges nothing.
+ * Reads and writes histories of requests, responses and faults as JSON lines that any harness can produce. See
+ * docs/history-format.md.
  */
 @NullMarked
 package dev.balsa.chaos.history;

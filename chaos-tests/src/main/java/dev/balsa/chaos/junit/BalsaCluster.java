@@ -9,8 +9,8 @@ import java.lang.annotation.Target;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Starts a cluster of real broker processes before the first test of a class and removes it behind the last one. Tests get it as a
- * parameter of the type {@link TestCluster}. What a test has broken is mended before the next one begins.
+ * Starts a cluster of real broker processes before the first test of a class and removes it after the last. Tests
+ * receive it as a {@link TestCluster} parameter. All faults are healed between tests.
  */
 @Documented
 @Inherited
@@ -18,9 +18,9 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Retention(RetentionPolicy.RUNTIME)
 @ExtendWith(BalsaClusterExtension.class)
 public @interface BalsaCluster {
-    /** 1 to 9. */
+    /** The number of brokers, from 1 to 9. */
     int brokers() default 3;
 
-    /** Options of the brokers, each as {@code key=value}; fault injection is enabled in any case. */
+    /** Broker options, each as {@code key=value}. Fault injection is always enabled. */
     String[] configs() default {};
 }

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 import org.junit.platform.commons.support.AnnotationSupport;
 
-/** Behind {@link BalsaCluster}. */
+/** The JUnit extension that implements {@link BalsaCluster}. */
 final class BalsaClusterExtension implements BeforeAllCallback, AfterEachCallback, ParameterResolver {
     private static final Namespace NAMESPACE = Namespace.create(BalsaClusterExtension.class);
 
@@ -27,14 +27,14 @@ final class BalsaClusterExtension implements BeforeAllCallback, AfterEachCallbac
                     "@BalsaCluster of " + test.getName() + " has brokers = " + wanted.brokers() + "; allowed: 1 to 9");
         }
         List<String> configs = Arrays.asList(wanted.configs());
-        // The store closes it behind the last test of the class.
+        // The store closes the cluster after the last test of the class.
         context.getStore(NAMESPACE)
                 .put(TestCluster.class, TestCluster.start(test.getName(), wanted.brokers(), configs));
     }
 
     @Override
     public void afterEach(ExtensionContext context) throws IOException {
-        cluster(context).mend();
+        cluster(context).healAll();
     }
 
     @Override

@@ -21,26 +21,26 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * A cluster of real broker processes and the means to break it. Brokers have the numbers 1 and up. Used by one thread at a time. Whatever is
- * done here is undone before the next test begins.
+ * A cluster of real broker processes with fault injection. Broker ids start at 1. All faults are healed before the next
+ * test. Not thread-safe.
  */
 public final class TestCluster implements AutoCloseable {
-    /** Where clusters have their files, one directory for each test class. */
+    /** System property naming the parent directory of the clusters, which has one subdirectory per test class. */
     public static final String DIRECTORY_PROPERTY = "balsa.test.dir";
 
-    private static final Duration MEND_PATIENCE = Duration.ofSeconds(60);
-    private static final String ADMIN_PATIENCE_MS = "2000";
+    private static final Duration HEAL_TIMEOUT = Duration.ofSeconds(60);
+    private static final String ADMIN_TIMEOUT_MS = "2000";
 
     private final ProcessCluster processes;
-    private final Thread endsWithJvm;
+    private final Thread shutdownHook;
     private final Set<Integer> down = new TreeSet<>();
     private final Set<Integer> paused = new TreeSet<>();
     private boolean isAnyInjected;
 
     private TestCluster(ProcessCluster processes) {
         this.processes = processes;
-        this.endsWithJvm = Thread.ofPlatform().name("balsa-test-cluster").unstarted(this::end);
-        Runtime.getRuntime().addShutdownHook(endsWithJvm);
+        this.shutdownHook = Thread.ofPlatform().name("balsa-test-cluster").unstarted(this::onJvmShutdown);
+        Runtime.getRuntime().addShutdownHook(shutdownHook);
     }
 
     static TestCluster start(String name, int brokers, List<String> configs) throws IOException {
@@ -51,7 +51,7 @@ public final class TestCluster implements AutoCloseable {
         TestCluster cluster = new TestCluster(ProcessCluster.in(home, brokers, all));
         try {
             cluster.processes.up();
-            cluster.awaitHealthy(MEND_PATIENCE);
+            cluster.awaitHealthy(HEAL_TIMEOUT);
             return cluster;
         } catch (IOException | RuntimeException e) {
             cluster.close();
@@ -59,26 +59,26 @@ public final class TestCluster implements AutoCloseable {
         }
     }
 
-    /** For {@code bootstrap.servers}: all brokers, as {@code host:port,...} */
+    /** Returns all brokers as {@code host:port,...}, for {@code bootstrap.servers}. */
     public String bootstrap() {
         return processes.bootstrap();
     }
 
-    /** Their ids. */
+    /** Returns the broker ids. */
     public List<Integer> brokers() {
         return IntStream.rangeClosed(1, processes.brokers()).boxed().toList();
     }
 
-    /** What a broker has said so far, when a test wants to know more. */
+    /** Returns the path of a broker's server log. */
     public Path log(int broker) {
         return processes.brokerDirectory(broker).resolve("server.log");
     }
 
     /**
-     * Who leads a partition, as the cluster knows it.
+     * Returns the id of a partition's leader, according to the cluster metadata.
      *
-     * @throws BalsaException if there is no such topic, or nobody answers
-     * @throws IllegalArgumentException if there is no such partition
+     * @throws BalsaException if the topic does not exist or no broker responds
+     * @throws IllegalArgumentException if the partition does not exist
      */
     public int leader(String topic, int partition) {
         try (BalsaAdmin admin = admin()) {
@@ -90,26 +90,26 @@ public final class TestCluster implements AutoCloseable {
         }
     }
 
-    /** {@code kill -9}. Nobody starts it again but {@link #start} and the end of the test. */
+    /** Sends SIGKILL. The broker stays down until {@link #start} or the end of the test. */
     public void kill(int broker) throws IOException {
         processes.kill(broker);
         down.add(broker);
         paused.remove(broker);
     }
 
-    /** Starts a broker that was killed. Returns when its process runs, not when it serves: see {@link #awaitHealthy}. */
+    /** Starts a killed broker without waiting for it to be ready; see {@link #awaitHealthy}. */
     public void start(int broker) throws IOException {
         var _ = processes.start(broker);
         down.remove(broker);
     }
 
-    /** {@code kill -9}, and started again at once. */
+    /** Kills a broker with SIGKILL and immediately starts it again. */
     public void restart(int broker) throws IOException {
         kill(broker);
         start(broker);
     }
 
-    /** Stops the process where it is; its connections stay. As real as a pause can be: brokers' own clocks do not notice it. */
+    /** Freezes the process with SIGSTOP. Its connections stay open, and the broker is not notified. */
     public void pause(int broker) throws IOException {
         processes.pause(broker);
         paused.add(broker);
@@ -121,11 +121,11 @@ public final class TestCluster implements AutoCloseable {
     }
 
     /**
-     * Makes something wrong inside a broker, see {@link dev.balsa.chaos.remote.BrokerFaults}.
+     * Injects a fault inside a broker; see {@link dev.balsa.chaos.remote.BrokerFaults}.
      *
-     * @param lease after which it heals itself, up to an hour
-     * @return its number at this broker
-     * @throws IOException if the broker refused it or cannot be reached
+     * @param lease time until the fault expires, at most one hour
+     * @return the fault's id on this broker
+     * @throws IOException if the broker rejects the fault or is unreachable
      */
     public long inject(int broker, Fault fault, Duration lease) throws IOException {
         try (FaultApi api = faults()) {
@@ -140,7 +140,7 @@ public final class TestCluster implements AutoCloseable {
         }
     }
 
-    /** Heals all that was injected at a broker. */
+    /** Heals all faults injected into a broker. */
     public void heal(int broker) throws IOException {
         try (FaultApi api = faults()) {
             var _ = api.heal(broker, List.of());
@@ -150,21 +150,21 @@ public final class TestCluster implements AutoCloseable {
     }
 
     /**
-     * Waits until every broker lives and every partition has a leader and all its replicas.
+     * Waits until every broker is alive and every partition has a leader and is fully replicated.
      *
-     * @throws IOException if that is not so in time; says how it is
+     * @throws IOException on a timeout, with the last observed state
      */
-    public void awaitHealthy(Duration patience) throws IOException {
-        awaitHealthy(patience, false);
+    public void awaitHealthy(Duration timeout) throws IOException {
+        awaitHealthy(timeout, false);
     }
 
-    /** @param isToStart whether brokers that have ended by themselves, because of what was injected, are started again */
-    private void awaitHealthy(Duration patience, boolean isToStart) throws IOException {
-        long deadlineNanos = System.nanoTime() + patience.toNanos();
-        String last = "no answer";
+    /** @param restartsExited whether to restart brokers that exited because of an injected fault */
+    private void awaitHealthy(Duration timeout, boolean restartsExited) throws IOException {
+        long deadlineNanos = System.nanoTime() + timeout.toNanos();
+        String last = "no response";
         try (BalsaAdmin admin = admin()) {
             while (System.nanoTime() - deadlineNanos < 0) {
-                for (int broker : isToStart ? brokers() : List.<Integer>of()) {
+                for (int broker : restartsExited ? brokers() : List.<Integer>of()) {
                     if (!isRunning(broker)) {
                         start(broker);
                     }
@@ -181,10 +181,10 @@ public final class TestCluster implements AutoCloseable {
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50));
             }
         }
-        throw new IOException("not well within " + patience + ": " + last);
+        throw new IOException("The cluster did not become healthy within " + timeout + ": " + last);
     }
 
-    /** Also of a cluster that answers nothing else at the moment. */
+    /** Uses the known endpoints, so it works even if the cluster serves no other requests. */
     private FaultApi faults() {
         return FaultApi.at(brokers().stream().collect(Collectors.toMap(broker -> broker, processes::endpoint)));
     }
@@ -192,22 +192,22 @@ public final class TestCluster implements AutoCloseable {
     private BalsaAdmin admin() {
         Map<String, String> options = new HashMap<>();
         options.put("bootstrap.servers", bootstrap());
-        options.put("request.timeout.ms", ADMIN_PATIENCE_MS);
+        options.put("request.timeout.ms", ADMIN_TIMEOUT_MS);
         options.put("default.api.timeout.ms", "10000");
         return new BalsaAdmin(options);
     }
 
     /**
-     * Undoes everything, so that the next test finds a cluster that is well.
+     * Heals all faults, so that the next test starts with a healthy cluster.
      *
-     * @throws IOException if it does not become so, or if a broker has ended that nobody had told to
+     * @throws IOException if the cluster does not become healthy, or a broker exited unexpectedly
      */
-    void mend() throws IOException {
+    void healAll() throws IOException {
         for (int broker : Set.copyOf(paused)) {
             resume(broker);
         }
         for (int broker : Set.copyOf(down)) {
-            // One that was told to end takes a moment for it.
+            // A broker with an injected kill fault may not have exited yet.
             if (isRunning(broker)) {
                 processes.kill(broker);
             }
@@ -218,7 +218,7 @@ public final class TestCluster implements AutoCloseable {
                 healIfReachable(broker);
             }
         }
-        awaitHealthy(MEND_PATIENCE, isAnyInjected);
+        awaitHealthy(HEAL_TIMEOUT, isAnyInjected);
         isAnyInjected = false;
     }
 
@@ -230,7 +230,7 @@ public final class TestCluster implements AutoCloseable {
         }
     }
 
-    /** A broker that has just started has nothing to heal, and may not listen yet. */
+    /** A broker that has just started has no faults, and may not be listening yet. */
     private void healIfReachable(int broker) throws IOException {
         try (FaultApi api = faults()) {
             var _ = api.heal(broker, List.of());
@@ -241,21 +241,21 @@ public final class TestCluster implements AutoCloseable {
         }
     }
 
-    private void end() {
+    private void onJvmShutdown() {
         try {
             processes.close();
         } catch (IOException e) {
-            System.err.println("brokers may still run: " + e.getMessage());
+            System.err.println("Failed to stop the brokers; they may still be running: " + e.getMessage());
         }
     }
 
-    /** Ends all processes and deletes their files. */
+    /** Kills all brokers and deletes their files. */
     @Override
     public void close() throws IOException {
         try {
-            Runtime.getRuntime().removeShutdownHook(endsWithJvm);
+            Runtime.getRuntime().removeShutdownHook(shutdownHook);
         } catch (IllegalStateException e) {
-            // The JVM ends, and the hook does what is left to do.
+            // The JVM is shutting down, so the hook cleans up.
             return;
         }
         processes.close();

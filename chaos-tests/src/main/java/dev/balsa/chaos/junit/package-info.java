@@ -1,6 +1,6 @@
 /**
- * Clusters of real broker processes for JUnit Jupiter tests of whatever uses Balsa, with a handle to break them. JUnit itself is the
- * test's: only this package may use it.
+ * Clusters of real broker processes with fault injection, for JUnit Jupiter tests of applications that use Balsa. The
+ * application provides JUnit, so no other package may depend on it.
  */
 @NullMarked
 package dev.balsa.chaos.junit;

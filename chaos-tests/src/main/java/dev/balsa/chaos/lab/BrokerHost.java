@@ -19,39 +19,42 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One machine of the cluster: a disk, a clock and the process of a broker, if it runs. Every method returns when it is done. Calls
- * exclude each other, so that two faults cannot start one broker twice.
+ * One machine of the cluster: a disk, a clock and at most one broker process. Methods block until done and are mutually
+ * exclusive, so that two faults cannot start a broker twice.
  */
 public final class BrokerHost implements AutoCloseable {
     private static final String MAIN = LabBrokerMain.class.getName();
-    private static final long STOP_PATIENCE_SECONDS = 30;
+    private static final long STOP_TIMEOUT_SECONDS = 30;
 
-    /** How a broker ends that was not able to start, and what it says if its journal lacks what it has promised. */
+    /** The exit code of a broker that failed to start. The message below is logged if its journal lost synced data. */
     private static final int NOT_STARTED = 1;
 
-    private static final String WANTS_EMPTY_DISK = "start with an empty one and let this broker join as a new replica";
-    private static final int LAST_WORDS_BYTES = 4_096;
+    private static final String EMPTY_DISK_HINT = "start with an empty one and let this broker join as a new replica";
+    private static final int LOG_TAIL_BYTES = 4_096;
 
-    /** Hears of every end of a process, on a thread of its own. */
+    /** Notified of every process exit, on a separate thread. */
     public interface ExitListener {
-        void exited(int broker, int exitCode, boolean isExpected);
+        void onExit(int broker, int exitCode, boolean isExpected);
     }
 
-    /** Acts for brokers that have ended by themselves, on a thread of its own for each. */
+    /** Handles brokers that exited on their own. Each call runs on a new thread. */
     public interface Operator {
-        /** It has refused to start with the journal of a disk that was damaged. */
-        void wantsEmptyDisk(BrokerHost host) throws IOException;
+        /** Called when the broker failed to start because of a corrupted journal. */
+        void onEmptyDiskNeeded(BrokerHost host) throws IOException;
 
-        /** What ended it is healed; when {@link #start} was called it was not gone yet. */
-        void wantsStart(BrokerHost host) throws IOException;
+        /**
+         * Called when a fault made the broker exit after it was healed, so that {@link #start} found the process still
+         * alive.
+         */
+        void onRestartNeeded(BrokerHost host) throws IOException;
     }
 
-    private static final Operator NOBODY = new Operator() {
+    private static final Operator NO_OPERATOR = new Operator() {
         @Override
-        public void wantsEmptyDisk(BrokerHost host) {}
+        public void onEmptyDiskNeeded(BrokerHost host) {}
 
         @Override
-        public void wantsStart(BrokerHost host) {}
+        public void onRestartNeeded(BrokerHost host) {}
     };
 
     private final int id;
@@ -65,43 +68,44 @@ public final class BrokerHost implements AutoCloseable {
     private final ExitListener exits;
     private @Nullable Run run;
     private boolean isClosed;
-    private volatile boolean isRotten;
+    private volatile boolean isCorrupted;
     private volatile boolean isMisconfigured;
     private final AtomicInteger disruptions = new AtomicInteger();
-    private volatile Operator operator = NOBODY;
+    private volatile Operator operator = NO_OPERATOR;
 
-    /** One process. Whether its end was wanted has to be known before it ends. */
+    /** One broker process. An exit must be marked as expected before it happens. */
     private final class Run {
         private final Process process;
-        private final CompletableFuture<Void> told;
-        private volatile boolean isEndExpected;
-        private volatile boolean isWantedAgain;
+        private final CompletableFuture<Void> exitReported;
+        private volatile boolean isExitExpected;
+        private volatile boolean isRestartRequested;
         private boolean isPaused;
 
         Run(Process process) {
             this.process = process;
-            this.told = process.onExit().thenAccept(this::ended);
+            this.exitReported = process.onExit().thenAccept(this::onProcessExit);
         }
 
-        private void ended(Process process) {
+        private void onProcessExit(Process process) {
             disruptions.incrementAndGet();
-            boolean hasRefused = !isEndExpected && process.exitValue() == NOT_STARTED && isRotten && wantsEmptyDisk();
-            exits.exited(id, process.exitValue(), isEndExpected || hasRefused || isMisconfigured);
-            if (hasRefused || (isWantedAgain && isEndExpected)) {
-                // Whoever ends a process waits for this method, so the operator must not wait for them here.
-                Thread.ofVirtual().name("operator-" + id).start(() -> callOperator(hasRefused));
+            boolean hasRejectedDisk =
+                    !isExitExpected && process.exitValue() == NOT_STARTED && isCorrupted && wantsEmptyDisk();
+            exits.onExit(id, process.exitValue(), isExitExpected || hasRejectedDisk || isMisconfigured);
+            if (hasRejectedDisk || (isRestartRequested && isExitExpected)) {
+                // A thread that kills the process waits for this method, so calling the operator inline could deadlock.
+                Thread.ofVirtual().name("operator-" + id).start(() -> callOperator(hasRejectedDisk));
             }
         }
 
-        /** Gone, and everybody has been told. */
-        void awaitEnd() {
-            told.join();
+        /** Waits until the process has exited and the listener has been notified. */
+        void awaitExit() {
+            exitReported.join();
         }
     }
 
     /**
-     * @param launcher what to put before the command
-     * @param faults null if this machine cannot inject them
+     * @param launcher prefix of the broker's command line
+     * @param faults null if this machine cannot inject disk and clock faults
      */
     BrokerHost(
             int id,
@@ -135,17 +139,17 @@ public final class BrokerHost implements AutoCloseable {
     public FaultPage faults() {
         if (faults == null) {
             throw new IllegalStateException(
-                    "broker " + id + " runs without the library that makes disks and clocks fail");
+                    "broker " + id + " runs without the library that injects disk and clock faults");
         }
         return faults;
     }
 
-    /** Memory and processor time of its process. */
+    /** Returns the cgroup that limits the broker's memory and CPU time. */
     public ControlGroup limits() {
         return Objects.requireNonNull(limits, "a plain process has no control group");
     }
 
-    /** Returns how often its process has ended or been paused. */
+    /** Returns how often the process has exited or been paused. */
     public synchronized int disruptions() {
         return disruptions.get();
     }
@@ -154,52 +158,55 @@ public final class BrokerHost implements AutoCloseable {
         return home.resolve("server.log");
     }
 
-    /** Empties its disk. */
+    /** Deletes all files on the disk. */
     public synchronized void wipe() throws IOException {
         disk.wipe();
-        isRotten = false;
+        isCorrupted = false;
     }
 
-    /** Says that its disk has been damaged, so that it may refuse to start with it until it is formatted again. */
-    public void expectRefusal() {
-        isRotten = true;
+    /** Marks the disk as corrupted: the broker may fail to start until the disk is wiped. */
+    public void expectStartupFailure() {
+        isCorrupted = true;
     }
 
-    public void operatedBy(Operator operator) {
+    public void setOperator(Operator operator) {
         this.operator = operator;
     }
 
-    private void callOperator(boolean hasRefused) {
+    private void callOperator(boolean hasRejectedDisk) {
         try {
-            if (hasRefused) {
-                operator.wantsEmptyDisk(this);
+            if (hasRejectedDisk) {
+                operator.onEmptyDiskNeeded(this);
             } else {
-                operator.wantsStart(this);
+                operator.onRestartNeeded(this);
             }
         } catch (IOException e) {
-            throw new UncheckedIOException("broker " + id + " has ended by itself and cannot be helped", e);
+            throw new UncheckedIOException("broker " + id + " exited and could not be restarted", e);
         }
     }
 
     private boolean wantsEmptyDisk() {
         try (RandomAccessFile file = new RandomAccessFile(log().toFile(), "r")) {
-            byte[] last = new byte[(int) Math.min(LAST_WORDS_BYTES, file.length())];
+            byte[] last = new byte[(int) Math.min(LOG_TAIL_BYTES, file.length())];
             file.seek(file.length() - last.length);
             file.readFully(last);
-            return new String(last, StandardCharsets.UTF_8).contains(WANTS_EMPTY_DISK);
+            return new String(last, StandardCharsets.UTF_8).contains(EMPTY_DISK_HINT);
         } catch (IOException e) {
-            throw new UncheckedIOException("what broker " + id + " said last cannot be read", e);
+            throw new UncheckedIOException("The server log of broker " + id + " cannot be read", e);
         }
     }
 
-    /** Starts the process unless it runs; one that is about to end by itself, when it has. Does not wait until it serves. */
+    /**
+     * Starts the process unless it is running. If it is expected to exit, restarts it afterwards. Does not wait for
+     * readiness.
+     */
     public synchronized void start() throws IOException {
         if (isClosed) {
             throw new IOException("broker " + id + " has been removed");
         }
         Run current = run;
         if (current != null) {
-            current.isWantedAgain = true;
+            current.isRestartRequested = true;
         }
         if (current != null && current.process.isAlive()) {
             return;
@@ -217,40 +224,39 @@ public final class BrokerHost implements AutoCloseable {
         run = started;
     }
 
-    /** SIGKILL. */
+    /** Sends SIGKILL and waits for the exit. */
     public synchronized void kill() {
         Run current = run;
         if (current != null) {
-            current.isEndExpected = true;
-            current.isWantedAgain = false;
+            current.isExitExpected = true;
+            current.isRestartRequested = false;
             current.process.destroyForcibly();
-            current.awaitEnd();
+            current.awaitExit();
             run = null;
         }
     }
 
-    /** SIGTERM, and SIGKILL if it does not go. */
+    /** Sends SIGTERM, then SIGKILL after a timeout. */
     public synchronized void stop() throws IOException, InterruptedException {
         Run current = run;
         if (current == null) {
             return;
         }
-        current.isEndExpected = true;
-        current.isWantedAgain = false;
+        current.isExitExpected = true;
+        current.isRestartRequested = false;
         if (current.isPaused) {
             signal(current, "CONT");
         }
         current.process.destroy();
-        if (!current.process.waitFor(STOP_PATIENCE_SECONDS, TimeUnit.SECONDS)) {
+        if (!current.process.waitFor(STOP_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
             kill();
-            throw new IOException(
-                    "broker " + id + " did not stop within " + STOP_PATIENCE_SECONDS + " s; see " + log());
+            throw new IOException("broker " + id + " did not stop within " + STOP_TIMEOUT_SECONDS + " s; see " + log());
         }
-        current.awaitEnd();
+        current.awaitExit();
         run = null;
     }
 
-    /** SIGSTOP. */
+    /** Sends SIGSTOP. */
     public synchronized void pause() throws IOException {
         Run current = run;
         if (current != null && current.process.isAlive()) {
@@ -260,7 +266,7 @@ public final class BrokerHost implements AutoCloseable {
         }
     }
 
-    /** SIGCONT. */
+    /** Sends SIGCONT. */
     public synchronized void resume() throws IOException {
         Run current = run;
         if (current != null && current.isPaused) {
@@ -271,13 +277,13 @@ public final class BrokerHost implements AutoCloseable {
         }
     }
 
-    /** The power of its disk fails: the process is gone, and what it had not synced. */
+    /** Cuts the disk's power and kills the process. Unsynced data is lost. */
     public synchronized void cutPower() throws IOException {
         disk.cutPower();
         kill();
     }
 
-    /** A copy of its disk as it is at this moment, under the running process. */
+    /** Takes a point-in-time copy of the disk, even if the broker is running. */
     public synchronized void copyDisk(String name) throws IOException {
         boolean mustPause = settings.isPlain() && isRunning();
         if (mustPause) {
@@ -289,18 +295,18 @@ public final class BrokerHost implements AutoCloseable {
         }
     }
 
-    /** Ends the process and puts the disk that was copied into the place of the one it had. */
+    /** Kills the process and replaces its disk with the named copy. */
     public synchronized void restoreDisk(String name) throws IOException {
         kill();
         disk.restoreCopy(name);
     }
 
-    /** Says that the process may end by itself, as when its disk is made to fail. */
+    /** Allows the process to exit on its own, for example after an injected disk failure. */
     public synchronized void expectExit() {
         Run current = run;
         if (current != null) {
-            current.isEndExpected = true;
-            current.isWantedAgain = false;
+            current.isExitExpected = true;
+            current.isRestartRequested = false;
         }
     }
 

@@ -10,8 +10,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The memory and the processor time of one broker's processes, which can be limited while they run. Needs root and control groups of
- * version 1 or 2 with the controllers {@code memory} and {@code cpu}. Any thread.
+ * A cgroup that limits the memory and CPU time of a running broker. Requires root and cgroup v1 or v2 with the {@code
+ * memory} and {@code cpu} controllers. Thread-safe.
  */
 public final class ControlGroup implements AutoCloseable {
     private static final Path ROOT = Path.of("/sys/fs/cgroup");
@@ -19,21 +19,21 @@ public final class ControlGroup implements AutoCloseable {
     private static final int PERIOD_US = 100_000;
     private static final int REMOVE_TRIES = 100;
 
-    /** The names of one version's files. */
+    /** The control files of each cgroup version. */
     private enum Version {
         ONE("memory.limit_in_bytes", "-1", "cpu.cfs_quota_us", "-1"),
         TWO("memory.max", "max", "cpu.max", "max " + PERIOD_US);
 
         private final String memoryFile;
-        private final String anyMemory;
+        private final String unlimitedMemory;
         private final String cpuFile;
-        private final String anyCpu;
+        private final String unlimitedCpu;
 
-        Version(String memoryFile, String anyMemory, String cpuFile, String anyCpu) {
+        Version(String memoryFile, String unlimitedMemory, String cpuFile, String unlimitedCpu) {
             this.memoryFile = memoryFile;
-            this.anyMemory = anyMemory;
+            this.unlimitedMemory = unlimitedMemory;
             this.cpuFile = cpuFile;
-            this.anyCpu = anyCpu;
+            this.unlimitedCpu = unlimitedCpu;
         }
 
         String cpu(long quotaUs) {
@@ -54,7 +54,7 @@ public final class ControlGroup implements AutoCloseable {
         this.cpu = cpu;
     }
 
-    /** A group without limits; one of that name that a killed run left is taken over. */
+    /** Creates a cgroup without limits, or reuses one of the same name left by a killed run. */
     public static ControlGroup create(String name) throws IOException {
         boolean isOne = Files.isDirectory(ROOT.resolve("memory")) && Files.isDirectory(ROOT.resolve("cpu"));
         if (!isOne) {
@@ -71,12 +71,12 @@ public final class ControlGroup implements AutoCloseable {
                 : new ControlGroup(Version.TWO, ROOT.resolve(name), ROOT.resolve(name));
         Files.createDirectories(group.memory);
         Files.createDirectories(group.cpu);
-        group.freeMemory();
-        group.freeCpu();
+        group.removeMemoryLimit();
+        group.removeCpuLimit();
         return group;
     }
 
-    /** What to put before a command whose processes are to belong to the group. */
+    /** Returns the command prefix that runs a process in this cgroup. */
     List<String> launcher() {
         List<String> command = new ArrayList<>(List.of("sh", "-c"));
         command.add("echo $$ > " + memory.resolve(PROCESSES) + " && echo $$ > " + cpu.resolve(PROCESSES)
@@ -85,32 +85,32 @@ public final class ControlGroup implements AutoCloseable {
         return command;
     }
 
-    /** Who needs more is killed, as by a machine that has no more. */
+    /** Sets the memory limit. A process that exceeds it is OOM-killed. */
     public void limitMemory(long sizeBytes) throws IOException {
         String limit = Long.toString(sizeBytes);
         try {
             write(memory, version.memoryFile, limit);
         } catch (IOException taken) {
-            // Version 1 refuses to take what is in use; version 2 does this by itself.
+            // cgroup v1 rejects a limit below current usage, whereas v2 kills the process.
             kill();
             write(memory, version.memoryFile, limit);
         }
     }
 
-    public void freeMemory() throws IOException {
-        write(memory, version.memoryFile, version.anyMemory);
+    public void removeMemoryLimit() throws IOException {
+        write(memory, version.memoryFile, version.unlimitedMemory);
     }
 
-    /** @param percent of one core */
+    /** @param percent share of one core */
     public void limitCpu(int percent) throws IOException {
         write(cpu, version.cpuFile, version.cpu((long) percent * PERIOD_US / 100));
     }
 
-    public void freeCpu() throws IOException {
-        write(cpu, version.cpuFile, version.anyCpu);
+    public void removeCpuLimit() throws IOException {
+        write(cpu, version.cpuFile, version.unlimitedCpu);
     }
 
-    /** How many tenths of a second somebody had to wait at the end of, because the processor time was used up. */
+    /** Returns the number of 100 ms periods in which the cgroup was throttled. */
     long throttledPeriods() throws IOException {
         for (String line : Files.readAllLines(cpu.resolve("cpu.stat"))) {
             if (line.startsWith("nr_throttled ")) {
@@ -133,14 +133,17 @@ public final class ControlGroup implements AutoCloseable {
         Files.writeString(group.resolve(file), value);
     }
 
-    /** Its processes must have ended. */
+    /** Removes the cgroup. Its processes must have exited. */
     @Override
     public void close() throws IOException {
         remove(memory);
         remove(cpu);
     }
 
-    /** A process leaves its group a moment after it has been waited for: from Linux 6.18 on, when it is switched out for the last time. */
+    /**
+     * Retries, because a process leaves its cgroup shortly after being reaped: since Linux 6.18, at its last context
+     * switch.
+     */
     private static void remove(Path group) throws IOException {
         for (int tries = 1; ; tries++) {
             try {

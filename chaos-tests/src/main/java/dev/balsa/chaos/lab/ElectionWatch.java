@@ -20,14 +20,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Reads in the brokers' logs who leads what, and writes it into the history some milliseconds later. Every change of a leader that can
- * have had an effect is found: a leader that is killed before it has said so in its own log has sent its first entry to followers by
- * then or was never heard of, and they name whom they follow. Groups that nobody has named are left out.
+ * Tails the server logs and records leader elections in the history, a few milliseconds late. Every election that can
+ * have had an effect is found: if a leader is killed before logging its role, either its followers log it on receiving
+ * its first entry, or no replica learned of it. Raft groups without a partition name are ignored.
  */
 public final class ElectionWatch implements AutoCloseable {
     private static final Pattern ROLE = Pattern.compile(
             " g(\\d+) replica (\\d+)/\\S+ is (LEADER|FOLLOWER) in term (\\d+), leader (?:null|(\\d+)/)");
-    private static final long LOOK_MS = 50;
+    private static final long POLL_INTERVAL_MS = 50;
     private static final int CHUNK_BYTES = 1 << 20;
 
     private record Election(long group, int broker, long term) {}
@@ -35,15 +35,15 @@ public final class ElectionWatch implements AutoCloseable {
     private final HistoryWriter history;
     private final List<Source> sources;
     private final Map<Long, String> partitions;
-    private final Map<Integer, Long> read = new HashMap<>();
+    private final Map<Integer, Long> readPositions = new HashMap<>();
     private final Set<Election> known = new HashSet<>();
-    private final ScheduledExecutorService clock = Executors.newSingleThreadScheduledExecutor(
+    private final ScheduledExecutorService poller = Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().name("elections").daemon().factory());
 
-    /** The log of one broker, which every process of it goes on with. */
+    /** A broker's server log, which is appended to across restarts. */
     record Source(int broker, Path log) {}
 
-    /** @param partitions names of groups, by their ids */
+    /** @param partitions partition names by Raft group id */
     public ElectionWatch(HistoryWriter history, List<BrokerHost> hosts, Map<Long, String> partitions) {
         this(hosts.stream().map(host -> new Source(host.id(), host.log())).toList(), history, partitions);
     }
@@ -52,27 +52,27 @@ public final class ElectionWatch implements AutoCloseable {
         this.history = history;
         this.sources = List.copyOf(sources);
         this.partitions = Map.copyOf(partitions);
-        var _ = clock.scheduleWithFixedDelay(this::look, 0, LOOK_MS, TimeUnit.MILLISECONDS);
+        var _ = poller.scheduleWithFixedDelay(this::poll, 0, POLL_INTERVAL_MS, TimeUnit.MILLISECONDS);
     }
 
-    /** Writes down what the logs say by now. */
-    public synchronized void look() {
+    /** Records the elections logged since the last call. */
+    public synchronized void poll() {
         try {
             for (Source source : sources) {
-                look(source);
+                poll(source);
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    private void look(Source source) throws IOException {
+    private void poll(Source source) throws IOException {
         if (!Files.exists(source.log())) {
             return;
         }
         try (RandomAccessFile log = new RandomAccessFile(source.log().toFile(), "r")) {
             long lengthBytes = log.length();
-            long at = read.getOrDefault(source.broker(), 0L);
+            long at = readPositions.getOrDefault(source.broker(), 0L);
             while (at < lengthBytes) {
                 byte[] chunk = new byte[(int) Math.min(CHUNK_BYTES, lengthBytes - at)];
                 log.seek(at);
@@ -80,30 +80,30 @@ public final class ElectionWatch implements AutoCloseable {
                 String text = new String(chunk, StandardCharsets.ISO_8859_1);
                 int end = text.lastIndexOf('\n') + 1;
                 if (end == 0 && chunk.length < CHUNK_BYTES) {
-                    // The last line is not whole yet.
+                    // The last line is incomplete.
                     break;
                 }
-                text.substring(0, end).lines().forEach(this::line);
-                // A line longer than a chunk is none of ours.
+                text.substring(0, end).lines().forEach(this::parseLine);
+                // A line longer than a chunk cannot be a role change.
                 at += end == 0 ? chunk.length : end;
             }
-            read.put(source.broker(), at);
+            readPositions.put(source.broker(), at);
         }
     }
 
-    private void line(String line) {
+    private void parseLine(String line) {
         Matcher role = ROLE.matcher(line);
         if (!role.find()) {
             return;
         }
         String leader = role.group(3).equals("LEADER") ? role.group(2) : role.group(5);
         if (leader != null) {
-            elected(new Election(
+            recordElection(new Election(
                     Long.parseLong(role.group(1)), Integer.parseInt(leader), Long.parseLong(role.group(4))));
         }
     }
 
-    private void elected(Election election) {
+    private void recordElection(Election election) {
         String partition = partitions.get(election.group());
         if (partition != null && known.add(election)) {
             history.event(new HistoryEvent.Elected(partition, election.broker(), election.term()));
@@ -112,6 +112,6 @@ public final class ElectionWatch implements AutoCloseable {
 
     @Override
     public void close() {
-        clock.shutdownNow();
+        poller.shutdownNow();
     }
 }

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Whether this machine can host a {@link LabCluster} and every fault, found out by making a small one's parts. */
+/** Probes whether this machine supports a {@link LabCluster} and all fault kinds. */
 public final class LabCapability {
     private static final int PROBE_NETWORK = 250;
     private static final long PROBE_BYTES = 1L << 30;
@@ -22,19 +22,19 @@ public final class LabCapability {
     }
 
     /**
-     * What it lacks, all of it, with what to install; empty if it has everything.
+     * Returns all missing capabilities and the packages to install, or an empty string if none is missing.
      *
-     * @param scratch a directory of the caller's
+     * @param scratch directory for temporary files
      */
     public static String missing(Path scratch) {
         List<String> missing = new ArrayList<>();
         String disks = Capability.missingForPowerCuts(scratch);
         if (!disks.isEmpty()) {
-            missing.add("disks whose power can be cut (" + disks + ")");
+            missing.add("simulated power cuts (" + disks + ")");
         }
-        probe(missing, "disks and clocks that fail", () -> FaultyLibc.compile(scratch));
-        probe(missing, "limits of memory and processor time", LabCapability::limits);
-        probe(missing, "networks of their own, with cables that can be bad", () -> network(scratch));
+        probe(missing, "disk and clock fault injection", () -> FaultyLibc.compile(scratch));
+        probe(missing, "memory and CPU limits", LabCapability::limits);
+        probe(missing, "network namespaces and link impairment", () -> network(scratch));
         return missing.isEmpty()
                 ? ""
                 : String.join("; ", missing)

@@ -29,28 +29,28 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brokers on a network, disks and clocks of their own. Closing it ends and removes everything, and so does the end of the JVM; what a
- * harness that was killed with {@code kill -9} left is removed by the next cluster with the same home and network.
+ * Brokers with their own network, disks and clocks. Everything is removed on close or JVM exit. If the harness is
+ * killed with SIGKILL, the next cluster with the same home and network cleans up.
  */
 public final class LabCluster implements AutoCloseable {
     private static final int CONTROLLERS = 3;
-    private static final long SHORT_PATIENCE_MS = 2_000;
+    private static final long SHORT_TIMEOUT_MS = 2_000;
 
     private final LabSettings settings;
     private final BrokerNetwork network;
 
     private final Map<Integer, BrokerHost> hosts = new LinkedHashMap<>();
 
-    private final Thread endsWithJvm;
+    private final Thread shutdownHook;
 
     private LabCluster(LabSettings settings, BrokerNetwork network) {
         this.settings = settings;
         this.network = network;
-        this.endsWithJvm = Thread.ofPlatform().name("balsa-lab").unstarted(this::end);
-        Runtime.getRuntime().addShutdownHook(endsWithJvm);
+        this.shutdownHook = Thread.ofPlatform().name("balsa-lab").unstarted(this::onJvmShutdown);
+        Runtime.getRuntime().addShutdownHook(shutdownHook);
     }
 
-    /** Makes networks, disks and data directories, and starts nothing. */
+    /** Creates the network, disks and data directories without starting any broker. */
     public static LabCluster create(LabSettings settings, BrokerHost.ExitListener exits) throws IOException {
         removeDisks(settings.home());
         BrokerNetwork network = settings.isPlain()
@@ -144,7 +144,7 @@ public final class LabCluster implements AutoCloseable {
     private boolean refusesConnections(int broker) {
         Endpoint peer = Endpoint.parse(network.peerEndpoint(broker));
         try (Socket socket = new Socket()) {
-            socket.connect(new InetSocketAddress(peer.host(), peer.port()), (int) SHORT_PATIENCE_MS);
+            socket.connect(new InetSocketAddress(peer.host(), peer.port()), (int) SHORT_TIMEOUT_MS);
             return false;
         } catch (IOException e) {
             // Any other failure comes from a network fault and says nothing about the process.
@@ -152,14 +152,14 @@ public final class LabCluster implements AutoCloseable {
         }
     }
 
-    /** Starts every broker that does not run. */
+    /** Starts every broker that is not running. */
     public void start() throws IOException {
         for (BrokerHost host : hosts.values()) {
             host.start();
         }
     }
 
-    /** Replaces the disk of a broker that has ended by an empty one, as the documentation tells operators to. */
+    /** Replaces a stopped broker's disk with an empty one, following the documented procedure. */
     public void replaceDisk(BrokerHost host) throws IOException {
         host.wipe();
     }
@@ -193,35 +193,35 @@ public final class LabCluster implements AutoCloseable {
         return hosts.keySet().stream().map(network::endpoint).collect(Collectors.joining(","));
     }
 
-    /** For questions in the middle of faults: nobody waits long for a cluster that is down. */
+    /** Returns an admin client with a short timeout, for use while the cluster may be down. */
     public BalsaAdmin admin() {
-        return admin(SHORT_PATIENCE_MS);
+        return admin(SHORT_TIMEOUT_MS);
     }
 
-    /** @param patienceMs after which a call gives up */
-    public BalsaAdmin admin(long patienceMs) {
-        String patience = Long.toString(patienceMs);
+    /** Returns an admin client with the given call timeout. */
+    public BalsaAdmin admin(long timeoutMs) {
+        String timeout = Long.toString(timeoutMs);
         return new BalsaAdmin(Map.of(
-                "bootstrap.servers", bootstrap(), "request.timeout.ms", patience, "default.api.timeout.ms", patience));
+                "bootstrap.servers", bootstrap(), "request.timeout.ms", timeout, "default.api.timeout.ms", timeout));
     }
 
     /**
-     * Waits until every broker is there and alive and every partition is led and fully replicated.
+     * Waits until every broker is alive and every partition has a leader and is fully replicated.
      *
-     * @throws IOException if that is not so in time; says how it is
+     * @throws IOException on a timeout, with the last observed state
      */
-    public void awaitHealth(long patienceMs) throws IOException {
-        await("all is well", patienceMs, now -> now.brokers().size() == hosts.size() && now.isHealthy());
+    public void awaitHealth(long timeoutMs) throws IOException {
+        await("the cluster is healthy", timeoutMs, now -> now.brokers().size() == hosts.size() && now.isHealthy());
     }
 
-    private void await(String what, long patienceMs, Predicate<ClusterDescription> isWanted) throws IOException {
-        long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(patienceMs);
-        String last = "no answer";
+    private void await(String what, long timeoutMs, Predicate<ClusterDescription> condition) throws IOException {
+        long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
+        String last = "no response";
         try (BalsaAdmin admin = admin()) {
             while (System.nanoTime() - deadlineNanos < 0) {
                 ClusterDescription now = describe(admin);
                 if (now != null) {
-                    if (isWanted.test(now)) {
+                    if (condition.test(now)) {
                         return;
                     }
                     last = now.toString();
@@ -229,32 +229,32 @@ public final class LabCluster implements AutoCloseable {
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50));
             }
         }
-        throw new IOException("not within " + patienceMs + " ms: " + what + "; " + last);
+        throw new IOException("Timed out after " + timeoutMs + " ms waiting until " + what + "; " + last);
     }
 
     private static @Nullable ClusterDescription describe(BalsaAdmin admin) {
         try {
             return admin.describeCluster();
         } catch (BalsaException e) {
-            // It may be down by intent; who waits for it says so when the time is up.
+            // The cluster may be down on purpose; the caller reports a timeout.
             return null;
         }
     }
 
-    private void end() {
+    private void onJvmShutdown() {
         try {
             remove();
         } catch (IOException | RuntimeException e) {
-            System.err.println("not everything is removed, the next run does that: " + e.getMessage());
+            System.err.println("Cleanup failed; the next run will complete it: " + e.getMessage());
         }
     }
 
     @Override
     public void close() throws IOException {
         try {
-            Runtime.getRuntime().removeShutdownHook(endsWithJvm);
+            Runtime.getRuntime().removeShutdownHook(shutdownHook);
         } catch (IllegalStateException e) {
-            // The JVM ends, and the hook does what is left to do.
+            // The JVM is shutting down, so the hook cleans up.
             return;
         }
         remove();

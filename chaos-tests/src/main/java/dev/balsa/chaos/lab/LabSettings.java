@@ -7,16 +7,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * How a cluster under test is made.
+ * Settings of a cluster under test.
  *
- * @param home holds everything of it; emptied first
- * @param brokers from 1 on; the first three, or the only one, are the controllers
- * @param network number of its network, other than that of every cluster of this machine that runs at the same time, or
- *     {@link #PLAIN_PROCESSES}
- * @param diskBytes of each broker's volume
+ * @param home directory for all its files; emptied first
+ * @param brokers number of brokers, at least 1; up to three are controllers
+ * @param network network number, unique among the clusters running on this machine, or {@link #PLAIN_PROCESSES}
+ * @param diskBytes size of each broker's volume
  * @param configs broker options, each as {@code key=value}
- * @param patches directories of classes that the brokers take before those of this JVM
- * @param isShortLived whether brokers do without the optimizing compiler
+ * @param patches class directories prepended to the brokers' class path
+ * @param isShortLived whether to disable the optimizing JIT compiler
  */
 public record LabSettings(
         Path home,
@@ -37,7 +36,7 @@ public record LabSettings(
         patches = List.copyOf(patches);
     }
 
-    /** Journals small enough to be used again many times in a run of a minute. */
+    /** Returns defaults with journals small enough to be recycled many times per minute. */
     public static LabSettings of(Path home, int brokers, int network) {
         return new LabSettings(
                 home,
@@ -49,20 +48,20 @@ public record LabSettings(
                         "journal.files=4",
                         "segment.bytes=4MiB",
                         "shutdown.timeout.ms=3000",
-                        BrokerDisk.LOSES_WHAT_IS_NOT_SYNCED),
+                        BrokerDisk.BUFFERED_JOURNAL_OPTION),
                 List.of(),
                 false);
     }
 
     /**
-     * Brokers that are gone within a minute or two: what is compiled a second time does not pay by then, and on two cores takes most of what
-     * there is, so that three times as many operations fit into the same run without it.
+     * Disables the optimizing JIT compiler. It does not pay off within a minute or two and takes most of the CPU on two
+     * cores: without it, a short run completes three times as many operations.
      */
     public LabSettings shortLived() {
         return new LabSettings(home, brokers, network, diskBytes, configs, patches, true);
     }
 
-    /** Brokers that run some other classes than this JVM. */
+    /** Prepends a class directory to the brokers' class path. */
     public LabSettings patchedBy(Path classes) {
         List<Path> all = new ArrayList<>(patches);
         all.add(classes.toAbsolutePath());
@@ -73,7 +72,7 @@ public record LabSettings(
         return network == PLAIN_PROCESSES;
     }
 
-    /** The JVM of a broker, with the code of this JVM. */
+    /** Returns the JVM command line of a broker, using this JVM's class path. */
     List<String> java() {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());

@@ -1,6 +1,6 @@
 /**
- * A cluster of real broker processes that can be broken in every way the machine allows: each broker on a network address, a disk and a
- * clock of its own. Does what it is told; whom to hit and when is the business of {@code nemesis}.
+ * Clusters of real broker processes, each with its own network address, disk and clock. This package provides the fault
+ * mechanisms; {@code nemesis} chooses targets and timing.
  */
 @NullMarked
 package dev.balsa.chaos.lab;

@@ -1,13 +1,13 @@
 package dev.balsa.chaos.nemesis;
 
-/** The clients of a load, as faults see them: one after the other, counted on without end. */
+/** The workload's clients as fault targets. */
 @FunctionalInterface
 public interface ClientTargets {
     /**
-     * Ends one client without closing anything: it leaves no group, commits nothing, and what it has under way stays unanswered. A new
-     * one takes its place. Returns at once; any thread.
+     * Crashes a client and starts a replacement. The client neither leaves its group nor commits, and its in-flight
+     * requests are abandoned. Non-blocking and thread-safe.
      *
-     * @param pick which one, modulo how many there are: producers, readers and members of groups alike
+     * @param pick index of the client, modulo the number of clients
      */
     void crash(int pick);
 }

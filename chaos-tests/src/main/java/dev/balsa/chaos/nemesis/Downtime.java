@@ -6,39 +6,39 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Which brokers have to stay down, and because of how many faults: the last one to end starts the process again. */
+/** Counts the faults that keep each broker down. The broker restarts when the last one is healed. */
 final class Downtime implements BrokerHost.Operator {
     private final LabCluster cluster;
-    private final Map<Integer, Integer> reasons = new HashMap<>();
+    private final Map<Integer, Integer> faultCounts = new HashMap<>();
 
     Downtime(LabCluster cluster) {
         this.cluster = cluster;
     }
 
-    /** From now on nobody starts this broker. Returns false if it was down already. */
+    /** Keeps the broker from being started. Returns false if it was already held down. */
     synchronized boolean begin(BrokerHost host) {
-        return reasons.merge(host.id(), 1, Integer::sum) == 1;
+        return faultCounts.merge(host.id(), 1, Integer::sum) == 1;
     }
 
     synchronized void end(BrokerHost host) throws IOException {
-        if (reasons.merge(host.id(), -1, Integer::sum) == 0) {
+        if (faultCounts.merge(host.id(), -1, Integer::sum) == 0) {
             host.start();
         }
     }
 
-    /** Nothing is done while it has to stay down: it will refuse again. */
+    /** A no-op while the broker is held down: its next start will fail in the same way. */
     @Override
-    public synchronized void wantsEmptyDisk(BrokerHost host) throws IOException {
-        if (reasons.getOrDefault(host.id(), 0) == 0) {
+    public synchronized void onEmptyDiskNeeded(BrokerHost host) throws IOException {
+        if (faultCounts.getOrDefault(host.id(), 0) == 0) {
             cluster.replaceDisk(host);
             host.start();
         }
     }
 
-    /** Nothing is done while it has to stay down: the end of that starts it. */
+    /** A no-op while the broker is held down: healing the last fault starts it. */
     @Override
-    public synchronized void wantsStart(BrokerHost host) throws IOException {
-        if (reasons.getOrDefault(host.id(), 0) == 0) {
+    public synchronized void onRestartNeeded(BrokerHost host) throws IOException {
+        if (faultCounts.getOrDefault(host.id(), 0) == 0) {
             host.start();
         }
     }

@@ -2,11 +2,11 @@ package dev.balsa.chaos.nemesis;
 
 import java.io.IOException;
 
-/** Undoes one fault, once. */
+/** Undoes a fault. Called once. */
 @FunctionalInterface
 public interface Healing {
     void heal() throws IOException;
 
-    /** What is over when it has begun. */
+    /** For faults that leave nothing to undo. */
     Healing NOTHING = () -> {};
 }

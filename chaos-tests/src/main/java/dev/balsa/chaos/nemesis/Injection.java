@@ -4,14 +4,14 @@ import dev.balsa.chaos.plan.Fault;
 import java.io.IOException;
 import java.util.List;
 
-/** Does faults to brokers. Any thread; faults may overlap. */
+/** Injects faults into brokers. Thread-safe; faults may overlap. */
 @FunctionalInterface
 public interface Injection {
     /**
-     * @param id of the fault in its plan
-     * @param durationMs until it is going to be undone
-     * @param brokers whom to hit
-     * @return undoes it
+     * @param id the fault's id in the plan
+     * @param durationMs time until the fault will be healed
+     * @param brokers the target broker ids
+     * @return the action that heals the fault
      */
     Healing inject(int id, Fault fault, long durationMs, List<Integer> brokers)
             throws IOException, InterruptedException;

@@ -1,6 +1,6 @@
 package dev.balsa.chaos.nemesis;
 
-import dev.balsa.chaos.disk.Rot;
+import dev.balsa.chaos.disk.FileCorrupter;
 import dev.balsa.chaos.lab.BrokerHost;
 import dev.balsa.chaos.lab.LabCluster;
 import dev.balsa.chaos.net.Impairment;
@@ -14,36 +14,36 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 
-/** Does one fault to some brokers. Faults may overlap, on one broker too. Any thread. */
+/** Injects faults into the brokers of a lab cluster. Thread-safe; faults may overlap, even on one broker. */
 final class Injector {
-    /** What {@link #inject} can do on a machine that gives namespaces, volumes and a C compiler. */
+    /** The faults {@link #inject} supports, given network namespaces, loop volumes and a C compiler. */
     static final Set<FaultKind> KINDS = EnumSet.complementOf(EnumSet.of(FaultKind.CRASH_CLIENT));
 
-    private static final long IN_SYNC_PATIENCE_MS = 60_000;
+    private static final long IN_SYNC_TIMEOUT_MS = 60_000;
 
     private final LabCluster cluster;
     private final Downtime downtime;
     private final long seed;
 
-    /** @param seed of what a fault chooses by itself, such as which bits it flips */
+    /** @param seed seeds a fault's own random choices, such as which bits to flip */
     Injector(LabCluster cluster, Downtime downtime, long seed) {
         this.cluster = cluster;
         this.seed = seed;
         this.downtime = downtime;
-        cluster.hosts().forEach(host -> host.operatedBy(downtime));
+        cluster.hosts().forEach(host -> host.setOperator(downtime));
     }
 
     /**
-     * @param id of the fault in its plan
-     * @throws UnsupportedOperationException if it is not among {@link #KINDS}
+     * @param id the fault's id in the plan
+     * @throws UnsupportedOperationException if the fault is not in {@link #KINDS}
      */
     Healing inject(int id, Fault fault, List<BrokerHost> hosts) throws IOException, InterruptedException {
         List<Integer> ids = hosts.stream().map(BrokerHost::id).toList();
 
         return switch (fault) {
-            case Fault.Kill() -> down(hosts, BrokerHost::kill, host -> {});
+            case Fault.Kill() -> takeDown(hosts, BrokerHost::kill, host -> {});
             case Fault.Pause() -> forEach(hosts, BrokerHost::pause, BrokerHost::resume);
-            case Fault.Restart() -> down(hosts, Injector::stop, host -> {});
+            case Fault.Restart() -> takeDown(hosts, Injector::stop, host -> {});
             case Fault.RollingRestart() -> rollingRestart(hosts);
             case Fault.Cut() -> undoing(cluster.network().cut(ids, others(ids)));
             case Fault.OneWayCut(boolean isInbound) ->
@@ -52,7 +52,7 @@ final class Injector {
                                 ? cluster.network().drop(others(ids), ids, 100)
                                 : cluster.network().drop(ids, others(ids), 100));
             case Fault.Bridge() -> bridge(ids);
-            case Fault.Isolate() -> undoing(cluster.network().cut(ids, everybodyBut(ids)));
+            case Fault.Isolate() -> undoing(cluster.network().cut(ids, allHostsExcept(ids)));
             case Fault.Loss(int percent) -> loss(ids, percent);
             case Fault.Bandwidth(int kilobitsPerSecond) -> bandwidth(ids, kilobitsPerSecond);
             case Fault.Delay(int delayMs, int jitterMs) ->
@@ -61,16 +61,16 @@ final class Injector {
             case Fault.Reorder(int percent) -> undoing(cluster.network().impair(ids, Impairment.reorder(percent)));
             case Fault.Reset() -> forEach(hosts, host -> cluster.network().resetConnections(host.id()), host -> {});
             case Fault.PowerCut() ->
-                down(hosts, BrokerHost::cutPower, host -> host.disk().restorePower());
+                takeDown(hosts, BrokerHost::cutPower, host -> host.disk().restorePower());
             case Fault.DiskFull() ->
                 forEach(hosts, host -> host.disk().fill(), host -> host.disk().free());
             case Fault.DiskError() ->
-                failing(
+                allowingExit(
                         hosts,
                         host -> host.faults().failIo(true),
                         host -> host.faults().failIo(false));
             case Fault.SyncError() ->
-                failing(
+                allowingExit(
                         hosts,
                         host -> host.faults().failSyncs(true),
                         host -> host.faults().failSyncs(false));
@@ -84,9 +84,10 @@ final class Injector {
                         hosts,
                         host -> host.faults().lieAboutSyncs(true),
                         host -> host.faults().lieAboutSyncs(false));
-            case Fault.BitFlip(int flips) -> rotten(hosts, host -> rot(id, host).flipBits(flips));
+            case Fault.BitFlip(int flips) ->
+                corrupt(hosts, host -> corrupter(id, host).flipBits(flips));
             case Fault.Truncate(int sizeBytes) ->
-                rotten(hosts, host -> rot(id, host).truncate(sizeBytes));
+                corrupt(hosts, host -> corrupter(id, host).truncate(sizeBytes));
             case Fault.ClockJump(int jumpMs) ->
                 forEach(
                         hosts,
@@ -98,33 +99,33 @@ final class Injector {
                         host -> host.faults().setClock(0, percent),
                         host -> host.faults().resetClock());
             case Fault.MemoryLimit(int sizeMebibytes) ->
-                failing(
+                allowingExit(
                         hosts,
                         host -> host.limits().limitMemory((long) sizeMebibytes << 20),
-                        host -> host.limits().freeMemory());
+                        host -> host.limits().removeMemoryLimit());
             case Fault.CpuLimit(int percent) ->
                 forEach(
                         hosts,
                         host -> host.limits().limitCpu(percent),
-                        host -> host.limits().freeCpu());
+                        host -> host.limits().removeCpuLimit());
             case Fault.CrashClient _, Fault.Operator _, Fault.BootstrapCrash _ ->
                 throw new UnsupportedOperationException(fault.kind().text() + " cannot be injected into a broker");
         };
     }
 
-    private interface Act {
+    private interface HostAction {
         void on(BrokerHost host) throws IOException, InterruptedException;
     }
 
-    /** Like {@link Act}, for what must work when everything is undone in a hurry. */
+    /** An uninterruptible {@link HostAction}, for healing, which must also work during an abort. */
     private interface Repair {
         void on(BrokerHost host) throws IOException;
     }
 
-    private static Healing forEach(List<BrokerHost> hosts, Act act, Repair repair)
+    private static Healing forEach(List<BrokerHost> hosts, HostAction action, Repair repair)
             throws IOException, InterruptedException {
         for (BrokerHost host : hosts) {
-            act.on(host);
+            action.on(host);
         }
         return () -> {
             for (BrokerHost host : hosts) {
@@ -133,11 +134,12 @@ final class Injector {
         };
     }
 
-    /** The brokers end, and start again when the fault is over. */
-    private Healing down(List<BrokerHost> hosts, Act end, Repair beforeStart) throws IOException, InterruptedException {
+    /** Stops the brokers, and restarts them when the fault is healed. */
+    private Healing takeDown(List<BrokerHost> hosts, HostAction end, Repair beforeStart)
+            throws IOException, InterruptedException {
         List<BrokerHost> hit = new ArrayList<>();
         for (BrokerHost host : hosts) {
-            // A second fault may not cut the power of a disk that has none, nor start what the first one keeps down.
+            // An overlapping fault must not cut the power again, or start a broker that the first keeps down.
             if (downtime.begin(host)) {
                 end.on(host);
                 hit.add(host);
@@ -153,40 +155,42 @@ final class Injector {
         };
     }
 
-    /** Where the journal is hit the broker may refuse to start, and is given the empty disk that it asks for. */
-    private Healing rotten(List<BrokerHost> hosts, Act damage) throws IOException, InterruptedException {
-        return damaged(hosts, host -> {
-            damage.on(host);
-            host.expectRefusal();
+    /** Corrupts files. If the journal is affected, the broker may fail to start and then gets an empty disk. */
+    private Healing corrupt(List<BrokerHost> hosts, HostAction corruption) throws IOException, InterruptedException {
+        return whileStopped(hosts, host -> {
+            corruption.on(host);
+            host.expectStartupFailure();
         });
     }
 
-    private Healing damaged(List<BrokerHost> hosts, Act damage) throws IOException, InterruptedException {
-        return down(
+    private Healing whileStopped(List<BrokerHost> hosts, HostAction corruption)
+            throws IOException, InterruptedException {
+        return takeDown(
                 hosts,
                 host -> {
                     host.kill();
-                    damage.on(host);
+                    corruption.on(host);
                 },
                 host -> {});
     }
 
-    /** The brokers may end by themselves. */
-    private Healing failing(List<BrokerHost> hosts, Act act, Repair repair) throws IOException, InterruptedException {
+    /** Injects a fault that may make the brokers exit. */
+    private Healing allowingExit(List<BrokerHost> hosts, HostAction action, Repair repair)
+            throws IOException, InterruptedException {
         hosts.forEach(BrokerHost::expectExit);
-        Healing healing = forEach(hosts, act, repair);
+        Healing healing = forEach(hosts, action, repair);
         return () -> {
             healing.heal();
             for (BrokerHost host : hosts) {
-                downtime.wantsStart(host);
+                downtime.onRestartNeeded(host);
             }
         };
     }
 
     private Healing rollingRestart(List<BrokerHost> hosts) throws IOException, InterruptedException {
         for (BrokerHost host : hosts) {
-            down(List.of(host), Injector::stop, _ -> {}).heal();
-            cluster.awaitHealth(IN_SYNC_PATIENCE_MS);
+            takeDown(List.of(host), Injector::stop, _ -> {}).heal();
+            cluster.awaitHealth(IN_SYNC_TIMEOUT_MS);
         }
         return Healing.NOTHING;
     }
@@ -202,9 +206,9 @@ final class Injector {
     }
 
     private Healing loss(List<Integer> ids, int percent) throws IOException {
-        List<Integer> everybody = everybodyBut(List.of());
-        Undo out = cluster.network().drop(ids, everybody, percent);
-        Undo in = cluster.network().drop(everybody, ids, percent);
+        List<Integer> allHosts = allHostsExcept(List.of());
+        Undo out = cluster.network().drop(ids, allHosts, percent);
+        Undo in = cluster.network().drop(allHosts, ids, percent);
         return () -> {
             out.undo();
             in.undo();
@@ -227,8 +231,8 @@ final class Injector {
         return undo::undo;
     }
 
-    private Rot rot(int id, BrokerHost host) {
-        return new Rot(host.disk().data(), seed * 31 + id);
+    private FileCorrupter corrupter(int id, BrokerHost host) {
+        return new FileCorrupter(host.disk().data(), seed * 31 + id);
     }
 
     private List<Integer> others(List<Integer> ids) {
@@ -238,8 +242,8 @@ final class Injector {
                 .toList();
     }
 
-    /** Clients as well. */
-    private List<Integer> everybodyBut(List<Integer> ids) {
+    /** Includes the clients' address. */
+    private List<Integer> allHostsExcept(List<Integer> ids) {
         List<Integer> others = new ArrayList<>(others(ids));
         others.add(NetworkLab.CLIENTS);
         return others;

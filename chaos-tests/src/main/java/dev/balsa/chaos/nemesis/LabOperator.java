@@ -30,7 +30,7 @@ record LabOperator(LabCluster cluster, Downtime downtime, HealthMonitor health) 
                 case OnBroker(Action action, int broker) -> apply(action, cluster.host(broker));
                 case Configure(int broker, Misconfiguration mistake) -> cluster.configure(broker, mistake);
                 case Sleep(long durationMs) -> {
-                    // A script's times assume brokers that start at once, but a JVM takes seconds on a busy machine.
+                    // A script's times assume that brokers start instantly, but a JVM takes seconds on a busy machine.
                     cluster.awaitListening();
                     PlanTime.elapse(durationMs);
                 }

@@ -28,8 +28,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the faults of a plan happen at their times. A fault whose target nobody can name at its moment, for example because nobody
- * leads, is recorded as failed and counts for nothing. Anything else that goes wrong here is an error of the harness and ends the run.
+ * Injects the faults of a plan on schedule. A fault whose target cannot be resolved, for example because there is no
+ * leader, is recorded as failed and not counted. Any other failure is a harness error and aborts the run.
  */
 public final class Nemesis implements AutoCloseable {
     private static final Set<FaultKind> UNPRIVILEGED = Set.of(
@@ -40,15 +40,15 @@ public final class Nemesis implements AutoCloseable {
             FaultKind.CRASH_CLIENT,
             FaultKind.BOOTSTRAP_CRASH);
     private static final int LOOKUP_ATTEMPTS = 3;
-    private static final long LOOK_MS = 20;
-    private static final long CLOSE_PATIENCE_SECONDS = 30;
+    private static final long POLL_INTERVAL_MS = 20;
+    private static final long CLOSE_TIMEOUT_SECONDS = 30;
 
     private final Targets targets;
     private final Injection injection;
     private final HistoryWriter history;
     private final ClientTargets clients;
     private final @Nullable LabOperator operator;
-    private final ExecutorService strikes = Executors.newThreadPerTaskExecutor(
+    private final ExecutorService executor = Executors.newThreadPerTaskExecutor(
             Thread.ofVirtual().name("nemesis-", 0).factory());
 
     /** Injects faults into a lab cluster, and records its health verdicts next to the actual state of {@code topic}. */
@@ -64,10 +64,10 @@ public final class Nemesis implements AutoCloseable {
     }
 
     /**
-     * Breaks any cluster.
+     * Injects faults into an arbitrary cluster.
      *
-     * @param brokers ids of all
-     * @param admins makes clients that do not wait for long
+     * @param brokers all broker ids
+     * @param admins creates admin clients with short timeouts
      */
     public Nemesis(
             List<Integer> brokers,
@@ -82,7 +82,7 @@ public final class Nemesis implements AutoCloseable {
         this.operator = null;
     }
 
-    /** What plans for a nemesis in a lab may hold. */
+    /** Returns the fault kinds that generated plans for a lab cluster may contain. */
     public static Set<FaultKind> kinds() {
         Set<FaultKind> kinds = EnumSet.copyOf(Injector.KINDS);
         kinds.add(FaultKind.CRASH_CLIENT);
@@ -95,8 +95,8 @@ public final class Nemesis implements AutoCloseable {
         return !UNPRIVILEGED.contains(kind) && !OperatorScript.KINDS.contains(kind);
     }
 
-    /** Learns who plays which part in the plan, while everybody can say. */
-    public void look(Plan plan) {
+    /** Resolves and caches the plan's targets while the cluster is still healthy. */
+    public void resolveTargets(Plan plan) {
         for (PlannedFault planned : plan.faults()) {
             int attempts = 1;
             while (brokers(planned) == null && attempts < LOOKUP_ATTEMPTS) {
@@ -105,48 +105,50 @@ public final class Nemesis implements AutoCloseable {
         }
     }
 
-    /** Runs the whole plan; returns when its time is over and every fault is undone. Returns how many faults were injected. */
+    /**
+     * Runs the plan until its duration has elapsed and every fault is healed. Returns the number of faults injected.
+     */
     public int run(Plan plan) throws IOException, InterruptedException {
         return run(plan, () -> false);
     }
 
     /**
-     * As {@link #run(Plan)}, but returns early, with faults under way, when nobody needs the rest.
+     * Like {@link #run(Plan)}, but can return early, leaving faults active.
      *
-     * @param isEnough asked now and then, in this thread
+     * @param shouldStop polled on the calling thread; true stops the run
      */
-    public int run(Plan plan, BooleanSupplier isEnough) throws IOException, InterruptedException {
-        long beganNanos = System.nanoTime();
+    public int run(Plan plan, BooleanSupplier shouldStop) throws IOException, InterruptedException {
+        long startNanos = System.nanoTime();
         List<Future<Boolean>> running = new ArrayList<>();
-        BooleanSupplier isAborted = () -> isEnough.getAsBoolean() || failed(running);
+        BooleanSupplier isAborted = () -> shouldStop.getAsBoolean() || failed(running);
         BooleanSupplier isIdle = () -> running.stream().allMatch(Future::isDone);
         for (PlannedFault planned : plan.underLoad()) {
             FaultKind kind = planned.fault().kind();
-            long dueNanos = beganNanos + TimeUnit.MILLISECONDS.toNanos(planned.atMs());
-            await(() -> System.nanoTime() - dueNanos >= 0 && (!kind.isAlone() || isIdle.getAsBoolean()), isAborted);
+            long dueNanos = startNanos + TimeUnit.MILLISECONDS.toNanos(planned.atMs());
+            await(() -> System.nanoTime() - dueNanos >= 0 && (!kind.isExclusive() || isIdle.getAsBoolean()), isAborted);
             if (isAborted.getAsBoolean()) {
                 break;
             }
             if (kind.awaitsHealth()) {
                 operator().health().awaitHealthy(false);
             }
-            running.add(strikes.submit(() -> strike(planned)));
-            if (kind.isAlone()) {
+            running.add(executor.submit(() -> runFault(planned)));
+            if (kind.isExclusive()) {
                 await(isIdle, isAborted);
             }
             if (kind.awaitsHealth()) {
                 // The plan's clock stops while a fault waits for a healthy cluster or runs alone.
-                beganNanos += System.nanoTime() - dueNanos;
+                startNanos += System.nanoTime() - dueNanos;
             }
         }
-        long endNanos = beganNanos + TimeUnit.MILLISECONDS.toNanos(plan.durationMs());
+        long endNanos = startNanos + TimeUnit.MILLISECONDS.toNanos(plan.durationMs());
         await(() -> System.nanoTime() - endNanos >= 0 && isIdle.getAsBoolean(), isAborted);
         return plan.duringBootstrap().size() + injected(running);
     }
 
     private static void await(BooleanSupplier condition, BooleanSupplier isAborted) throws InterruptedException {
         while (!condition.getAsBoolean() && !isAborted.getAsBoolean()) {
-            PlanTime.elapse(LOOK_MS);
+            PlanTime.elapse(POLL_INTERVAL_MS);
         }
     }
 
@@ -158,22 +160,22 @@ public final class Nemesis implements AutoCloseable {
         return running.stream().anyMatch(one -> one.state() == Future.State.FAILED);
     }
 
-    /** How many of those that are over. */
+    /** Counts the completed faults that were injected successfully. */
     private static int injected(List<Future<Boolean>> running) throws IOException {
         int injected = 0;
         for (Future<Boolean> one : running) {
             switch (one.state()) {
                 case SUCCESS -> injected += one.resultNow() ? 1 : 0;
                 case FAILED ->
-                    throw new IOException("the harness cannot go on: " + one.exceptionNow(), one.exceptionNow());
+                    throw new IOException("Fault injection failed: " + one.exceptionNow(), one.exceptionNow());
                 case RUNNING, CANCELLED -> {}
             }
         }
         return injected;
     }
 
-    /** From the beginning of a fault to its end. */
-    private boolean strike(PlannedFault planned) throws IOException, InterruptedException {
+    /** Injects a fault, waits for its duration and heals it. Returns false if its target is unknown. */
+    private boolean runFault(PlannedFault planned) throws IOException, InterruptedException {
         Fault fault = planned.fault();
         if (planned.target() instanceof Target.Client(int pick)) {
             record(planned, FaultPhase.BEGIN, List.of());
@@ -195,9 +197,9 @@ public final class Nemesis implements AutoCloseable {
             return true;
         }
         record(planned, FaultPhase.BEGIN, ids);
-        long beganNanos = System.nanoTime();
+        long startNanos = System.nanoTime();
         Healing healing = injection.inject(planned.id(), fault, planned.durationMs(), ids);
-        PlanTime.until(beganNanos + TimeUnit.MILLISECONDS.toNanos(planned.durationMs()));
+        PlanTime.until(startNanos + TimeUnit.MILLISECONDS.toNanos(planned.durationMs()));
         healing.heal();
         record(planned, FaultPhase.HEAL, ids);
         return true;
@@ -221,13 +223,13 @@ public final class Nemesis implements AutoCloseable {
                 planned.id(), phase, PlanText.fault(planned.fault()), PlanText.target(planned.target()), brokers);
     }
 
-    /** Ends what is under way, without healing it. */
+    /** Interrupts the active faults without healing them. */
     @Override
     public void close() throws IOException {
-        strikes.shutdownNow();
+        executor.shutdownNow();
         try {
-            if (!strikes.awaitTermination(CLOSE_PATIENCE_SECONDS, TimeUnit.SECONDS)) {
-                throw new IOException("a fault is still under way after " + CLOSE_PATIENCE_SECONDS + " s");
+            if (!executor.awaitTermination(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+                throw new IOException("A fault is still running after " + CLOSE_TIMEOUT_SECONDS + " s");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -4,7 +4,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 
-/** Plays a script by the clock: what happens next has its time from a plan, and does not depend on anything becoming true. */
+/** Sleeps for times given by a fault plan. Not for waiting on a condition. */
 public final class PlanTime {
     private PlanTime() {}
 
@@ -12,7 +12,7 @@ public final class PlanTime {
         until(System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(durationMs));
     }
 
-    /** @param nanos of {@link System#nanoTime}; nothing happens if it is over */
+    /** @param nanos a {@link System#nanoTime} value; returns immediately if it has passed */
     static void until(long nanos) throws InterruptedException {
         long restNanos = nanos - System.nanoTime();
         if (restNanos <= 0) {

@@ -11,11 +11,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
 /**
- * Finds out which brokers a target means at this moment, by asking the cluster as any client would. While nobody can say, it is whoever
- * it was the last time: a cluster that is down is no reason to spare it.
+ * Resolves a fault target to broker ids through the admin API. Falls back to the last known result, so that faults
+ * continue while the cluster is unavailable.
  */
 final class Targets {
-    /** Nobody knows at the moment. */
+    /** Thrown when a target cannot currently be resolved. */
     static final class UnknownTargetException extends Exception {
         private static final long serialVersionUID = 1L;
 
@@ -30,15 +30,15 @@ final class Targets {
     private final Map<Target, List<Integer>> lastKnown = new ConcurrentHashMap<>();
 
     /**
-     * @param brokers ids of all
-     * @param admins makes clients that do not wait for long
+     * @param brokers all broker ids
+     * @param admins creates admin clients with short timeouts
      */
     Targets(List<Integer> brokers, Supplier<BalsaAdmin> admins) {
         this.brokers = List.copyOf(brokers);
         this.admins = admins;
     }
 
-    /** Empty for clients. */
+    /** Returns the target's broker ids; empty for a client target. */
     List<Integer> resolve(Target target) throws UnknownTargetException {
         try {
             List<Integer> ids = resolveNow(target);
@@ -71,7 +71,7 @@ final class Targets {
 
     private List<Integer> one(int id) throws UnknownTargetException {
         if (id < 1) {
-            throw new UnknownTargetException("nobody leads");
+            throw new UnknownTargetException("there is no leader");
         }
         return List.of(id);
     }

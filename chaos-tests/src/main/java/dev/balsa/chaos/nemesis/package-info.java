@@ -1,6 +1,6 @@
 /**
- * Carries out fault plans: looks up whom a fault hits when it begins, injects it, and undoes it when its time is over. Whatever happens
- * here stands in the history. It must not look at what the workload does.
+ * Executes fault plans: resolves each fault's target, injects the fault, and heals it after its duration. Every step is
+ * recorded in the history. This package must not depend on the workload's behavior.
  */
 @NullMarked
 package dev.balsa.chaos.nemesis;

@@ -11,8 +11,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cable of one broker, which goes through a program while it is bad, and straight into the bridge while it is not; see
- * {@code bad-cable.c}. The program ends with this process, whatever becomes of it. Any thread may call it.
+ * A broker's network link. While impaired, it is routed through a relay process ({@code bad-cable.c}); otherwise it is
+ * attached directly to the bridge. The relay always exits with this process. Thread-safe.
  */
 final class BadCable implements AutoCloseable {
     private static final String SOURCE = "bad-cable.c";
@@ -26,8 +26,8 @@ final class BadCable implements AutoCloseable {
     private @Nullable Process relay;
 
     /**
-     * @param program {@link #compile}d
-     * @param wire the cable's end at the bridge
+     * @param program the relay executable from {@link #compile}
+     * @param wire the link's device on the bridge side
      */
     BadCable(Path program, String bridge, String wire) {
         this.program = program;
@@ -35,13 +35,13 @@ final class BadCable implements AutoCloseable {
         this.wire = wire;
     }
 
-    /** Needs a C compiler; returns the program. */
+    /** Compiles the relay and returns its path. Requires a C compiler. */
     static Path compile(Path directory) throws IOException {
         Path source = directory.resolve(SOURCE);
         Path program = directory.resolve("bad-cable").toAbsolutePath();
         try (InputStream text = BadCable.class.getResourceAsStream(SOURCE)) {
             if (text == null) {
-                throw new IOException(SOURCE + " is missing in the class path");
+                throw new IOException(SOURCE + " is missing from the class path");
             }
             Files.write(source, text.readAllBytes());
         }
@@ -49,7 +49,7 @@ final class BadCable implements AutoCloseable {
         return program;
     }
 
-    /** Several may hold at a time: then the worst of each counts. */
+    /** Adds an impairment. If several overlap, the maximum of each parameter applies. */
     synchronized Undo impair(Impairment impairment) throws IOException {
         int fault = nextFault++;
         impairments.put(fault, impairment);
@@ -64,14 +64,14 @@ final class BadCable implements AutoCloseable {
 
     private void apply() throws IOException {
         if (impairments.isEmpty()) {
-            straighten();
+            bypassRelay();
             return;
         }
         Process running = relay;
         if (running == null) {
             running = start();
             relay = running;
-            // First the one way, then the other: with both, frames would go in circles.
+            // Detach before attaching: with both devices on the bridge, frames would loop.
             Shell.run("ip", "link", "set", wire, "nomaster");
             Shell.run("ip", "link", "set", tap(), "master", bridge, "up");
         }
@@ -88,20 +88,20 @@ final class BadCable implements AutoCloseable {
         Process started = new ProcessBuilder(program.toString(), wire, tap())
                 .redirectErrorStream(true)
                 .start();
-        String answer = new String(started.getInputStream().readNBytes(READY.length()), StandardCharsets.US_ASCII);
-        if (!answer.equals(READY)) {
-            throw new IOException("the program for a bad cable ended: " + answer
+        String response = new String(started.getInputStream().readNBytes(READY.length()), StandardCharsets.US_ASCII);
+        if (!response.equals(READY)) {
+            throw new IOException("The bad-cable relay failed to start: " + response
                     + new String(started.getInputStream().readAllBytes(), StandardCharsets.US_ASCII));
         }
         return started;
     }
 
-    private void straighten() throws IOException {
-        end();
+    private void bypassRelay() throws IOException {
+        stopRelay();
         Shell.run("ip", "link", "set", wire, "master", bridge, "up");
     }
 
-    private void end() throws IOException {
+    private void stopRelay() throws IOException {
         Process running = relay;
         if (running != null) {
             relay = null;
@@ -110,10 +110,10 @@ final class BadCable implements AutoCloseable {
         }
     }
 
-    /** Frames under way are lost. */
+    /** Stops the relay, dropping frames in flight. */
     @Override
     public synchronized void close() throws IOException {
         impairments.clear();
-        end();
+        stopRelay();
     }
 }

@@ -3,15 +3,15 @@ package dev.balsa.chaos.net;
 import java.io.IOException;
 import java.util.List;
 
-/** Where the brokers of a cluster listen, and how their processes get there. */
+/** Assigns addresses to brokers and attaches their processes to the network. */
 public interface BrokerNetwork extends AutoCloseable {
-    /** Where clients find it. */
+    /** Returns the broker's client listener as {@code host:port}. */
     String endpoint(int broker);
 
-    /** Where other brokers find it. */
+    /** Returns the broker's peer listener as {@code host:port}. */
     String peerEndpoint(int broker);
 
-    /** What to put before the command of the broker's process. */
+    /** Returns the prefix of the broker's command line. */
     List<String> launcher(int broker);
 
     @Override

@@ -3,27 +3,28 @@ package dev.balsa.chaos.net;
 import java.util.Collection;
 
 /**
- * What a cable does to the frames that go through it, in both directions.
+ * Degradation of a network link, in both directions.
  *
- * @param delayMs of every frame; the order is kept
- * @param jitterMs at most so much more, different for each
- * @param duplicatePercent of the frames that come twice
- * @param reorderPercent of the frames that are held back for 2 to 20 ms, while others overtake
+ * @param delayMs delay of every frame; preserves order
+ * @param jitterMs maximum additional random delay
+ * @param duplicatePercent share of frames delivered twice
+ * @param reorderPercent share of frames held back for 2 to 20 ms, so that others overtake them
  */
 public record Impairment(int delayMs, int jitterMs, int duplicatePercent, int reorderPercent) {
     private static final int MAX_MS = 60_000;
 
     public Impairment {
         if (delayMs < 0 || delayMs > MAX_MS || jitterMs < 0 || jitterMs > MAX_MS) {
-            throw new IllegalArgumentException("a delay of " + delayMs + " ms and up to " + jitterMs + " ms more");
+            throw new IllegalArgumentException(
+                    "Delay or jitter out of range: delay " + delayMs + " ms, jitter " + jitterMs + " ms");
         }
-        checkShare(duplicatePercent);
-        checkShare(reorderPercent);
+        checkPercent(duplicatePercent);
+        checkPercent(reorderPercent);
     }
 
-    private static void checkShare(int percent) {
+    private static void checkPercent(int percent) {
         if (percent < 0 || percent > 100) {
-            throw new IllegalArgumentException("a share of " + percent + " %");
+            throw new IllegalArgumentException("Percentage must be from 0 to 100: " + percent + " %");
         }
     }
 
@@ -39,7 +40,7 @@ public record Impairment(int delayMs, int jitterMs, int duplicatePercent, int re
         return new Impairment(0, 0, 0, percent);
     }
 
-    /** The worst of each. */
+    /** Returns the maximum of each parameter. */
     static Impairment worst(Collection<Impairment> all) {
         int delayMs = 0;
         int jitterMs = 0;
@@ -54,7 +55,7 @@ public record Impairment(int delayMs, int jitterMs, int duplicatePercent, int re
         return new Impairment(delayMs, jitterMs, duplicatePercent, reorderPercent);
     }
 
-    /** As {@code bad-cable.c} reads it. */
+    /** Formats this impairment as an input line for {@code bad-cable.c}. */
     String command() {
         return delayMs * 1_000L + " " + jitterMs * 1_000L + " " + duplicatePercent + " " + reorderPercent + "\n";
     }

@@ -7,7 +7,7 @@ import java.net.ServerSocket;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 
-/** Ports of this machine's loopback, for machines that give no namespaces. Nothing can be cut here. */
+/** Loopback ports, for machines without network namespaces. Supports no network faults. */
 public final class Loopback implements BrokerNetwork {
     private static final int PEER_PORT_DISTANCE = 100;
     private static final int MAX_ATTEMPTS = 100;

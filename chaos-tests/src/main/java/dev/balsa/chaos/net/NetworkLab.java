@@ -10,12 +10,14 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * A bridge with a namespace for each broker; clients run outside the namespaces, at the bridge's own address. Packets vanish as if
- * a cable had been pulled: nobody is told. Needs root, {@code ip}, {@code tc}, {@code ss}, {@code nft} and {@code gcc}. Everything it makes carries
- * the lab's number; what a killed run left under that number is removed first. Any thread may call it.
+ * A bridge with one network namespace per broker. Clients run outside the namespaces, at the bridge's address. Packets
+ * are dropped silently. Requires root, {@code ip}, {@code tc}, {@code ss}, {@code nft} and {@code gcc}.
+ *
+ * <p>All resources are named after the lab's number, and leftovers of a killed run with that number are removed first.
+ * Thread-safe.
  */
 public final class NetworkLab implements BrokerNetwork {
-    /** The last number of the clients' address. */
+    /** The last octet of the clients' address. */
     public static final int CLIENTS = 254;
 
     private static final int MAX_LAB = 250;
@@ -38,9 +40,9 @@ public final class NetworkLab implements BrokerNetwork {
     }
 
     /**
-     * @param number tells labs of this machine apart, from 1 to {@value #MAX_LAB}
-     * @param brokers ids from 1 on
-     * @param scratch a directory of the caller's, for the program that makes cables bad
+     * @param number identifies the lab on this machine, from 1 to {@value #MAX_LAB}
+     * @param brokers number of brokers; ids start at 1
+     * @param scratch directory in which to compile the relay
      */
     public static NetworkLab create(int number, int brokers, Path scratch) throws IOException {
         if (number < 1 || number > MAX_LAB) {
@@ -58,8 +60,8 @@ public final class NetworkLab implements BrokerNetwork {
     }
 
     private void build(Path badCable) throws IOException {
-        // An address of its own: otherwise it would change, and all connections of clients hang, when a cable is
-        // plugged in or out.
+        // Fix the MAC address. Otherwise it changes when a device is attached or detached, stalling all client
+        // connections.
         String address = String.format(Locale.ROOT, "02:ba:15:a0:%02x:%02x", number, CLIENTS);
         Shell.run("ip", "link", "add", name, "address", address, "type", "bridge", "forward_delay", "0");
         Shell.run("ip", "address", "add", prefix + CLIENTS + "/24", "dev", name);
@@ -89,15 +91,14 @@ public final class NetworkLab implements BrokerNetwork {
 
     @Override
     public List<String> launcher(int broker) {
-        // Not `ip netns exec`: that copies the table of mounts, and a disk that others still have mounted cannot be
-        // taken away.
+        // `ip netns exec` would copy the mount table, keeping the other brokers' volumes mounted.
         return List.of("nsenter", "--net=/run/netns/" + namespace(broker));
     }
 
     /**
-     * Drops packets from each of these to each of those, until it is undone.
+     * Drops packets from each host in {@code from} to each host in {@code to}, until undone.
      *
-     * @param percent how many of them
+     * @param percent share of packets to drop
      */
     public Undo drop(List<Integer> from, List<Integer> to, int percent) throws IOException {
         return dropAll(pairs(from, to, percent));
@@ -133,7 +134,7 @@ public final class NetworkLab implements BrokerNetwork {
         };
     }
 
-    /** Lets the broker send no more than this. */
+    /** Limits the broker's outbound bandwidth. */
     public Undo limitRate(int broker, int kilobitsPerSecond) throws IOException {
         String namespace = namespace(broker);
         Shell.run(
@@ -152,11 +153,11 @@ public final class NetworkLab implements BrokerNetwork {
                 "16kb",
                 "latency",
                 "400ms");
-        // Also right if another limit took this one's place meanwhile.
+        // Also works if another limit has replaced this one.
         return () -> Shell.run("tc", "-n", namespace, "qdisc", "replace", "dev", "eth0", "root", "pfifo");
     }
 
-    /** Makes the cable of each of these a bad one, until it is undone. */
+    /** Impairs the links of these brokers, until undone. */
     public Undo impair(List<Integer> ids, Impairment impairment) throws IOException {
         List<Undo> undo = new ArrayList<>();
         for (int id : ids) {
@@ -173,7 +174,7 @@ public final class NetworkLab implements BrokerNetwork {
         };
     }
 
-    /** Ends every TCP connection of the broker, as seen from both sides. */
+    /** Resets all of the broker's TCP connections, on both sides. */
     public void resetConnections(int broker) throws IOException {
         // Destroying a socket sends a reset to the peer.
         Shell.run("nsenter", "--net=/run/netns/" + namespace(broker), "ss", "-K", "-t", "state", "established");

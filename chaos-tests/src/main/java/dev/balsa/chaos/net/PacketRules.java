@@ -6,15 +6,15 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Which packets are dropped, by the faults that want it. Any number of faults may overlap; each takes back only its own. Addresses
- * are the last number of an IPv4 address on the cluster's network.
+ * The nftables drop rules of the active faults. Faults may overlap, and each removes only its own rules. Hosts are
+ * identified by the last octet of their IPv4 address.
  */
 final class PacketRules {
-    /** @param percent of the packets that go one way */
+    /** Drops a share of the packets in one direction. */
     record Drop(int from, int to, int percent) {
         Drop {
             if (percent < 1 || percent > 100) {
-                throw new IllegalArgumentException("a share of " + percent + " %");
+                throw new IllegalArgumentException("Percentage must be from 1 to 100: " + percent + " %");
             }
         }
     }
@@ -24,13 +24,13 @@ final class PacketRules {
     private final Map<Integer, List<Drop>> drops = new TreeMap<>();
     private int nextFault;
 
-    /** @param prefix of all addresses, with the dot at its end */
+    /** @param prefix the first three octets of all addresses, with a trailing dot */
     PacketRules(String table, String prefix) {
         this.table = table;
         this.prefix = prefix;
     }
 
-    /** Returns what {@link #remove} wants. */
+    /** Returns an id to pass to {@link #remove}. */
     int add(List<Drop> added) {
         drops.put(nextFault, List.copyOf(added));
         return nextFault++;
@@ -40,7 +40,7 @@ final class PacketRules {
         drops.remove(fault);
     }
 
-    /** For {@code nft -f -}: replaces the whole table in one transaction, so no packet meets half of it. */
+    /** Returns a script for {@code nft -f -} that replaces the whole table atomically. */
     String script() {
         List<String> rules = new ArrayList<>();
         for (List<Drop> fault : drops.values()) {

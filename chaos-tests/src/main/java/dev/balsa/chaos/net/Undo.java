@@ -2,7 +2,7 @@ package dev.balsa.chaos.net;
 
 import java.io.IOException;
 
-/** Takes back what was done to a network, once. */
+/** Reverts a network fault. Called once. */
 @FunctionalInterface
 public interface Undo {
     void undo() throws IOException;

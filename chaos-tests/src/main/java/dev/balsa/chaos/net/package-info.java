@@ -1,6 +1,6 @@
 /**
- * The network of a cluster under test: a namespace and an address for each broker on a bridge of the cluster's own, rules that
- * drop packets between them, and cables that delay, duplicate and reorder them. Knows addresses, not what runs there.
+ * The network of a cluster under test: a bridge, a namespace and address per broker, packet drop rules, and links that
+ * delay, duplicate and reorder frames. Independent of the processes that use it.
  */
 @NullMarked
 package dev.balsa.chaos.net;

@@ -1,13 +1,13 @@
 package dev.balsa.chaos.plan;
 
 /**
- * What is done to a target. The planned duration is the time until it is undone: a killed broker is started again, a cut healed.
- * What happens at an instant, such as a reset, ignores it.
+ * A fault to inject into a target. It is healed after its planned duration, for example by restarting a killed broker.
+ * Instantaneous faults such as a reset ignore the duration.
  */
 public sealed interface Fault {
     FaultKind kind();
 
-    /** SIGKILL, and a start at the end. */
+    /** SIGKILL, followed by a restart. */
     record Kill() implements Fault {
         @Override
         public FaultKind kind() {
@@ -23,7 +23,7 @@ public sealed interface Fault {
         }
     }
 
-    /** A stop in order, and a start at the end. */
+    /** A graceful shutdown, followed by a restart. */
     record Restart() implements Fault {
         @Override
         public FaultKind kind() {
@@ -31,7 +31,7 @@ public sealed interface Fault {
         }
     }
 
-    /** Every broker of the target in turn, each after the one before is in sync again. */
+    /** Restarts the target brokers in turn, waiting for each to catch up. */
     record RollingRestart() implements Fault {
         @Override
         public FaultKind kind() {
@@ -39,7 +39,7 @@ public sealed interface Fault {
         }
     }
 
-    /** No packets between the target and the other brokers; clients reach everybody. */
+    /** Partitions the target from the other brokers. Clients still reach all brokers. */
     record Cut() implements Fault {
         @Override
         public FaultKind kind() {
@@ -47,7 +47,7 @@ public sealed interface Fault {
         }
     }
 
-    /** @param isInbound packets of other brokers do not reach the target; otherwise its own do not reach them */
+    /** @param isInbound true to drop packets from other brokers, false to drop packets to them */
     record OneWayCut(boolean isInbound) implements Fault {
         @Override
         public FaultKind kind() {
@@ -63,7 +63,7 @@ public sealed interface Fault {
         }
     }
 
-    /** No packets between the target and anybody, clients included. */
+    /** Partitions the target from all brokers and clients. */
     record Isolate() implements Fault {
         @Override
         public FaultKind kind() {
@@ -92,7 +92,7 @@ public sealed interface Fault {
         }
     }
 
-    /** @param percent of the packets that later ones overtake */
+    /** @param percent percentage of packets delivered out of order */
     record Reorder(int percent) implements Fault {
         @Override
         public FaultKind kind() {
@@ -115,7 +115,7 @@ public sealed interface Fault {
         }
     }
 
-    /** Process and everything that was not synced are lost. */
+    /** Kills the process and discards all data that was not fsynced. */
     record PowerCut() implements Fault {
         @Override
         public FaultKind kind() {
@@ -130,7 +130,7 @@ public sealed interface Fault {
         }
     }
 
-    /** Reads and writes of the data directory answer EIO. */
+    /** Reads and writes in the data directory fail with EIO. */
     record DiskError() implements Fault {
         @Override
         public FaultKind kind() {
@@ -138,7 +138,7 @@ public sealed interface Fault {
         }
     }
 
-    /** Syncs answer EIO. */
+    /** Every fsync fails with EIO. */
     record SyncError() implements Fault {
         @Override
         public FaultKind kind() {
@@ -153,7 +153,7 @@ public sealed interface Fault {
         }
     }
 
-    /** Syncs succeed and do nothing. No promise holds if a majority of disks does this and loses power. */
+    /** Every fsync succeeds without persisting data. No guarantee holds if a majority does this and loses power. */
     record LyingSync() implements Fault {
         @Override
         public FaultKind kind() {
@@ -161,7 +161,7 @@ public sealed interface Fault {
         }
     }
 
-    /** The stopped broker's files get this many flipped bits. */
+    /** Stops the broker and flips bits in its files. */
     record BitFlip(int flips) implements Fault {
         @Override
         public FaultKind kind() {
@@ -169,7 +169,7 @@ public sealed interface Fault {
         }
     }
 
-    /** The stopped broker's newest file loses so many bytes at its end. */
+    /** Stops the broker and removes bytes from the end of its newest file. */
     record Truncate(int sizeBytes) implements Fault {
         @Override
         public FaultKind kind() {
@@ -199,7 +199,7 @@ public sealed interface Fault {
         }
     }
 
-    /** @param jumpMs of the wall clock; negative to the past. The monotonic clock goes on */
+    /** @param jumpMs wall clock shift, negative for the past; the monotonic clock is unaffected */
     record ClockJump(int jumpMs) implements Fault {
         @Override
         public FaultKind kind() {
@@ -207,7 +207,7 @@ public sealed interface Fault {
         }
     }
 
-    /** @param percent pace of the wall clock: 100 is right */
+    /** @param percent wall clock speed, where 100 is normal */
     record ClockDrift(int percent) implements Fault {
         @Override
         public FaultKind kind() {
@@ -222,7 +222,7 @@ public sealed interface Fault {
         }
     }
 
-    /** @param percent of one core */
+    /** @param percent percentage of one core */
     record CpuLimit(int percent) implements Fault {
         @Override
         public FaultKind kind() {
@@ -230,7 +230,7 @@ public sealed interface Fault {
         }
     }
 
-    /** The client's state is thrown away without closing anything; a new one takes its place. */
+    /** Abandons a client without closing it and starts a replacement. */
     record CrashClient() implements Fault {
         @Override
         public FaultKind kind() {

@@ -2,74 +2,73 @@ package dev.balsa.chaos.plan;
 
 import java.util.Optional;
 
-/** Kinds of faults, with what a plan has to respect so that the promises still have to hold. */
+/** The fault kinds, with the constraints that keep a plan within Balsa's fault model. */
 public enum FaultKind {
-    KILL("kill", Reach.ANY),
-    PAUSE("pause", Reach.ANY),
-    RESTART("restart", Reach.ANY),
-    ROLLING_RESTART("rolling-restart", Reach.EVERYBODY),
-    CUT("cut", Reach.ANY),
-    ONE_WAY_CUT("one-way-cut", Reach.ANY),
-    BRIDGE("bridge", Reach.SINGLE),
-    ISOLATE("isolate", Reach.ANY),
-    LOSS("loss", Reach.ANY),
-    DUPLICATE("duplicate", Reach.ANY),
-    DELAY("delay", Reach.ANY),
-    REORDER("reorder", Reach.ANY),
-    BANDWIDTH("bandwidth", Reach.ANY),
-    RESET("reset", Reach.ANY),
-    POWER_CUT("power-cut", Reach.ANY),
-    DISK_FULL("disk-full", Reach.ANY),
-    DISK_ERROR("disk-error", Reach.SINGLE),
-    SYNC_ERROR("sync-error", Reach.SINGLE),
-    SLOW_SYNC("slow-sync", Reach.ANY),
-    LYING_SYNC("lying-sync", Reach.CONTROL),
-    BIT_FLIP("bit-flip", Reach.ONE_DISK),
-    TRUNCATE("truncate", Reach.ONE_DISK),
-    WIPE_DISK("wipe-disk", Reach.ONE_DISK),
-    RESTORE_OLD_DISK("restore-old-disk", Reach.ALONE),
-    CLOCK_JUMP("clock-jump", Reach.ANY),
-    CLOCK_DRIFT("clock-drift", Reach.ANY),
-    MEMORY_LIMIT("memory-limit", Reach.SINGLE),
-    CPU_LIMIT("cpu-limit", Reach.ANY),
-    CRASH_CLIENT("crash-client", Reach.CLIENT),
-    WIPE_TWO_DISKS("wipe-two-disks", Reach.OPERATOR),
-    WIPE_WITH_WRONG_VOTERS("wipe-with-wrong-voters", Reach.OPERATOR),
-    RESTORE_WHILE_LAGGING("restore-while-lagging", Reach.OPERATOR),
-    RESTORE_WITHOUT_WITNESS("restore-without-witness", Reach.OPERATOR),
-    DELETE_STATE("delete-state", Reach.OPERATOR),
-    SWAPPED_VOTERS("swapped-voters", Reach.OPERATOR),
-    UNREACHABLE_VOTERS("unreachable-voters", Reach.OPERATOR),
-    WRONG_ADVERTISED_ADDRESS("wrong-advertised-address", Reach.OPERATOR),
-    BOOTSTRAP_CRASH("bootstrap-crash", Reach.OPERATOR);
+    KILL("kill", Scope.ANY),
+    PAUSE("pause", Scope.ANY),
+    RESTART("restart", Scope.ANY),
+    ROLLING_RESTART("rolling-restart", Scope.ALL_BROKERS),
+    CUT("cut", Scope.ANY),
+    ONE_WAY_CUT("one-way-cut", Scope.ANY),
+    BRIDGE("bridge", Scope.SINGLE),
+    ISOLATE("isolate", Scope.ANY),
+    LOSS("loss", Scope.ANY),
+    DUPLICATE("duplicate", Scope.ANY),
+    DELAY("delay", Scope.ANY),
+    REORDER("reorder", Scope.ANY),
+    BANDWIDTH("bandwidth", Scope.ANY),
+    RESET("reset", Scope.ANY),
+    POWER_CUT("power-cut", Scope.ANY),
+    DISK_FULL("disk-full", Scope.ANY),
+    DISK_ERROR("disk-error", Scope.SINGLE),
+    SYNC_ERROR("sync-error", Scope.SINGLE),
+    SLOW_SYNC("slow-sync", Scope.ANY),
+    LYING_SYNC("lying-sync", Scope.CONTROL),
+    BIT_FLIP("bit-flip", Scope.ONE_DISK),
+    TRUNCATE("truncate", Scope.ONE_DISK),
+    WIPE_DISK("wipe-disk", Scope.ONE_DISK),
+    RESTORE_OLD_DISK("restore-old-disk", Scope.EXCLUSIVE),
+    CLOCK_JUMP("clock-jump", Scope.ANY),
+    CLOCK_DRIFT("clock-drift", Scope.ANY),
+    MEMORY_LIMIT("memory-limit", Scope.SINGLE),
+    CPU_LIMIT("cpu-limit", Scope.ANY),
+    CRASH_CLIENT("crash-client", Scope.CLIENT),
+    WIPE_TWO_DISKS("wipe-two-disks", Scope.OPERATOR),
+    WIPE_WITH_WRONG_VOTERS("wipe-with-wrong-voters", Scope.OPERATOR),
+    RESTORE_WHILE_LAGGING("restore-while-lagging", Scope.OPERATOR),
+    RESTORE_WITHOUT_WITNESS("restore-without-witness", Scope.OPERATOR),
+    DELETE_STATE("delete-state", Scope.OPERATOR),
+    SWAPPED_VOTERS("swapped-voters", Scope.OPERATOR),
+    UNREACHABLE_VOTERS("unreachable-voters", Scope.OPERATOR),
+    WRONG_ADVERTISED_ADDRESS("wrong-advertised-address", Scope.OPERATOR),
+    BOOTSTRAP_CRASH("bootstrap-crash", Scope.OPERATOR);
 
-    /** Whom a generated plan may aim it at. */
-    enum Reach {
+    /** The targets that a generated plan may choose. */
+    enum Scope {
         /** From one broker to all of them. */
         ANY,
-        /** One broker at a time: a majority would break what nobody promises. */
+        /** One broker at a time; a majority is outside the fault model. */
         SINGLE,
-        /** One broker's data is gone: it must be whole again before the next loses its own. */
+        /** One broker loses data and must be repaired before another does. */
         ONE_DISK,
         /**
-         * One broker's data is gone and nobody can tell: everybody else has to have everything from before it begins until the broker
-         * has caught up.
+         * One broker silently loses data. All others must stay complete from before the fault until it has caught up.
          */
-        ALONE,
-        EVERYBODY,
+        EXCLUSIVE,
+        ALL_BROKERS,
         CLIENT,
         /** Generated only by {@link OperatorPlan}. */
         OPERATOR,
-        /** Breaks the promises by intent, to see that the judge notices; never generated. */
+        /** Deliberately violates the guarantees to test the checkers. Never generated. */
         CONTROL
     }
 
     private final String text;
-    private final Reach reach;
+    private final Scope scope;
 
-    FaultKind(String text, Reach reach) {
+    FaultKind(String text, Scope scope) {
         this.text = text;
-        this.reach = reach;
+        this.scope = scope;
     }
 
     /** The name in plans, histories and on command lines. */
@@ -77,23 +76,23 @@ public enum FaultKind {
         return text;
     }
 
-    Reach reach() {
-        return reach;
+    Scope scope() {
+        return scope;
     }
 
     /** Whether {@link PlanGenerator} may choose it. */
     public boolean isGenerated() {
-        return reach != Reach.CONTROL && reach != Reach.OPERATOR;
+        return scope != Scope.CONTROL && scope != Scope.OPERATOR;
     }
 
-    /** Whether the target's data is damaged, so that others have to repair it afterwards. */
-    public boolean damagesDisk() {
-        return reach == Reach.ONE_DISK || this == WIPE_WITH_WRONG_VOTERS || isAlone();
+    /** Whether the target's data is corrupted or lost and must be repaired from other replicas. */
+    public boolean corruptsDisk() {
+        return scope == Scope.ONE_DISK || this == WIPE_WITH_WRONG_VOTERS || isExclusive();
     }
 
-    /** Whether no other fault may be under way. */
-    public boolean isAlone() {
-        return reach == Reach.ALONE
+    /** Whether no other fault may be active at the same time. */
+    public boolean isExclusive() {
+        return scope == Scope.EXCLUSIVE
                 || this == WIPE_TWO_DISKS
                 || this == RESTORE_WHILE_LAGGING
                 || this == RESTORE_WITHOUT_WITNESS;
@@ -101,12 +100,12 @@ public enum FaultKind {
 
     /** Whether the plan is suspended before this fault until {@code cluster health} succeeds, as an operator would wait. */
     public boolean awaitsHealth() {
-        return damagesDisk() && OperatorScript.KINDS.contains(this);
+        return corruptsDisk() && OperatorScript.KINDS.contains(this);
     }
 
-    /** Whether what the target has synced may be gone afterwards. */
+    /** Whether the target may lose fsynced data. */
     public boolean losesSyncedData() {
-        return damagesDisk() || this == LYING_SYNC;
+        return corruptsDisk() || this == LYING_SYNC;
     }
 
     public static Optional<FaultKind> ofText(String text) {

@@ -7,10 +7,10 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The faults of one run, by the time at which they begin.
+ * The faults of one run, ordered by start time.
  *
- * @param seed what the plan was made from, and what the run takes its other choices from
- * @param durationMs of the time in which faults happen
+ * @param seed the seed of the plan and of the run's other random choices
+ * @param durationMs length of the fault phase
  */
 public record Plan(long seed, long durationMs, List<PlannedFault> faults) {
     private static final Comparator<PlannedFault> BY_TIME =

@@ -1,6 +1,6 @@
 package dev.balsa.chaos.plan;
 
-/** The text of a plan is broken. The message names the line and what would be right. */
+/** Thrown for a malformed plan. The message gives the line and the expected syntax. */
 public final class PlanFormatException extends Exception {
     private static final long serialVersionUID = 1L;
 

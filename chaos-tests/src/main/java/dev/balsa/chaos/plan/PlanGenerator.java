@@ -8,14 +8,14 @@ import java.util.SplittableRandom;
 import java.util.function.IntFunction;
 
 /**
- * Makes a plan from a seed: the same seed and options give the same plan in every JVM. A random half of the kinds is left out of
- * each run (swarm testing; Groce et al., ISSTA 2012): bugs that one fault would hide from another one come up that way.
+ * Generates a plan deterministically from a seed and options. Each plan omits a random half of the fault kinds, which
+ * exposes bugs that other faults would mask (swarm testing; Groce et al., ISSTA 2012).
  */
 public final class PlanGenerator {
-    /** Out of a hundred: periods without faults, and faults that hit more than a minority. */
-    private static final int EMPTY_PERIODS = 25;
+    /** Percentages of periods without faults, and of faults that hit more than a minority. */
+    private static final int EMPTY_PERIOD_PERCENT = 25;
 
-    private static final int WIDE_TARGETS = 20;
+    private static final int WIDE_TARGET_PERCENT = 20;
     private static final int MAX_KINDS_PER_PERIOD = 4;
     private static final int PICKS = 1000;
 
@@ -23,9 +23,9 @@ public final class PlanGenerator {
     private final PlanOptions options;
     private final SplittableRandom random;
     private final List<PlannedFault> faults = new ArrayList<>();
-    /** Until when a damaged disk is being repaired: no more than a minority of disks may be lost at a time. */
+    /** End of the current disk repair. At most a minority of disks may be lost at a time. */
     private long repairedAtMs;
-    /** Until when nothing else may happen, and until when anything does. */
+    /** No fault may start before this time, because an exclusive fault is active or settling. */
     private long quietUntilMs;
 
     private long busyUntilMs;
@@ -43,8 +43,8 @@ public final class PlanGenerator {
     private Plan generate() {
         List<FaultKind> mix = half(List.copyOf(EnumSet.copyOf(options.kinds())));
         for (long beginMs = 0; beginMs < options.durationMs(); beginMs += options.periodMs()) {
-            boolean isEmpty = random.nextInt(100) < EMPTY_PERIODS;
-            // Never the first one: a short run would prove nothing.
+            boolean isEmpty = random.nextInt(100) < EMPTY_PERIOD_PERCENT;
+            // The first period always has faults, or a short run would be inconclusive.
             if (!isEmpty || beginMs == 0) {
                 period(beginMs, Math.min(beginMs + options.periodMs(), options.durationMs()), mix);
             }
@@ -53,10 +53,10 @@ public final class PlanGenerator {
     }
 
     private List<FaultKind> half(List<FaultKind> kinds) {
-        return some(kinds, (kinds.size() + 1) / 2);
+        return sample(kinds, (kinds.size() + 1) / 2);
     }
 
-    private List<FaultKind> some(List<FaultKind> kinds, int count) {
+    private List<FaultKind> sample(List<FaultKind> kinds, int count) {
         List<FaultKind> left = new ArrayList<>(kinds);
         List<FaultKind> chosen = new ArrayList<>();
         while (chosen.size() < count && !left.isEmpty()) {
@@ -66,7 +66,7 @@ public final class PlanGenerator {
     }
 
     private void period(long beginMs, long endMs, List<FaultKind> mix) {
-        List<FaultKind> kinds = some(mix, 1 + random.nextInt(Math.min(MAX_KINDS_PER_PERIOD, mix.size())));
+        List<FaultKind> kinds = sample(mix, 1 + random.nextInt(Math.min(MAX_KINDS_PER_PERIOD, mix.size())));
         long atMs = beginMs + gapMs() / 2;
         while (atMs < endMs) {
             add(atMs, kinds.get(random.nextInt(kinds.size())));
@@ -82,16 +82,16 @@ public final class PlanGenerator {
         long durationMs = Math.min(durationMs(kind), options.durationMs() - atMs);
         Fault fault = fault(kind);
         Target target = target(kind);
-        if (atMs < quietUntilMs || (kind.isAlone() && atMs < busyUntilMs + options.settleMs())) {
+        if (atMs < quietUntilMs || (kind.isExclusive() && atMs < busyUntilMs + options.settleMs())) {
             return;
         }
-        if (kind.damagesDisk()) {
+        if (kind.corruptsDisk()) {
             if (atMs < repairedAtMs) {
                 return;
             }
             repairedAtMs = atMs + durationMs + options.repairMs();
         }
-        if (kind.isAlone()) {
+        if (kind.isExclusive()) {
             quietUntilMs = atMs + durationMs + options.settleMs();
         }
         busyUntilMs = Math.max(busyUntilMs, atMs + durationMs);
@@ -189,11 +189,11 @@ public final class PlanGenerator {
         if (kind == FaultKind.BOOTSTRAP_CRASH) {
             return new Target.One(pick());
         }
-        return switch (kind.reach()) {
+        return switch (kind.scope()) {
             case CLIENT -> new Target.Client(pick());
-            case EVERYBODY -> new Target.All();
-            case SINGLE, ONE_DISK, ALONE, OPERATOR, CONTROL -> single();
-            case ANY -> random.nextInt(100) < WIDE_TARGETS ? wide() : narrow();
+            case ALL_BROKERS -> new Target.All();
+            case SINGLE, ONE_DISK, EXCLUSIVE, OPERATOR, CONTROL -> single();
+            case ANY -> random.nextInt(100) < WIDE_TARGET_PERCENT ? wide() : narrow();
         };
     }
 
@@ -205,7 +205,7 @@ public final class PlanGenerator {
         return random.nextInt(5) == 0 ? new Target.Minority(pick()) : single();
     }
 
-    /** Roles are hit more often than anybody: most bugs are in handing them over. */
+    /** Favours brokers with a role, because most bugs are in failover. */
     private Target single() {
         List<IntFunction<Target>> choices = new ArrayList<>();
         choices.add(Target.One::new);

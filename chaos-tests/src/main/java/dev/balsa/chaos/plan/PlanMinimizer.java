@@ -7,19 +7,19 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * Makes a failing plan smaller as long as it still fails: first fewer faults (delta debugging; Zeller and Hildebrandt, TSE 2002),
- * then narrower targets, shorter and weaker faults, and less time around them. Runs cost minutes, so that no plan is tried twice
- * and the largest steps come first.
+ * Minimises a failing plan. It first removes faults (delta debugging; Zeller and Hildebrandt, TSE 2002), then narrows
+ * targets, shortens and weakens faults, and trims idle time. A run takes minutes, so results are cached and the largest
+ * reductions come first.
  */
 public final class PlanMinimizer {
     private static final long MIN_DURATION_MS = 250;
-    /** After the last fault is undone. */
+    /** Time kept after the last fault is healed. */
     private static final long TAIL_MS = 1_000;
 
     /**
-     * @param smallest what was found to fail
-     * @param runs that it took; the given plan itself is not run
-     * @param isComplete false if runs were used up before every step had been tried
+     * @param smallest the smallest failing plan found
+     * @param runs number of plans run, which excludes the original
+     * @param isComplete false if the run limit ended the search
      */
     public record Minimised(Plan smallest, int runs, boolean isComplete) {}
 
@@ -36,9 +36,9 @@ public final class PlanMinimizer {
     }
 
     /**
-     * @param failing known to fail
-     * @param maxRuns how many plans may be tried
-     * @param fails runs a plan; called in this thread, one plan at a time
+     * @param failing a plan known to fail
+     * @param maxRuns maximum number of plans to try
+     * @param fails runs a plan; invoked sequentially on the calling thread
      */
     public static Minimised minimise(Plan failing, int maxRuns, Predicate<Plan> fails) {
         PlanMinimizer minimizer = new PlanMinimizer(failing, maxRuns, fails);
@@ -47,7 +47,7 @@ public final class PlanMinimizer {
         return new Minimised(minimizer.smallest, minimizer.runs, minimizer.runs < maxRuns);
     }
 
-    /** For failures that need luck: a plan fails if it does in {@code needed} of at most {@code attempts} runs. */
+    /** For nondeterministic failures: a plan fails if {@code needed} of at most {@code attempts} runs fail. */
     public static Predicate<Plan> failsOften(int needed, int attempts, Predicate<Plan> fails) {
         return plan -> {
             int failures = 0;
@@ -134,7 +134,7 @@ public final class PlanMinimizer {
         return false;
     }
 
-    /** Without the quiet time before the first fault and behind the last one. */
+    /** Trims the idle time before the first fault and after the last. */
     private Plan shortened() {
         if (smallest.faults().isEmpty()) {
             return smallest;

@@ -5,17 +5,18 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What plans are made from.
+ * Parameters for plan generation.
  *
- * @param durationMs of the time in which faults happen
- * @param gapMinMs and {@code gapMaxMs}: from the beginning of one fault to that of the next
- * @param periodMs how long the same few kinds of faults are mixed; a quarter of the periods is empty, so that the cluster is not
- *     simply down all the time
- * @param repairMs left to a broker whose disk was damaged before another one is
- * @param settleMs after the last fault, before one that wants to be alone, and the same again behind it
- * @param kinds what the machine can inject and somebody wants
- * @param partitions whose leaders and followers may be aimed at
- * @param groups whose coordinators may be
+ * @param durationMs length of the fault phase
+ * @param gapMinMs minimum time between the starts of two faults
+ * @param gapMaxMs maximum time between the starts of two faults
+ * @param periodMs length of a period with one mix of fault kinds; a quarter of the periods have no faults, so that the
+ *     cluster can recover
+ * @param repairMs time allowed to repair a disk before another is corrupted
+ * @param settleMs fault-free time before and after an exclusive fault
+ * @param kinds the fault kinds to choose from
+ * @param partitions partitions whose leaders and followers may be targeted
+ * @param groups groups whose coordinators may be targeted
  */
 public record PlanOptions(
         long durationMs,

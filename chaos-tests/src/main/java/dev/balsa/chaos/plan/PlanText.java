@@ -32,7 +32,7 @@ public final class PlanText {
         return lines;
     }
 
-    /** @throws PlanFormatException at the first line that is no part of a plan */
+    /** @throws PlanFormatException at the first malformed line */
     public static Plan parse(List<String> lines) throws PlanFormatException {
         return new PlanParser(lines).parse();
     }
@@ -46,7 +46,7 @@ public final class PlanText {
                 + fault(planned.fault()) + " " + target(planned.target());
     }
 
-    /** As in a line of a plan, for example {@code loss(20)}. */
+    /** Formats a fault in plan syntax, such as {@code loss(20)}. */
     public static String fault(Fault fault) {
         String name = fault.kind().text();
         return switch (fault) {
@@ -82,7 +82,7 @@ public final class PlanText {
         };
     }
 
-    /** As in a line of a plan, for example {@code leader(orders-0)}. */
+    /** Formats a target in plan syntax, such as {@code leader(orders-0)}. */
     public static String target(Target target) {
         return switch (target) {
             case Target.Leader(String partition) -> call("leader", partition);

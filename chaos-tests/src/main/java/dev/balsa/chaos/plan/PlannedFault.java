@@ -1,9 +1,9 @@
 package dev.balsa.chaos.plan;
 
 /**
- * @param id unique in its plan, and kept when others are left out
- * @param atMs after faults begin
- * @param durationMs until it is undone
+ * @param id unique in the plan, and stable when other faults are removed
+ * @param atMs start time relative to the fault phase
+ * @param durationMs time until the fault is healed
  */
 public record PlannedFault(int id, long atMs, long durationMs, Fault fault, Target target) {
     public PlannedFault {
@@ -14,7 +14,7 @@ public record PlannedFault(int id, long atMs, long durationMs, Fault fault, Targ
                 && !(target instanceof Target.Broker || target instanceof Target.One)) {
             throw new IllegalArgumentException("bootstrap-crash needs the target broker(ID) or one(PICK)");
         }
-        boolean wantsClient = fault.kind().reach() == FaultKind.Reach.CLIENT;
+        boolean wantsClient = fault.kind().scope() == FaultKind.Scope.CLIENT;
         if (wantsClient != target instanceof Target.Client) {
             throw new IllegalArgumentException(
                     fault.kind().text() + " cannot have the target " + PlanText.target(target));

@@ -4,11 +4,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Planned faults that are a little less than a given one. */
+/** Generates narrower, shorter and weaker variants of a planned fault. */
 final class Simplifications {
     private Simplifications() {}
 
-    /** The largest steps first. */
+    /** Returns the variants, largest reduction first. */
     static List<PlannedFault> of(PlannedFault planned, long minDurationMs) {
         List<PlannedFault> simpler = new ArrayList<>();
         narrower(planned.target())

@@ -5,17 +5,18 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Less than half a minute in which everything happens that most bugs need: leaders killed, cut off, frozen and isolated, the power of all cut, and
- * clients that crash. Unlike a plan of {@link PlanGenerator} it leaves nothing out; the seed decides order, times and targets.
+ * A plan of under 30 seconds with the faults that trigger most bugs: killed, partitioned, paused and isolated leaders,
+ * a cluster-wide power cut, and client crashes. Unlike {@link PlanGenerator} it omits no kind; the seed determines
+ * order, timing and targets.
  */
 public final class SmokePlan {
     private static final long STEP_MS = 3_300;
     private static final long MAX_DELAY_MS = 400;
     private static final long FAULT_MS = 2_300;
-    /** Of a broker that is down: others need less than this to replace it. */
+    /** Downtime of a killed broker, long enough for a failover. */
     private static final long DOWN_MS = 1_500;
 
-    /** What a whole cluster needs to start on a busy machine: without it the next faults hit brokers that nobody can use yet. */
+    /** Time for a full cluster restart on a busy machine, so that the next fault hits serving brokers. */
     private static final long START_MS = 3_000;
 
     private static final int PICKS = 1_000;
@@ -23,8 +24,8 @@ public final class SmokePlan {
     private SmokePlan() {}
 
     /**
-     * @param partitions whose leaders are hit
-     * @param groups whose coordinators are; may be empty
+     * @param partitions partitions whose leaders are targeted
+     * @param groups groups whose coordinators are targeted; may be empty
      */
     public static Plan of(long seed, List<String> partitions, List<String> groups) {
         SplittableRandom random = new SplittableRandom(seed);
@@ -36,7 +37,7 @@ public final class SmokePlan {
                         new Step(new Fault.Pause(), FAULT_MS, leader(random, partitions)),
                         new Step(new Fault.Isolate(), FAULT_MS, coordinator(random, partitions, groups))),
                 random);
-        // Never late: what is lost then is found by those who go on afterwards.
+        // Keep the power cut away from the end, so that later traffic exposes any data loss.
         steps.add(random.nextInt(steps.size() - 1), new Step(new Fault.PowerCut(), DOWN_MS, new Target.All()));
         List<PlannedFault> faults = new ArrayList<>();
         long beginMs = 0;

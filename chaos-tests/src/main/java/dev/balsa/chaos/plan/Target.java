@@ -1,8 +1,8 @@
 package dev.balsa.chaos.plan;
 
 /**
- * Whom a fault hits. Roles are looked up when the fault begins. {@code pick} chooses among equals, always in the same way: the
- * brokers in question, by their ids, beginning with number {@code pick} modulo how many there are.
+ * The target of a fault. Roles are resolved when the fault starts. {@code pick} selects deterministically: candidates
+ * are sorted by id and taken from index {@code pick} modulo their count.
  */
 public sealed interface Target {
     /** @param partition {@code topic-number} */
@@ -18,10 +18,10 @@ public sealed interface Target {
 
     record One(int pick) implements Target {}
 
-    /** As many as may be lost: of 2f+1 brokers, f. */
+    /** The largest tolerable failure: f of 2f+1 brokers. */
     record Minority(int pick) implements Target {}
 
-    /** One more than may be lost. */
+    /** The smallest majority: f+1 of 2f+1 brokers. */
     record Majority(int pick) implements Target {}
 
     record All() implements Target {}

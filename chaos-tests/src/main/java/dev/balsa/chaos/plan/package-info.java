@@ -1,7 +1,4 @@
-/**
- * Which faults happen to whom and when, as values: made from a seed, written as text, read back, made smaller. It injects nothing
- * and knows no cluster.
- */
+/** Generates, formats, parses and minimises fault plans. Plans are plain values, independent of any cluster. */
 @NullMarked
 package dev.balsa.chaos.plan;
 

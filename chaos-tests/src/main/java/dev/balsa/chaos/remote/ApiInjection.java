@@ -14,9 +14,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** Faults of plans through the brokers' own fault API. Each is leased for as long as it is planned: it ends even if this process does. */
+/**
+ * Injects planned faults through the brokers' fault API. Each is leased for its planned duration, so it expires even if
+ * this process dies.
+ */
 public final class ApiInjection implements Injection {
-    /** What the API can do so that the cluster has to keep its promises, and nobody has to start a process again. */
+    /** The faults the API supports that the cluster must tolerate and that need no process restart. */
     public static final Set<FaultKind> KINDS = Set.copyOf(EnumSet.of(
             FaultKind.PAUSE,
             FaultKind.CUT,
@@ -54,7 +57,8 @@ public final class ApiInjection implements Injection {
             try {
                 var _ = api.heal(lease.getKey(), List.of(lease.getValue()));
             } catch (FaultApi.FaultApiException e) {
-                throw new IOException("a fault may last until its lease is over: " + e.getMessage(), e);
+                throw new IOException(
+                        "Failed to heal a fault; it may stay active until its lease expires: " + e.getMessage(), e);
             }
         }
     }
@@ -66,7 +70,7 @@ public final class ApiInjection implements Injection {
             case Fault.OneWayCut(boolean isInbound) ->
                 BrokerFaults.dropMessages(100, isInbound ? Direction.DIRECTION_IN : Direction.DIRECTION_OUT, List.of());
             case Fault.Loss(int percent) -> BrokerFaults.dropMessages(percent, Direction.DIRECTION_BOTH, List.of());
-            // Jitter would reorder messages, which the way between brokers never does.
+            // Jitter would reorder messages, which the peer transport never does.
             case Fault.Delay(int delayMs, int _) -> BrokerFaults.delayMessages(Duration.ofMillis(delayMs), List.of());
             case Fault.SlowSync(int delayMs) -> BrokerFaults.delaySyncs(Duration.ofMillis(delayMs));
             case Fault.DiskFull() -> BrokerFaults.fillDisk();
@@ -92,7 +96,8 @@ public final class ApiInjection implements Injection {
                     Fault.MemoryLimit _,
                     Fault.CpuLimit _,
                     Fault.CrashClient _ ->
-                throw new UnsupportedOperationException(fault.kind().text() + " cannot be injected from outside");
+                throw new UnsupportedOperationException(
+                        fault.kind().text() + " cannot be injected through the fault API");
         };
     }
 }

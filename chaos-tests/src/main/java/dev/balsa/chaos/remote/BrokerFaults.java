@@ -14,22 +14,22 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 
-/** The faults there are, as brokers take them. */
+/** Factory methods for the faults that the brokers' fault API accepts. */
 public final class BrokerFaults {
     private static final int ALL_PERCENT = 100;
 
     private BrokerFaults() {}
 
-    /** Raft messages between this broker and all others are lost, in both directions. */
+    /** Drops all Raft messages to and from the broker. */
     public static Fault dropMessages() {
         return dropMessages(ALL_PERCENT, Direction.DIRECTION_BOTH, List.of());
     }
 
     /**
-     * Some of its Raft messages are lost.
+     * Drops a share of the broker's Raft messages.
      *
      * @param percent 1 to 100
-     * @param peers broker ids; empty for all others
+     * @param peers broker ids; empty for all peers
      */
     public static Fault dropMessages(int percent, Direction direction, Collection<Integer> peers) {
         return Fault.newBuilder()
@@ -41,10 +41,10 @@ public final class BrokerFaults {
     }
 
     /**
-     * Its Raft messages leave later.
+     * Delays the broker's outbound Raft messages.
      *
-     * @param delay 1 ms to a minute
-     * @param peers broker ids; empty for all others
+     * @param delay 1 ms to 1 minute
+     * @param peers broker ids; empty for all peers
      */
     public static Fault delayMessages(Duration delay, Collection<Integer> peers) {
         return Fault.newBuilder()
@@ -54,36 +54,40 @@ public final class BrokerFaults {
                 .build();
     }
 
-    /** @param delay 1 ms to a minute, of every sync */
+    /**
+     * Delays every fsync.
+     *
+     * @param delay 1 ms to 1 minute
+     */
     public static Fault delaySyncs(Duration delay) {
         return Fault.newBuilder()
                 .setDelaySyncs(DelaySyncs.newBuilder().setDelayMs(Math.toIntExact(delay.toMillis())))
                 .build();
     }
 
-    /** The next sync fails, and the broker ends as with a failed disk. */
+    /** Fails the next fsync, so that the broker exits as on a disk failure. */
     public static Fault failSyncs() {
         return Fault.newBuilder().setFailSyncs(FailSyncs.getDefaultInstance()).build();
     }
 
-    /** Files do not grow. */
+    /** Simulates a full disk: files cannot grow. */
     public static Fault fillDisk() {
         return Fault.newBuilder().setFillDisk(FillDisk.getDefaultInstance()).build();
     }
 
-    /** Nothing is taken, sent or synced, while connections stay. */
+    /** Stops the broker from receiving, sending and syncing. Its connections stay open. */
     public static Fault pause() {
         return Fault.newBuilder().setPause(Pause.getDefaultInstance()).build();
     }
 
-    /** @param offset of the wall clock, negative to the past */
+    /** Shifts the wall clock. A negative offset moves it into the past. */
     public static Fault offsetClock(Duration offset) {
         return Fault.newBuilder()
                 .setOffsetClock(OffsetClock.newBuilder().setOffsetMs(offset.toMillis()))
                 .build();
     }
 
-    /** The process ends as with {@code kill -9}. */
+    /** Terminates the process as if by {@code kill -9}. */
     public static Fault kill() {
         return Fault.newBuilder().setKillSelf(KillSelf.getDefaultInstance()).build();
     }

@@ -10,16 +10,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
-/** Deletes the topics and groups of a run when it is over, whatever became of it. Names what it could not delete. */
+/** Deletes a run's topics and groups, regardless of its outcome, and reports any that remain. */
 final class CleanUp implements AutoCloseable {
-    /** Members that have vanished keep their group until their sessions are over. */
-    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(15);
+    /** A group cannot be deleted until the sessions of its crashed members expire. */
+    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(15);
 
     private final BalsaAdmin admin;
     private final String name;
     private final Consumer<String> progress;
 
-    /** @param name every topic and group of the run has it, alone or with a dash behind it */
+    /** @param name the run's name; its topics and groups are called {@code name} or {@code name-*} */
     CleanUp(BalsaAdmin admin, String name, Consumer<String> progress) {
         this.admin = admin;
         this.name = name;
@@ -36,45 +36,45 @@ final class CleanUp implements AutoCloseable {
 
     @Override
     public void close() {
-        long deadlineNanos = System.nanoTime() + PATIENCE_NANOS;
-        List<String> left = left();
-        while (!left.isEmpty() && System.nanoTime() - deadlineNanos < 0) {
+        long deadlineNanos = System.nanoTime() + TIMEOUT_NANOS;
+        List<String> remaining = deleteAll();
+        while (!remaining.isEmpty() && System.nanoTime() - deadlineNanos < 0) {
             LockSupport.parkNanos(200_000_000);
-            left = left();
+            remaining = deleteAll();
         }
-        if (!left.isEmpty()) {
-            progress.accept("not deleted, do it by hand: " + String.join("; ", left));
+        if (!remaining.isEmpty()) {
+            progress.accept("cleanup failed; delete these manually: " + String.join("; ", remaining));
         }
     }
 
-    /** Tries to delete everything; returns what is still there. */
-    private List<String> left() {
-        List<String> left = new ArrayList<>();
+    /** Tries to delete all topics and groups of the run, and returns the failures. */
+    private List<String> deleteAll() {
+        List<String> remaining = new ArrayList<>();
         try {
             for (TopicListing topic : admin.listTopics()) {
                 if (isOurs(topic.name())) {
-                    tried("balsa topic delete " + topic.name(), () -> admin.deleteTopic(topic.name()), left);
+                    tryDelete("balsa topic delete " + topic.name(), () -> admin.deleteTopic(topic.name()), remaining);
                 }
             }
             for (GroupListing group : admin.groups().list()) {
                 if (isOurs(group.name())) {
-                    tried(
+                    tryDelete(
                             "balsa group delete " + group.name(),
                             () -> admin.groups().delete(group.name()),
-                            left);
+                            remaining);
                 }
             }
         } catch (BalsaException e) {
-            left.add("topics and groups that begin with " + name + " (" + e.reason() + ")");
+            remaining.add("topics and groups that begin with " + name + " (" + e.reason() + ")");
         }
-        return left;
+        return remaining;
     }
 
-    private static void tried(String what, Runnable deletion, List<String> left) {
+    private static void tryDelete(String what, Runnable deletion, List<String> remaining) {
         try {
             deletion.run();
         } catch (BalsaException e) {
-            left.add(what + " (" + e.reason() + ")");
+            remaining.add(what + " (" + e.reason() + ")");
         }
     }
 }

@@ -24,7 +24,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** What brokers offer to be broken by. Any thread. */
+/** A client for the brokers' fault injection service. Thread-safe. */
 public final class FaultApi implements AutoCloseable {
     private static final Metadata.Key<String> REASON =
             Metadata.Key.of("balsa-reason", Metadata.ASCII_STRING_MARSHALLER);
@@ -38,21 +38,25 @@ public final class FaultApi implements AutoCloseable {
     }
 
     /**
-     * Of brokers that are known, so that no other service has to answer.
+     * Creates a client for known brokers, without a metadata request.
      *
-     * @param endpoints for clients, by broker id
+     * @param endpoints client listeners by broker id
      */
     public static FaultApi at(Map<Integer, String> endpoints) {
         return new FaultApi(endpoints);
     }
 
-    /** @throws BalsaException if nobody can say which brokers there are */
+    /**
+     * Creates a client for all brokers of a cluster.
+     *
+     * @throws BalsaException if the brokers cannot be listed
+     */
     public static FaultApi of(BalsaAdmin admin) {
         return new FaultApi(admin.describeCluster().brokers().stream()
                 .collect(Collectors.toMap(BrokerDescription::id, BrokerDescription::endpoint)));
     }
 
-    /** That one of the brokers refused, or was not reached. */
+    /** Thrown when a broker rejects a request or is unreachable. */
     public static final class FaultApiException extends Exception {
         private static final long serialVersionUID = 1L;
 
@@ -63,23 +67,23 @@ public final class FaultApi implements AutoCloseable {
             this.reason = reason;
         }
 
-        /** As in the broker's error registry, or the name of the status. */
+        /** Returns the broker's error reason, or else the gRPC status name. */
         public String reason() {
             return reason;
         }
 
-        /** Whether the broker was not started with what allows this. */
+        /** Whether fault injection is disabled on the broker. */
         public boolean isOff() {
             return reason.equals("FAULT_INJECTION_OFF") || reason.equals(Status.Code.UNIMPLEMENTED.name());
         }
     }
 
-    /** Ids, ascending. */
+    /** Returns the broker ids in ascending order. */
     public List<Integer> brokers() {
         return List.copyOf(endpoints.keySet());
     }
 
-    /** @param leaseMs after which it heals itself */
+    /** @param leaseMs time until the fault expires */
     public ActiveFault inject(int broker, Fault fault, long leaseMs) throws FaultApiException {
         return call(
                         broker,
@@ -95,8 +99,8 @@ public final class FaultApi implements AutoCloseable {
     }
 
     /**
-     * @param ids empty for all
-     * @return those that were active
+     * @param ids the faults to heal; empty for all
+     * @return the ids of those that were active
      */
     public List<Long> heal(int broker, List<Long> ids) throws FaultApiException {
         return call(

@@ -6,13 +6,13 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What is verified.
+ * Options of a verification run.
  *
- * @param client options of the client library, {@code bootstrap.servers} among them
- * @param name of the run; topics and groups begin with it and are deleted at the end
- * @param seed of the plan
- * @param sendsPerSecond of each sender
- * @param wantsFaults false if the cluster may not be broken, whatever it allows
+ * @param client client options, including {@code bootstrap.servers}
+ * @param name the run's name, which prefixes its temporary topics and groups
+ * @param seed seed of the fault plan
+ * @param sendsPerSecond rate of each sender
+ * @param wantsFaults false to inject no faults even if the cluster allows them
  */
 public record VerifyOptions(
         Map<String, String> client,
@@ -48,7 +48,7 @@ public record VerifyOptions(
         return seconds * 1_000 - quietMs();
     }
 
-    HistoryHeader.Floor floor(int faults) {
-        return new HistoryHeader.Floor(seconds * MIN_OPERATIONS_PER_SECOND, faults);
+    HistoryHeader.MinimumActivity floor(int faults) {
+        return new HistoryHeader.MinimumActivity(seconds * MIN_OPERATIONS_PER_SECOND, faults);
     }
 }

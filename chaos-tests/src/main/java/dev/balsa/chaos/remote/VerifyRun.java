@@ -30,33 +30,37 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** A load, and faults if the cluster allows them, at a cluster that is not ours. What was made is deleted in the end. */
+/**
+ * Runs a workload against an existing cluster, with faults if the cluster allows them, then deletes the topics and
+ * groups it created.
+ */
 public final class VerifyRun {
     private static final int MAX_REPLICAS = 3;
-    private static final long HEAL_PATIENCE_MS = 60_000;
-    private static final long READ_PATIENCE_MS = 60_000;
-    /** Traffic after healing, so that a partition that does not come back is noticed. */
-    private static final long AFTERMATH_MS = 5_000;
+    private static final long HEAL_TIMEOUT_MS = 60_000;
+    private static final long READ_TIMEOUT_MS = 60_000;
+    /** Duration of traffic after healing, to detect partitions that do not recover. */
+    private static final long POST_HEAL_MS = 5_000;
 
     private final VerifyOptions options;
     private final Consumer<String> progress;
 
-    /** @param progress told of every phase, in a line */
+    /** @param progress receives one line per phase */
     public VerifyRun(VerifyOptions options, Consumer<String> progress) {
         this.options = options;
         this.progress = progress;
     }
 
     /**
-     * @param historyFile created, or replaced
-     * @throws BalsaException if the cluster cannot be used to begin with
-     * @throws IOException if the history cannot be written, or a fault went wrong; the history then ends early, and is void
+     * @param historyFile created or overwritten
+     * @throws BalsaException if the cluster is unusable at the start
+     * @throws IOException if writing the history or injecting a fault fails; the history is then incomplete and the run
+     *     is void
      */
     public void run(Path historyFile) throws IOException, InterruptedException {
         try (BalsaAdmin admin = new BalsaAdmin(options.client())) {
             ClusterDescription cluster = admin.describeCluster();
             try (FaultApi api = FaultApi.of(admin)) {
-                Plan plan = options.wantsFaults() && isBreakable(api) ? plan() : null;
+                Plan plan = options.wantsFaults() && allowsFaults(api) ? plan() : null;
                 try (HistoryWriter history =
                         HistoryWriter.create(historyFile, header(cluster, plan), System::nanoTime)) {
                     run(admin, cluster, api, plan, history);
@@ -65,8 +69,8 @@ public final class VerifyRun {
         }
     }
 
-    /** Says why not. */
-    private boolean isBreakable(FaultApi api) {
+    /** Whether every broker allows fault injection. Reports the reason if not. */
+    private boolean allowsFaults(FaultApi api) {
         for (int broker : api.brokers()) {
             try {
                 var _ = api.list(broker);
@@ -126,7 +130,7 @@ public final class VerifyRun {
                     PlanTime.elapse(options.faultsMs());
                 } else {
                     faults(api, plan, history, load);
-                    PlanTime.elapse(AFTERMATH_MS);
+                    PlanTime.elapse(POST_HEAL_MS);
                 }
                 end(admin, cluster, history, load);
             }
@@ -137,12 +141,12 @@ public final class VerifyRun {
     private Set<LoadKind> loads(int alive) {
         Set<LoadKind> loads = EnumSet.copyOf(options.loads());
         if (alive < 2 && loads.remove(LoadKind.MOVES)) {
-            progress.accept("nothing is moved: there is one broker");
+            progress.accept("skipping reassignments: there is only one broker");
         }
         return loads;
     }
 
-    /** Of all brokers, so that plain clients meet each of them. */
+    /** Returns the endpoints of all live brokers, so that the raw clients exercise each one. */
     private String endpoints(ClusterDescription cluster) {
         return String.join(
                 ",",
@@ -155,29 +159,31 @@ public final class VerifyRun {
     private void faults(FaultApi api, Plan plan, HistoryWriter history, Load load)
             throws IOException, InterruptedException {
         try (Nemesis nemesis =
-                new Nemesis(api.brokers(), this::impatientAdmin, new ApiInjection(api), history, load::crash)) {
-            nemesis.look(plan);
+                new Nemesis(api.brokers(), this::shortTimeoutAdmin, new ApiInjection(api), history, load::crash)) {
+            nemesis.resolveTargets(plan);
             begin(history, Phase.FAULTS, plan.faults().size() + " faults in " + options.faultsMs() / 1_000 + " s");
             int injected = nemesis.run(plan);
-            begin(history, Phase.HEALED, injected + " were injected; all is healed");
+            begin(history, Phase.HEALED, injected + " were injected; all faults are healed");
         }
     }
 
-    private BalsaAdmin impatientAdmin() {
+    private BalsaAdmin shortTimeoutAdmin() {
         Map<String, String> client = new HashMap<>(options.client());
         client.put("request.timeout.ms", "2000");
         client.put("default.api.timeout.ms", "2000");
         return new BalsaAdmin(client);
     }
 
-    /** A cluster that does not come back is what the history is for: it ends here, and the judge sees why. */
+    /**
+     * Runs the final read. If the cluster does not recover, the history ends with the cause, for the checker to report.
+     */
     private void end(BalsaAdmin admin, ClusterDescription before, HistoryWriter history, Load load)
             throws InterruptedException {
         try {
             awaitHealth(admin, before);
             load.stop();
             begin(history, Phase.FINAL_READ, "reading everything");
-            load.readAll(READ_PATIENCE_MS);
+            load.readAll(READ_TIMEOUT_MS);
             begin(history, Phase.END, "done");
         } catch (IOException e) {
             history.event(new HistoryEvent.Note(String.valueOf(e.getMessage()), null));
@@ -185,11 +191,11 @@ public final class VerifyRun {
         }
     }
 
-    /** As well as it was before: what was broken then is not ours to wait for. */
+    /** Waits until the cluster is as healthy as it was before the run. */
     private static void awaitHealth(BalsaAdmin admin, ClusterDescription before)
             throws IOException, InterruptedException {
-        long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(HEAL_PATIENCE_MS);
-        String last = "no answer";
+        long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(HEAL_TIMEOUT_MS);
+        String last = "no response";
         while (System.nanoTime() - deadlineNanos < 0) {
             try {
                 ClusterDescription now = admin.describeCluster();
@@ -202,7 +208,7 @@ public final class VerifyRun {
             }
             PlanTime.elapse(100);
         }
-        throw new IOException("the cluster is not well within " + HEAL_PATIENCE_MS + " ms: " + last);
+        throw new IOException("The cluster did not become healthy within " + HEAL_TIMEOUT_MS + " ms: " + last);
     }
 
     private void begin(HistoryWriter history, Phase phase, String message) {

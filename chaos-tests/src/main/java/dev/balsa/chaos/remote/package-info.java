@@ -1,6 +1,6 @@
 /**
- * Loads and faults at a cluster that somebody else started and looks after: only through what it serves, and leaving nothing behind. It
- * must not touch processes, disks or networks.
+ * Workloads and faults for an externally managed cluster. This package uses only the cluster's APIs and cleans up after
+ * itself. It must not touch processes, disks or networks.
  */
 @NullMarked
 package dev.balsa.chaos.remote;

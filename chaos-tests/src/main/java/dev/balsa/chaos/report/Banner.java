@@ -1,6 +1,6 @@
 package dev.balsa.chaos.report;
 
-import dev.balsa.chaos.check.Judgement;
+import dev.balsa.chaos.check.CheckResult;
 import dev.balsa.chaos.check.Verdict;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,13 +16,13 @@ public record Banner(String style, List<Section> sections) {
     public record Section(String headline, List<String> details) {}
 
     /** Lists safety violations first, then liveness violations, then the reasons why the run is incomplete. */
-    public static Banner of(Judgement result) {
+    public static Banner of(CheckResult result) {
         List<String> safety = new ArrayList<>();
         List<String> liveness = new ArrayList<>();
         for (Verdict.Found found : result.found()) {
             (found.anomaly().violatesSafety() ? safety : liveness)
                     .add(found.anomaly().text() + " (" + Durations.count(found.count()) + " found). Violated property: "
-                            + found.anomaly().promise());
+                            + found.anomaly().property());
         }
         List<Section> sections = Stream.of(
                         new Section("Safety violation: the cluster lost data or returned an incorrect result.", safety),

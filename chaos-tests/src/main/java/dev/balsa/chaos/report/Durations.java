@@ -2,7 +2,7 @@ package dev.balsa.chaos.report;
 
 import java.util.Locale;
 
-/** Times as people read them. */
+/** Formats durations and counts for display. */
 public final class Durations {
     private static final long NS_PER_MS = 1_000_000;
 
@@ -23,7 +23,7 @@ public final class Durations {
         return String.format(Locale.ROOT, "%d min %d s", ms / 60_000, ms / 1_000 % 60);
     }
 
-    /** On an axis: without digits that say nothing. */
+    /** Formats a compact axis label. */
     static String tick(long ns) {
         long ms = ms(ns);
         return ms % 1_000 == 0 ? ms / 1_000 + " s" : ms + " ms";

@@ -6,9 +6,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The times in which one partition acknowledged nothing, summed up. */
+/** Summary of one partition's unavailability windows. */
 public record PartitionUnavailability(String partition, int windows, long longestNs, long totalNs, long medianNs) {
-    /** One for each partition that was sent to, by name; without windows too. */
+    /** Returns a summary per partition, sorted by name, including partitions without windows. */
     public static List<PartitionUnavailability> of(List<Unavailability> windows, Iterable<String> partitions) {
         Map<String, List<Long>> lengths = new TreeMap<>();
         partitions.forEach(partition -> lengths.put(partition, new ArrayList<>()));

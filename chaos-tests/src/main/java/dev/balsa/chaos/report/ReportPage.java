@@ -1,8 +1,8 @@
 package dev.balsa.chaos.report;
 
-import dev.balsa.chaos.check.Figures;
+import dev.balsa.chaos.check.CheckResult;
 import dev.balsa.chaos.check.Finding;
-import dev.balsa.chaos.check.Judgement;
+import dev.balsa.chaos.check.RunStatistics;
 import dev.balsa.chaos.check.Unavailability;
 import gg.jte.ContentType;
 import gg.jte.TemplateEngine;
@@ -29,7 +29,7 @@ public final class ReportPage {
     private ReportPage() {}
 
     /** @param evidence the history lines listed by {@link #evidenceLines}, by line number */
-    public static String of(Judgement result, Map<Long, String> evidence) {
+    public static String of(CheckResult result, Map<Long, String> evidence) {
         StringOutput page = new StringOutput();
         TemplateEngine.createPrecompiled(ContentType.Html)
                 .render(
@@ -48,7 +48,7 @@ public final class ReportPage {
     }
 
     /** Returns the numbers of the history lines that the page quotes. */
-    public static Collection<Long> evidenceLines(Judgement result) {
+    public static Collection<Long> evidenceLines(CheckResult result) {
         Set<Long> lines = new TreeSet<>();
         result.found().forEach(found -> found.examples().forEach(finding -> lines.addAll(finding.lines())));
         return lines;
@@ -62,13 +62,13 @@ public final class ReportPage {
     }
 
     /** Returns the run's totals by caption, in display order. */
-    public static Map<String, String> statistics(Judgement result) {
-        Figures totals = result.figures();
+    public static Map<String, String> statistics(CheckResult result) {
+        RunStatistics totals = result.statistics();
         Map<String, String> shown = new LinkedHashMap<>();
         shown.put("duration", Durations.text(totals.durationNs()));
         shown.put("operations", Durations.count(totals.operations()));
         shown.put("records acknowledged", Durations.count(totals.recordsAcknowledged()));
-        shown.put("rejected", Durations.count(totals.recordsRefused()));
+        shown.put("rejected", Durations.count(totals.recordsRejected()));
         shown.put("outcome unknown", Durations.count(totals.recordsUnknown()));
         shown.put("records read", Durations.count(totals.recordsReturned()));
         shown.put("faults", Durations.count(totals.faultCount()));
@@ -88,14 +88,14 @@ public final class ReportPage {
     }
 
     /** Returns the number of faults of each kind, such as {@code 3 kill, 1 pause}. */
-    public static String faultCounts(Judgement result) {
+    public static String faultCounts(CheckResult result) {
         StringJoiner counts = new StringJoiner(", ").setEmptyValue("none");
-        result.figures().faults().forEach((kind, count) -> counts.add(count + " " + kind));
+        result.statistics().faults().forEach((kind, count) -> counts.add(count + " " + kind));
         return counts.toString();
     }
 
     /** Returns up to {@value #MAX_OUTAGES} periods of unavailability, longest first. */
-    public static List<Unavailability> longestOutages(Judgement result) {
+    public static List<Unavailability> longestOutages(CheckResult result) {
         return result.unavailability().stream()
                 .sorted(Comparator.comparingLong(Unavailability::lengthNs).reversed())
                 .limit(MAX_OUTAGES)

@@ -1,10 +1,10 @@
 package dev.balsa.chaos.report;
 
 import com.google.gson.stream.JsonWriter;
-import dev.balsa.chaos.check.FaultTime;
-import dev.balsa.chaos.check.Figures;
+import dev.balsa.chaos.check.CheckResult;
+import dev.balsa.chaos.check.FaultInterval;
 import dev.balsa.chaos.check.Finding;
-import dev.balsa.chaos.check.Judgement;
+import dev.balsa.chaos.check.RunStatistics;
 import dev.balsa.chaos.check.Unavailability;
 import dev.balsa.chaos.check.Verdict;
 import java.io.IOException;
@@ -13,94 +13,94 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** A judgement for programs. The same history gives the same text. */
+/** Renders a check result as deterministic JSON. */
 public final class ResultsJson {
     private static final int VERSION = 1;
 
     private ResultsJson() {}
 
-    public static String of(Judgement judgement) {
+    public static String of(CheckResult checkResult) {
         StringWriter out = new StringWriter();
         try {
             JsonWriter json = new JsonWriter(out);
             json.setIndent("  ");
-            write(json, judgement);
+            write(json, checkResult);
         } catch (IOException e) {
             throw new IllegalStateException("writing to memory", e);
         }
         return out.append('\n').toString();
     }
 
-    private static void write(JsonWriter json, Judgement judgement) throws IOException {
+    private static void write(JsonWriter json, CheckResult checkResult) throws IOException {
         json.beginObject();
         json.name("format").value("balsa-chaos-results");
         json.name("version").value(VERSION);
-        json.name("name").value(judgement.header().name());
-        json.name("seed").value(Long.toString(judgement.header().seed()));
-        json.name("outcome").value(judgement.outcome().name().toLowerCase(Locale.ROOT));
+        json.name("name").value(checkResult.header().name());
+        json.name("seed").value(Long.toString(checkResult.header().seed()));
+        json.name("outcome").value(checkResult.outcome().name().toLowerCase(Locale.ROOT));
         json.name("voidReasons");
-        strings(json, judgement.voidReasons());
-        json.name("replay").value(judgement.header().replay());
+        strings(json, checkResult.voidReasons());
+        json.name("replay").value(checkResult.header().replay());
         json.name("plan");
-        strings(json, judgement.header().plan());
+        strings(json, checkResult.header().plan());
         json.name("figures");
-        figures(json, judgement.figures());
+        statistics(json, checkResult.statistics());
         json.name("promises").beginArray();
-        for (Verdict verdict : judgement.verdicts()) {
+        for (Verdict verdict : checkResult.verdicts()) {
             verdict(json, verdict);
         }
         json.endArray();
-        unavailability(json, judgement);
+        unavailability(json, checkResult);
         json.name("faults").beginArray();
-        for (FaultTime fault : judgement.faults()) {
+        for (FaultInterval fault : checkResult.faults()) {
             fault(json, fault);
         }
         json.endArray();
         json.endObject();
     }
 
-    private static void figures(JsonWriter json, Figures figures) throws IOException {
+    private static void statistics(JsonWriter json, RunStatistics statistics) throws IOException {
         json.beginObject();
-        json.name("durationMs").value(Durations.ms(figures.durationNs()));
-        json.name("operations").value(figures.operations());
-        json.name("recordsSent").value(figures.recordsSent());
-        json.name("recordsAcknowledged").value(figures.recordsAcknowledged());
-        json.name("recordsRefused").value(figures.recordsRefused());
-        json.name("recordsUnknown").value(figures.recordsUnknown());
-        json.name("recordsReturned").value(figures.recordsReturned());
-        json.name("faults").value(figures.faultCount());
+        json.name("durationMs").value(Durations.ms(statistics.durationNs()));
+        json.name("operations").value(statistics.operations());
+        json.name("recordsSent").value(statistics.recordsSent());
+        json.name("recordsAcknowledged").value(statistics.recordsAcknowledged());
+        json.name("recordsRefused").value(statistics.recordsRejected());
+        json.name("recordsUnknown").value(statistics.recordsUnknown());
+        json.name("recordsReturned").value(statistics.recordsReturned());
+        json.name("faults").value(statistics.faultCount());
         json.name("faultsByKind").beginObject();
-        for (Map.Entry<String, Integer> kind : figures.faults().entrySet()) {
+        for (Map.Entry<String, Integer> kind : statistics.faults().entrySet()) {
             json.name(kind.getKey()).value(kind.getValue());
         }
         json.endObject();
-        json.name("elections").value(figures.elections());
-        json.name("lostWithLeader").value(figures.lostWithLeader());
-        json.name("copiesWithoutIdempotence").value(figures.copiesWithoutIdempotence());
+        json.name("elections").value(statistics.elections());
+        json.name("lostWithLeader").value(statistics.lostWithLeader());
+        json.name("copiesWithoutIdempotence").value(statistics.copiesWithoutIdempotence());
         json.endObject();
     }
 
     private static void verdict(JsonWriter json, Verdict verdict) throws IOException {
         json.beginObject();
         json.name("anomaly").value(verdict.anomaly().text());
-        json.name("promise").value(verdict.anomaly().promise());
+        json.name("promise").value(verdict.anomaly().property());
         switch (verdict) {
             case Verdict.Absent absent -> {
                 json.name("verdict").value("kept");
-                json.name("judged").value(absent.judged());
+                json.name("judged").value(absent.checked());
             }
-            case Verdict.NotJudged notJudged -> {
+            case Verdict.NotChecked notChecked -> {
                 json.name("verdict").value("not-judged");
-                json.name("why").value(notJudged.why());
+                json.name("why").value(notChecked.reason());
             }
             case Verdict.Found found -> {
                 json.name("verdict").value("broken");
-                json.name("judged").value(found.judged());
+                json.name("judged").value(found.checked());
                 json.name("count").value(found.count());
                 json.name("examples").beginArray();
                 for (Finding finding : found.examples()) {
                     json.beginObject();
-                    json.name("what").value(finding.what());
+                    json.name("what").value(finding.description());
                     json.name("lines").beginArray();
                     for (long line : finding.lines()) {
                         json.value(line);
@@ -114,11 +114,11 @@ public final class ResultsJson {
         json.endObject();
     }
 
-    private static void unavailability(JsonWriter json, Judgement judgement) throws IOException {
+    private static void unavailability(JsonWriter json, CheckResult checkResult) throws IOException {
         json.name("unavailability").beginArray();
         for (PartitionUnavailability one : PartitionUnavailability.of(
-                judgement.unavailability(),
-                judgement.figures().acknowledgedSends().keySet())) {
+                checkResult.unavailability(),
+                checkResult.statistics().acknowledgedSends().keySet())) {
             json.beginObject();
             json.name("partition").value(one.partition());
             json.name("windows").value(one.windows());
@@ -129,7 +129,7 @@ public final class ResultsJson {
         }
         json.endArray();
         json.name("windows").beginArray();
-        for (Unavailability window : judgement.unavailability()) {
+        for (Unavailability window : checkResult.unavailability()) {
             json.beginObject();
             json.name("partition").value(window.partition());
             json.name("fromMs").value(Durations.ms(window.fromNs()));
@@ -142,7 +142,7 @@ public final class ResultsJson {
         json.endArray();
     }
 
-    private static void fault(JsonWriter json, FaultTime fault) throws IOException {
+    private static void fault(JsonWriter json, FaultInterval fault) throws IOException {
         json.beginObject();
         json.name("id").value(fault.id());
         json.name("fault").value(fault.fault());

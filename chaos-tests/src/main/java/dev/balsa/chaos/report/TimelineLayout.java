@@ -1,7 +1,7 @@
 package dev.balsa.chaos.report;
 
-import dev.balsa.chaos.check.FaultTime;
-import dev.balsa.chaos.check.Judgement;
+import dev.balsa.chaos.check.CheckResult;
+import dev.balsa.chaos.check.FaultInterval;
 import dev.balsa.chaos.check.Timeline;
 import dev.balsa.chaos.check.Unavailability;
 import java.util.ArrayList;
@@ -35,7 +35,7 @@ public final class TimelineLayout {
     /** Shapes that share a tooltip, which may be empty. */
     public record Group(String style, String tooltip, List<Shape> shapes) {}
 
-    private record FaultBar(FaultTime fault, Box bar, Label label) {}
+    private record FaultBar(FaultInterval fault, Box bar, Label label) {}
 
     /** Width of one character of a fault label, which is set in a 9 px monospace font. */
     static final double CHAR_WIDTH = 5.5;
@@ -52,21 +52,21 @@ public final class TimelineLayout {
     private static final int TRAFFIC_HEIGHT = 32;
     private static final int PHASE_LABEL_WIDTH = 60;
 
-    private final Judgement result;
+    private final CheckResult result;
     private final int width;
     private final double nsPerUnit;
     private final List<Group> groups = new ArrayList<>();
     private int height;
 
-    private TimelineLayout(Judgement result) {
+    private TimelineLayout(CheckResult result) {
         this.result = result;
         // A long run scrolls horizontally, so that every fault keeps its label.
         this.width = Math.max(MIN_WIDTH, WIDTH_PER_FAULT * result.faults().size());
-        this.nsPerUnit = Math.max(1, result.figures().durationNs()) / (double) (width - LEFT_MARGIN - RIGHT_MARGIN);
+        this.nsPerUnit = Math.max(1, result.statistics().durationNs()) / (double) (width - LEFT_MARGIN - RIGHT_MARGIN);
     }
 
     /** Lays out a run, with the {@value #MAX_PARTITIONS} partitions that were unavailable for longest. */
-    public static TimelineLayout of(Judgement result) {
+    public static TimelineLayout of(CheckResult result) {
         TimelineLayout layout = new TimelineLayout(result);
         layout.arrange();
         return layout;
@@ -121,7 +121,7 @@ public final class TimelineLayout {
     private List<FaultBar> placeFaults() {
         List<FaultBar> placed = new ArrayList<>();
         Map<Integer, Double> rowEnds = new HashMap<>();
-        for (FaultTime fault : result.faults()) {
+        for (FaultInterval fault : result.faults()) {
             String text = fault.fault() + (fault.brokers().isEmpty() ? "" : " " + fault.brokers());
             double from = x(fault.beginNs());
             double barWidth = Math.max(2.5, x(fault.endNs()) - from);
@@ -139,7 +139,7 @@ public final class TimelineLayout {
     }
 
     private void addFault(FaultBar placed, int shadeTop) {
-        FaultTime fault = placed.fault();
+        FaultInterval fault = placed.fault();
         Box bar = placed.bar();
         String tooltip = fault.id() + " " + fault.fault() + " " + fault.target() + ", brokers " + fault.brokers()
                 + ", at " + Durations.text(fault.beginNs()) + " for " + Durations.text(fault.endNs() - fault.beginNs());
@@ -152,7 +152,7 @@ public final class TimelineLayout {
         for (int i = 0; stepNs / nsPerUnit < PHASE_LABEL_WIDTH; i++) {
             stepNs = i % 3 == 1 ? stepNs / 2 * 5 : stepNs * 2;
         }
-        for (long atNs = 0; atNs <= result.figures().durationNs(); atNs += stepNs) {
+        for (long atNs = 0; atNs <= result.statistics().durationNs(); atNs += stepNs) {
             add("axis", "", vertical("grid", atNs), new Label("tick", x(atNs), 12, Durations.tick(atNs)));
         }
     }
@@ -190,7 +190,7 @@ public final class TimelineLayout {
 
     private void addTraffic(Timeline.Traffic traffic, int base) {
         List<String> styles = List.of("ok", "info", "fail");
-        List<long[]> series = List.of(traffic.acknowledged(), traffic.unknown(), traffic.refused());
+        List<long[]> series = List.of(traffic.acknowledged(), traffic.unknown(), traffic.rejected());
         long[] read = traffic.read();
         long highest = IntStream.range(0, Timeline.SLICES)
                 .mapToLong(slice ->

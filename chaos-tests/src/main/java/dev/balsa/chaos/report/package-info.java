@@ -1,4 +1,4 @@
-/** Shows what the judge found: results.json and a page that needs nothing else. It decides nothing. */
+/** Renders check results as results.json and a self-contained HTML page. */
 @NullMarked
 package dev.balsa.chaos.report;
 

@@ -24,40 +24,39 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * Runs a load through a fault plan and writes down everything that happened. Needs what {@link LabCluster} needs. Ends everything it
- * started, also when it fails.
+ * Runs a workload under a fault plan and records the history. Has the same requirements as {@link LabCluster}. Stops
+ * everything it started, even on failure.
  */
 public final class ChaosRun {
     private static final int REPLICAS = 3;
-    private static final long START_PATIENCE_MS = 60_000;
-    private static final long HEAL_PATIENCE_MS = 60_000;
-    private static final long READ_PATIENCE_MS = 60_000;
-    /** Traffic after healing, so that a partition that does not come back is noticed. */
-    private static final long AFTERMATH_MS = 5_000;
+    private static final long START_TIMEOUT_MS = 60_000;
+    private static final long HEAL_TIMEOUT_MS = 60_000;
+    private static final long READ_TIMEOUT_MS = 60_000;
+    /** Duration of traffic after healing, to detect partitions that do not recover. */
+    private static final long RECOVERY_TRAFFIC_MS = 5_000;
 
     private final RunOptions options;
-    private final BooleanSupplier isEnough;
+    private final BooleanSupplier shouldStop;
     private final Consumer<String> progress;
 
-    /** @param progress told of every phase, in a line */
+    /** @param progress receives one line per phase */
     public ChaosRun(RunOptions options, Consumer<String> progress) {
         this(options, () -> false, progress);
     }
 
     /**
-     * @param isEnough asked now and then while faults happen: whether the run may end with what it has shown. Its history is void then,
-     *     unless it convicts
-     * @param progress told of every phase, in a line
+     * @param shouldStop polled during the fault phase; stopping early voids the history unless it shows an anomaly
+     * @param progress receives one line per phase
      */
-    public ChaosRun(RunOptions options, BooleanSupplier isEnough, Consumer<String> progress) {
+    public ChaosRun(RunOptions options, BooleanSupplier shouldStop, Consumer<String> progress) {
         this.options = options;
-        this.isEnough = isEnough;
+        this.shouldStop = shouldStop;
         this.progress = progress;
     }
 
     /**
-     * @param historyFile created, or replaced
-     * @throws IOException if the harness could not go on; the history then ends early, and is void
+     * @param historyFile the file to create or overwrite
+     * @throws IOException if the harness fails, which leaves a truncated, void history
      */
     public void run(Path historyFile) throws IOException, InterruptedException {
         Path parent = historyFile.toAbsolutePath().getParent();
@@ -72,7 +71,7 @@ public final class ChaosRun {
                 options.replay(),
                 Instant.now().toString(),
                 true,
-                options.floor(),
+                options.minimumActivity(),
                 HistoryHeader.Limits.DEFAULT);
         try (HistoryWriter history = HistoryWriter.create(historyFile, header, System::nanoTime)) {
             try (LabCluster cluster = LabCluster.create(
@@ -87,7 +86,7 @@ public final class ChaosRun {
     private void run(LabCluster cluster, HistoryWriter history) throws IOException, InterruptedException {
         progress.accept("starting " + options.lab().brokers() + " brokers");
         BootstrapCrashes.start(cluster, options.plan(), history);
-        cluster.awaitHealth(START_PATIENCE_MS);
+        cluster.awaitHealth(START_TIMEOUT_MS);
         try (ElectionWatch elections = new ElectionWatch(history, cluster.hosts(), createTopic(cluster));
                 Load load = new Load(
                         options.loads(),
@@ -100,27 +99,27 @@ public final class ChaosRun {
             begin(history, Phase.QUIET, "traffic without faults");
             load.start();
             PlanTime.elapse(options.quietMs());
-            faults(cluster, history, load);
-            if (isEnough.getAsBoolean()) {
-                progress.accept("that is enough");
+            injectFaults(cluster, history, load);
+            if (shouldStop.getAsBoolean()) {
+                progress.accept("stopping early");
                 return;
             }
-            PlanTime.elapse(AFTERMATH_MS);
-            boolean isOver = isOver(cluster, history, load);
-            elections.look();
-            if (isOver) {
+            PlanTime.elapse(RECOVERY_TRAFFIC_MS);
+            boolean isComplete = tryFinalRead(cluster, history, load);
+            elections.poll();
+            if (isComplete) {
                 begin(history, Phase.END, "done");
             }
         }
     }
 
-    /** A cluster that does not come back is what the history is for: it ends here, and the judge sees why. */
-    private boolean isOver(LabCluster cluster, HistoryWriter history, Load load) {
+    /** Runs the final read. If the cluster does not recover, records the cause in the history and returns false. */
+    private boolean tryFinalRead(LabCluster cluster, HistoryWriter history, Load load) {
         try {
-            cluster.awaitHealth(HEAL_PATIENCE_MS);
+            cluster.awaitHealth(HEAL_TIMEOUT_MS);
             load.stop();
             begin(history, Phase.FINAL_READ, "reading everything");
-            load.readAll(READ_PATIENCE_MS);
+            load.readAll(READ_TIMEOUT_MS);
             return true;
         } catch (IOException e) {
             history.event(new HistoryEvent.Note(String.valueOf(e.getMessage()), null));
@@ -129,12 +128,12 @@ public final class ChaosRun {
         }
     }
 
-    /** Returns the names of its partitions by the ids of their groups. */
+    /** Creates the topic and returns the partition names by Raft group id. */
     private Map<Long, String> createTopic(LabCluster cluster) {
         int brokers = options.lab().brokers();
         Map<Long, String> names = new HashMap<>();
         names.put(0L, "@metadata");
-        try (BalsaAdmin admin = cluster.admin(START_PATIENCE_MS)) {
+        try (BalsaAdmin admin = cluster.admin(START_TIMEOUT_MS)) {
             admin.createTopic(new NewTopic(RunOptions.TOPIC, options.partitions(), Math.min(REPLICAS, brokers)));
             for (int broker = 1; broker <= brokers; broker++) {
                 for (ReplicaDescription replica : admin.listReplicas(cluster.endpoint(broker), RunOptions.TOPIC)) {
@@ -145,19 +144,20 @@ public final class ChaosRun {
         return names;
     }
 
-    private void faults(LabCluster cluster, HistoryWriter history, Load load) throws IOException, InterruptedException {
+    private void injectFaults(LabCluster cluster, HistoryWriter history, Load load)
+            throws IOException, InterruptedException {
         try (Nemesis nemesis = new Nemesis(cluster, history, options.plan().seed(), RunOptions.TOPIC, load::crash)) {
-            nemesis.look(options.plan());
+            nemesis.resolveTargets(options.plan());
             begin(
                     history,
                     Phase.FAULTS,
                     options.plan().faults().size() + " faults in "
                             + options.plan().durationMs() / 1_000 + " s");
-            int injected = nemesis.run(options.plan(), isEnough);
-            if (!isEnough.getAsBoolean()) {
+            int injected = nemesis.run(options.plan(), shouldStop);
+            if (!shouldStop.getAsBoolean()) {
                 // Recovery time excludes JVM startup, which depends on how much CPU the workload leaves.
                 cluster.awaitListening();
-                begin(history, Phase.HEALED, injected + " were injected; all is healed");
+                begin(history, Phase.HEALED, injected + " faults injected and healed");
             }
         }
     }

@@ -15,39 +15,37 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Looks for a plan with fewer and weaker faults that breaks what a convicted run broke: runs smaller and smaller plans, as often and
- * as long as it may. Many failures need luck, so that a plan gets {@value #ATTEMPTS} chances, and one conviction is enough.
+ * Searches, within a limit, for a smaller plan that reproduces a failed run's anomaly. Failures are often
+ * nondeterministic, so each plan gets {@value #ATTEMPTS} attempts, of which one must fail.
  */
 public final class PlanShrinker {
     private static final int ATTEMPTS = 2;
 
-    /** Runs a plan and says what was found. */
+    /** Runs a plan and returns the detected anomalies. */
     @FunctionalInterface
     public interface Trial {
-        /** @throws IOException if the harness could not go on; the plan then counts as one that does not fail */
+        /** @throws IOException if the harness fails; the attempt then counts as passing */
         Set<Anomaly> run(Plan plan) throws IOException, InterruptedException;
     }
 
     /**
-     * How long to go on; what is under way when the time is over is still finished.
+     * The search budget. A run in progress at the deadline is completed.
      *
-     * @param plans how many plans may be tried
+     * @param plans maximum number of plans to try
      */
     public record Limit(int plans, long durationMs) {}
 
-    private final Set<Anomaly> convicted;
+    private final Set<Anomaly> wanted;
     private final Trial trial;
     private final Limit limit;
     private final LongSupplier nanoTime;
     private final Consumer<String> progress;
     private int tried;
 
-    /**
-     * @param convicted what the whole plan broke; a smaller one has to break one of {@link #worthKeeping}
-     */
+    /** @param wanted the original plan's anomalies; a smaller plan must show one of {@link #anomaliesToReproduce} */
     public PlanShrinker(
-            Set<Anomaly> convicted, Trial trial, Limit limit, LongSupplier nanoTime, Consumer<String> progress) {
-        this.convicted = worthKeeping(convicted);
+            Set<Anomaly> wanted, Trial trial, Limit limit, LongSupplier nanoTime, Consumer<String> progress) {
+        this.wanted = anomaliesToReproduce(wanted);
         this.trial = trial;
         this.limit = limit;
         this.nanoTime = nanoTime;
@@ -55,18 +53,18 @@ public final class PlanShrinker {
     }
 
     /**
-     * Of what a plan broke, that which a smaller one has to break as well. Slowness counts only if there was nothing else: on a busy
-     * machine every plan is slow now and then.
+     * Returns the anomalies that count as a reproduction. Slow recovery counts only if it was the sole anomaly, since
+     * any plan can be slow on a busy machine.
      */
-    public static Set<Anomaly> worthKeeping(Set<Anomaly> broken) {
-        Set<Anomaly> kept = EnumSet.copyOf(broken);
+    public static Set<Anomaly> anomaliesToReproduce(Set<Anomaly> anomalies) {
+        Set<Anomaly> kept = EnumSet.copyOf(anomalies);
         if (kept.size() > 1) {
             kept.remove(Anomaly.SLOW_RECOVERY);
         }
         return kept;
     }
 
-    /** Runs plans in this thread. Those that the time was over for do not count as run. */
+    /** Runs plans on the calling thread. Plans skipped after the deadline are not counted. */
     public PlanMinimizer.Minimised shrink(Plan failing) throws InterruptedException {
         long deadlineNanos = nanoTime.getAsLong() + TimeUnit.MILLISECONDS.toNanos(limit.durationMs());
         try {
@@ -96,27 +94,28 @@ public final class PlanShrinker {
             return false;
         }
         try {
-            return trial.run(plan).stream().anyMatch(convicted::contains);
+            return trial.run(plan).stream().anyMatch(wanted::contains);
         } catch (IOException e) {
-            progress.accept("a try that proves nothing: " + e.getMessage());
+            progress.accept("inconclusive attempt: " + e.getMessage());
             return false;
         } catch (InterruptedException e) {
             throw new Interruption(e);
         }
     }
 
-    /** The text of a plan that is kept: what it broke stands in front of it. */
-    public static List<String> regression(Plan plan, Set<Anomaly> broken, String origin) {
+    /** Formats a regression plan, with its anomalies in a header comment. */
+    public static List<String> regression(Plan plan, Set<Anomaly> anomalies, String origin) {
         List<String> lines = new ArrayList<>(PlanText.lines(plan));
         lines.add(
                 1,
                 "# breaks "
-                        + String.join(", ", broken.stream().map(Anomaly::text).toList()));
+                        + String.join(
+                                ", ", anomalies.stream().map(Anomaly::text).toList()));
         lines.add(2, "# " + origin);
         return lines;
     }
 
-    /** Carries an interruption through code that knows none. */
+    /** Propagates an interrupt through code that cannot throw checked exceptions. */
     private static final class Interruption extends UncheckedIOException {
         private static final long serialVersionUID = 1L;
 

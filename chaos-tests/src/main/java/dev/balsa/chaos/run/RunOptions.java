@@ -7,14 +7,13 @@ import dev.balsa.chaos.workload.LoadKind;
 import java.util.Set;
 
 /**
- * What is run.
+ * The configuration of a chaos run.
  *
- * @param name of the run
- * @param replay the command that runs it again
- * @param loads what clients do
- * @param sendsPerSecond of each sender
- * @param quietMs traffic before the first fault
- * @param floor below which the run proves nothing
+ * @param replay the command that reproduces the run
+ * @param loads the client workloads
+ * @param sendsPerSecond rate per producer
+ * @param quietMs duration of traffic before the first fault
+ * @param minimumActivity the thresholds below which the run is inconclusive
  */
 public record RunOptions(
         String name,
@@ -25,7 +24,7 @@ public record RunOptions(
         int partitions,
         int sendsPerSecond,
         long quietMs,
-        HistoryHeader.Floor floor) {
+        HistoryHeader.MinimumActivity minimumActivity) {
     /** The topic, whose partitions are {@code chaos-0} and so on. */
     public static final String TOPIC = "chaos";
 

@@ -13,17 +13,17 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Faults that go together. A seed leaves out a random half of them each time. */
+/** A named set of related fault kinds. Each seed omits a random half. */
 public enum Scenario {
     EVERYTHING("all process, network, disk, clock and resource faults"),
-    KILLS("processes killed, frozen, restarted; clients that crash"),
+    KILLS("killed, paused and restarted brokers; client crashes"),
     OPERATOR(
             "wiped disks, restored copies, deleted state, wrong addresses and crashes during bootstrap, with kills and pauses"),
-    PARTITIONS("networks that are cut, lossy, slow, or deliver twice and in another order"),
+    PARTITIONS("network partitions, and packet loss, delay, duplication and reordering"),
     POWER("power cuts of one, some and all brokers, kills, slow disks"),
-    DISKS("disks that are full, slow, failing, rotten, cut short, lost or put back from an old copy"),
-    SHORTAGE("machines with little memory, processor time, bandwidth and disk speed"),
-    CLOCKS("wall clocks that jump and drift, with brokers killed and cut off meanwhile");
+    DISKS("full, slow, failing, corrupted, truncated, wiped or rolled-back disks"),
+    SHORTAGE("limited memory, CPU, bandwidth and disk speed"),
+    CLOCKS("wall clock jumps and drift, with killed and isolated brokers");
 
     private static final long MS_PER_OPERATOR_FAULT = 10_000;
 
@@ -33,17 +33,16 @@ public enum Scenario {
         this.description = description;
     }
 
-    /** As on command lines. */
+    /** Returns the command-line name. */
     public String text() {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /** In a line. */
     public String description() {
         return description;
     }
 
-    /** @param possible what the machine can inject */
+    /** @param possible the fault kinds that this machine supports */
     public Set<FaultKind> kinds(Set<FaultKind> possible) {
         Set<FaultKind> kinds = wanted();
         kinds.retainAll(possible);

@@ -1,6 +1,4 @@
-/**
- * One run from the first broker to the last line of the history: cluster, load, faults, healing, final read. It judges nothing.
- */
+/** Orchestrates a run: cluster startup, workload, faults, healing and the final read. */
 @NullMarked
 package dev.balsa.chaos.run;
 

@@ -13,20 +13,20 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * A history that a correct cluster of three brokers could have written: producers, readers, a group and a register, while leaders
- * are killed. Made while it is read, always the same from the same arguments.
+ * A synthetic history of a correct three-broker cluster with producers, consumers, a group and a register, under leader
+ * kills. Generated lazily and deterministically.
  */
 public final class SampleHistory implements History {
     static final int PARTITIONS = 4;
     static final int BROKERS = 3;
-    /** A record is sent, read by somebody, and read again in the end. */
+    /** Each record is sent, consumed, and read again in the final read. */
     private static final long OPERATIONS_PER_RECORD = 3;
 
     private final long records;
     private final Plan plan;
     private final HistoryHeader header;
 
-    /** @param operations about how many: records sent, and records returned */
+    /** @param operations approximate number of records sent plus records returned */
     public SampleHistory(long seed, long operations) {
         this.records = Math.max(PARTITIONS, operations / OPERATIONS_PER_RECORD);
         long durationMs = Math.max(30_000, records / SampleRun.RECORDS_PER_MS);
@@ -40,7 +40,7 @@ public final class SampleHistory implements History {
                 "balsa chaos sample FILE --seed " + seed + " --operations " + operations,
                 "2026-01-01T00:00:00Z",
                 true,
-                new HistoryHeader.Floor(records, plan.faults().size()),
+                new HistoryHeader.MinimumActivity(records, plan.faults().size()),
                 HistoryHeader.Limits.DEFAULT);
     }
 

@@ -1,13 +1,13 @@
 package dev.balsa.chaos.sample;
 
 import dev.balsa.chaos.history.AckLevel;
-import dev.balsa.chaos.history.Answer;
 import dev.balsa.chaos.history.History;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.history.HistoryEvent.FaultPhase;
 import dev.balsa.chaos.history.HistoryEvent.Phase;
 import dev.balsa.chaos.history.HistoryLine;
 import dev.balsa.chaos.history.Request;
+import dev.balsa.chaos.history.Response;
 import dev.balsa.chaos.plan.Plan;
 import dev.balsa.chaos.plan.PlanText;
 import dev.balsa.chaos.plan.PlannedFault;
@@ -21,9 +21,9 @@ import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.SplittableRandom;
 
-/** The model behind a {@link SampleHistory}: events in order of virtual time. */
+/** The discrete-event model that generates a {@link SampleHistory}. */
 final class SampleRun {
-    /** About what the producers together send. */
+    /** Approximate combined rate of all producers. */
     static final long RECORDS_PER_MS = 2;
 
     private static final long NS_PER_MS = 1_000_000;
@@ -41,10 +41,10 @@ final class SampleRun {
     private final long records;
     private final History.Sink sink;
     private final SplittableRandom random;
-    private final PriorityQueue<Due> queue =
-            new PriorityQueue<>(Comparator.comparingLong(Due::timeNs).thenComparingLong(Due::order));
+    private final PriorityQueue<ScheduledAction> queue = new PriorityQueue<>(
+            Comparator.comparingLong(ScheduledAction::timeNs).thenComparingLong(ScheduledAction::order));
     private final List<Partition> partitions = new ArrayList<>();
-    /** Between two sends of a producer, on average: so that they last as long as the faults. */
+    /** Mean interval between a producer's sends, chosen so that traffic lasts as long as the faults. */
     private final long pauseMs;
 
     private long nowNs;
@@ -68,7 +68,7 @@ final class SampleRun {
         void run() throws IOException;
     }
 
-    private record Due(long timeNs, long order, Action action) {}
+    private record ScheduledAction(long timeNs, long order, Action action) {}
 
     private static final class Partition {
         private final String name;
@@ -94,12 +94,12 @@ final class SampleRun {
             return size++;
         }
 
-        Answer.Batch read(int from, int to) {
+        Response.Batch read(int from, int to) {
             long[] offsets = new long[to - from];
             for (int i = from; i < to; i++) {
                 offsets[i - from] = i;
             }
-            return new Answer.Batch(name, size, offsets, Arrays.copyOfRange(values, from, to));
+            return new Response.Batch(name, size, offsets, Arrays.copyOfRange(values, from, to));
         }
     }
 
@@ -111,16 +111,16 @@ final class SampleRun {
         for (Partition partition : partitions) {
             write(new HistoryEvent.Elected(partition.name, partition.leader, partition.term));
             int reader = FIRST_READER + partition.number;
-            write(new HistoryEvent.Gained(reader, GROUP, "member-" + reader, Answer.NONE, List.of(partition.name)));
-            in(5, () -> poll(reader, partition));
+            write(new HistoryEvent.Gained(reader, GROUP, "member-" + reader, Response.NONE, List.of(partition.name)));
+            scheduleInMs(5, () -> poll(reader, partition));
         }
         for (int producer = 0; producer < PRODUCERS; producer++) {
             int process = producer;
-            in(1, () -> send(process));
+            scheduleInMs(1, () -> send(process));
         }
-        in(50, this::administer);
-        in(10, () -> write(new HistoryEvent.PhaseBegan(Phase.FAULTS)));
-        plan.faults().forEach(planned -> in(20 + planned.atMs(), () -> fault(planned)));
+        scheduleInMs(50, this::administer);
+        scheduleInMs(10, () -> write(new HistoryEvent.PhaseBegan(Phase.FAULTS)));
+        plan.faults().forEach(planned -> scheduleInMs(20 + planned.atMs(), () -> fault(planned)));
         drainQueue();
         write(new HistoryEvent.PhaseBegan(Phase.HEALED));
         finalRead();
@@ -128,18 +128,18 @@ final class SampleRun {
     }
 
     private void drainQueue() throws IOException {
-        for (Due due = queue.poll(); due != null; due = queue.poll()) {
+        for (ScheduledAction due = queue.poll(); due != null; due = queue.poll()) {
             nowNs = due.timeNs();
             due.action().run();
         }
     }
 
-    private void in(long ms, Action action) {
-        atNs(nowNs + ms * NS_PER_MS + random.nextLong(NS_PER_MS), action);
+    private void scheduleInMs(long ms, Action action) {
+        scheduleAtNs(nowNs + ms * NS_PER_MS + random.nextLong(NS_PER_MS), action);
     }
 
-    private void atNs(long timeNs, Action action) {
-        queue.add(new Due(timeNs, nextOrder++, action));
+    private void scheduleAtNs(long timeNs, Action action) {
+        queue.add(new ScheduledAction(timeNs, nextOrder++, action));
     }
 
     private void write(HistoryEvent event) throws IOException {
@@ -166,9 +166,9 @@ final class SampleRun {
         Request.Send send = new Request.Send(partition.name, AckLevel.ALL, true, values);
         long operation = invoke(process, send);
         long doneNs = Math.max(nowNs, partition.downUntilNs) + NS_PER_MS + random.nextLong(2 * NS_PER_MS);
-        // What waited for a leader may have timed out before it was answered.
+        // A send that waits for a leader may time out.
         boolean isUnknown = partition.downUntilNs > nowNs && random.nextInt(5) == 0;
-        atNs(doneNs, () -> sent(process, operation, send, partition, isUnknown));
+        scheduleAtNs(doneNs, () -> sent(process, operation, send, partition, isUnknown));
     }
 
     private void sent(int process, long operation, Request.Send send, Partition partition, boolean isUnknown)
@@ -183,23 +183,23 @@ final class SampleRun {
                 isUnknown
                         ? new HistoryEvent.Unknown(process, operation, "send", "DEADLINE_EXCEEDED")
                         : new HistoryEvent.Succeeded(
-                                process, operation, "send", new Answer.Sent(AckLevel.ALL, partition.term, offsets)));
-        in(random.nextLong(2 * pauseMs + 1), () -> send(process));
+                                process, operation, "send", new Response.Sent(AckLevel.ALL, partition.term, offsets)));
+        scheduleInMs(random.nextLong(2 * pauseMs + 1), () -> send(process));
     }
 
     private void poll(int process, Partition partition) throws IOException {
         boolean isLast = producersLeft == 0 && partition.position == partition.size;
         long operation = invoke(process, new Request.Poll(GROUP));
-        in(2, () -> {
+        scheduleInMs(2, () -> {
             int to = Math.min(partition.size, partition.position + MAX_POLL);
-            Answer.Batch batch = partition.read(partition.position, to);
+            Response.Batch batch = partition.read(partition.position, to);
             partition.position = to;
-            write(new HistoryEvent.Succeeded(process, operation, "poll", new Answer.Polled(List.of(batch))));
+            write(new HistoryEvent.Succeeded(process, operation, "poll", new Response.Polled(List.of(batch))));
             if (random.nextInt(20) == 0) {
                 commit(process, partition);
             }
             if (!isLast) {
-                in(5 + random.nextInt(20), () -> poll(process, partition));
+                scheduleInMs(5 + random.nextInt(20), () -> poll(process, partition));
             }
         });
     }
@@ -209,7 +209,7 @@ final class SampleRun {
                 process,
                 new Request.Commit(
                         GROUP, "member-" + process, Map.of(partition.name, (long) partition.position), false));
-        write(new HistoryEvent.Succeeded(process, operation, "commit", new Answer.Done()));
+        write(new HistoryEvent.Succeeded(process, operation, "commit", new Response.Done()));
     }
 
     private void administer() throws IOException {
@@ -218,13 +218,13 @@ final class SampleRun {
         }
         if (random.nextBoolean()) {
             long operation = invoke(ADMINISTRATOR, new Request.Write(REGISTER, ++registerValue));
-            write(new HistoryEvent.Succeeded(ADMINISTRATOR, operation, "write", new Answer.Done()));
+            write(new HistoryEvent.Succeeded(ADMINISTRATOR, operation, "write", new Response.Done()));
         } else {
             long operation = invoke(ADMINISTRATOR, new Request.Read(REGISTER));
             Long value = registerValue == 0 ? null : (Long) registerValue;
-            write(new HistoryEvent.Succeeded(ADMINISTRATOR, operation, "read", new Answer.Value(value)));
+            write(new HistoryEvent.Succeeded(ADMINISTRATOR, operation, "read", new Response.Value(value)));
         }
-        in(50 + random.nextInt(100), this::administer);
+        scheduleInMs(50 + random.nextInt(100), this::administer);
     }
 
     private void fault(PlannedFault planned) throws IOException {
@@ -235,16 +235,16 @@ final class SampleRun {
         for (int broker : brokers) {
             write(new HistoryEvent.BrokerExited(broker, 137, true));
         }
-        // More than one of three brokers away: nobody is elected before they are back.
+        // Without a majority, no leader is elected until the brokers return.
         long untilNs = nowNs + (brokers.size() > 1 ? planned.durationMs() + ELECTION_MS : ELECTION_MS) * NS_PER_MS;
         for (Partition partition : partitions) {
             if (brokers.contains(partition.leader)) {
                 partition.downUntilNs = Math.max(partition.downUntilNs, untilNs);
                 int next = 1 + partition.leader % SampleHistory.BROKERS;
-                atNs(untilNs, () -> elected(partition, next));
+                scheduleAtNs(untilNs, () -> elected(partition, next));
             }
         }
-        atNs(
+        scheduleAtNs(
                 nowNs + planned.durationMs() * NS_PER_MS,
                 () -> write(new HistoryEvent.Fault(planned.id(), FaultPhase.HEAL, fault, target, brokers)));
     }
@@ -282,8 +282,8 @@ final class SampleRun {
             for (int from = 0; from < partition.size; from += MAX_POLL) {
                 nowNs += NS_PER_MS;
                 long operation = invoke(process, new Request.Poll(null));
-                Answer.Batch batch = partition.read(from, Math.min(partition.size, from + MAX_POLL));
-                write(new HistoryEvent.Succeeded(process, operation, "poll", new Answer.Polled(List.of(batch))));
+                Response.Batch batch = partition.read(from, Math.min(partition.size, from + MAX_POLL));
+                write(new HistoryEvent.Succeeded(process, operation, "poll", new Response.Polled(List.of(batch))));
             }
             write(new HistoryEvent.Drained(partition.name, partition.size));
         }

@@ -1,7 +1,4 @@
-/**
- * Histories out of a model instead of a cluster: to see what a report looks like, and to measure the judge. Everything in them is
- * as it should be.
- */
+/** Synthetic histories without anomalies, for previewing reports and benchmarking the checkers. */
 @NullMarked
 package dev.balsa.chaos.sample;
 

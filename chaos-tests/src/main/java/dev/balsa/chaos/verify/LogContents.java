@@ -14,12 +14,12 @@ import java.util.Map;
 import java.util.stream.IntStream;
 
 /**
- * All records of a topic that a {@link KeyedLoad} filled, read from the first to the end as of now, and what is wrong with them. A
- * record is kept as its key and number, after its value was compared with what the load sends.
+ * Reads and verifies all records of a topic written by a {@link KeyedLoad}. After validating a record's value, it keeps
+ * only the key and sequence number.
  */
 public final class LogContents {
     private static final int MAX_FINDINGS = 20;
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final List<Records> partitions;
     private final List<String> findings = new ArrayList<>();
@@ -58,33 +58,33 @@ public final class LogContents {
             consumer.assign(all);
             consumer.seekToBeginning(all);
             Map<TopicPartition, Long> ends = consumer.endOffsets(all);
-            long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
+            long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
             while (!ends.entrySet().stream().allMatch(end -> consumer.position(end.getKey()) >= end.getValue())) {
                 if (System.nanoTime() - deadlineNanos > 0) {
                     throw new AssertionError(
-                            "the end " + ends + " was not reached within " + PATIENCE.toSeconds() + " s");
+                            "the end " + ends + " was not reached within " + TIMEOUT.toSeconds() + " s");
                 }
-                consumer.poll(Duration.ofMillis(200)).forEach(contents::take);
+                consumer.poll(Duration.ofMillis(200)).forEach(contents::addRecord);
             }
         }
         return contents;
     }
 
-    private void take(ConsumerRecord<String, String> record) {
-        Records of = partitions.get(record.partition());
-        if (record.offset() != of.count) {
+    private void addRecord(ConsumerRecord<String, String> record) {
+        Records stored = partitions.get(record.partition());
+        if (record.offset() != stored.count) {
             throw new AssertionError("partition " + record.partition() + " gave offset " + record.offset() + " after "
-                    + of.count + " records");
+                    + stored.count + " records");
         }
         String value = String.valueOf(record.value());
         String[] parts = value.split(":", 3);
         int key = Integer.parseInt(parts[0]);
         int number = Integer.parseInt(parts[1]);
         if (!value.equals(KeyedLoad.value(key, number))) {
-            throw new AssertionError(
-                    "partition " + record.partition() + " holds at " + record.offset() + " what nobody sent: " + value);
+            throw new AssertionError("partition " + record.partition() + " holds at " + record.offset()
+                    + " a value that was never sent: " + value);
         }
-        of.add(key, number);
+        stored.add(key, number);
     }
 
     public long size() {
@@ -92,10 +92,10 @@ public final class LogContents {
     }
 
     /**
-     * What contradicts the load: a record that was acknowledged and is not where it was acknowledged, one that stands there
-     * twice, and a key whose numbers do not follow each other. Empty if all is well.
+     * Returns the violations: records missing from their acknowledged offset, duplicates, and non-consecutive sequence
+     * numbers of a key.
      */
-    public List<String> contradictions(Acknowledgements load) {
+    public List<String> violations(Acknowledgements load) {
         for (int key = 0; key < load.keys(); key++) {
             checkAcknowledged(load, key);
         }
@@ -107,39 +107,39 @@ public final class LogContents {
 
     private void checkAcknowledged(Acknowledgements load, int key) {
         int partition = load.partitionOf(key);
-        Records of = partitions.get(partition);
+        Records stored = partitions.get(partition);
         long[] offsets = load.acknowledgedOffsets(key);
         for (int number = 0; number < offsets.length; number++) {
             int offset = (int) offsets[number];
-            if (offset >= of.count) {
-                find("lost: " + named(key, number, partition, offset) + ", the log ends at " + of.count);
-            } else if (offset >= 0 && (of.keys[offset] != key || of.numbers[offset] != number)) {
-                find("overwritten: " + named(key, number, partition, offset) + ", there stands key " + of.keys[offset]
-                        + " number " + of.numbers[offset]);
+            if (offset >= stored.count) {
+                report("lost: " + describe(key, number, partition, offset) + ", the log ends at " + stored.count);
+            } else if (offset >= 0 && (stored.keys[offset] != key || stored.numbers[offset] != number)) {
+                report("overwritten: " + describe(key, number, partition, offset) + ", found key " + stored.keys[offset]
+                        + " number " + stored.numbers[offset]);
             }
         }
     }
 
-    private static String named(int key, int number, int partition, int offset) {
+    private static String describe(int key, int number, int partition, int offset) {
         return "key " + key + " number " + number + ", acknowledged at " + partition + "/" + offset;
     }
 
-    /** Per key the numbers must be 0, 1, 2, ... in the order of offsets: that excludes gaps, doubles and disorder at once. */
+    /** Each key's sequence must be 0, 1, 2, ... in offset order, which rules out gaps, duplicates and reordering. */
     private void checkOrder(Acknowledgements load, int partition) {
-        Records of = partitions.get(partition);
+        Records stored = partitions.get(partition);
         int[] next = new int[load.keys()];
-        for (int offset = 0; offset < of.count; offset++) {
-            int key = of.keys[offset];
-            int number = of.numbers[offset];
+        for (int offset = 0; offset < stored.count; offset++) {
+            int key = stored.keys[offset];
+            int number = stored.numbers[offset];
             if (number != next[key]) {
-                find((number < next[key] ? "doubled or out of order: " : "gap before: ") + "key " + key + " number "
-                        + number + " at " + partition + "/" + offset + ", expected number " + next[key]);
+                report((number < next[key] ? "duplicated or out of order: " : "gap before: ") + "key " + key
+                        + " number " + number + " at " + partition + "/" + offset + ", expected number " + next[key]);
             }
             next[key] = number + 1;
         }
     }
 
-    private void find(String finding) {
+    private void report(String finding) {
         if (findings.size() < MAX_FINDINGS) {
             findings.add(finding);
         }

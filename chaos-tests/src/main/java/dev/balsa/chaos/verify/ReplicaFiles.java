@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 
 /** The segment files of one partition on one broker, for comparing replicas byte by byte. */
 public record ReplicaFiles(int brokerId, Path directory) {
-    /** What differs between the replicas, empty if nothing does. All of them must have stored the same entries. */
+    /** Returns the differences between the replicas' files. All replicas must have stored the same entries. */
     public static List<String> differences(List<ReplicaFiles> replicas) throws IOException {
         List<String> differences = new ArrayList<>();
         ReplicaFiles first = replicas.getFirst();

@@ -1,6 +1,4 @@
-/**
- * Judges what a cluster holds against what it acknowledged. Nothing here causes a fault or sends a record.
- */
+/** Verifies a cluster's stored data against its acknowledgements, without injecting faults or sending records. */
 @NullMarked
 package dev.balsa.chaos.verify;
 

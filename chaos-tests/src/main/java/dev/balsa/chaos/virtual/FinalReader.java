@@ -9,14 +9,14 @@ import dev.balsa.proto.v1.ListOffsetsRequest;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Reads one partition from its beginning to the end that it has when the reader begins. */
+/** Reads a partition from the beginning up to its end offset at the time the reader starts. */
 final class FinalReader extends PartitionReader {
     private final TopicPartition partition;
     private @Nullable Long end;
     private boolean isDrained;
 
-    FinalReader(VirtualSite site, int number, TopicPartition partition) {
-        super(site, number, List.of(partition));
+    FinalReader(VirtualClientContext context, int number, TopicPartition partition) {
+        super(context, number, List.of(partition));
         this.partition = partition;
     }
 
@@ -31,9 +31,9 @@ final class FinalReader extends PartitionReader {
 
     @Override
     void start() {
-        // Joins no load: how much it reads is what was written.
-        site.history().event(new HistoryEvent.Assigned(number, List.of(partition.toString())));
-        again();
+        // Joins no workload, since its operation count depends only on how much was written.
+        context.history().event(new HistoryEvent.Assigned(number, List.of(partition.toString())));
+        scheduleNext();
     }
 
     @Override
@@ -45,16 +45,16 @@ final class FinalReader extends PartitionReader {
     void act() {
         Long known = end;
         if (known == null) {
-            askForEnd();
+            fetchEndOffset();
         } else if (position(partition) < known) {
             super.act();
         } else {
             isDrained = true;
-            site.history().event(new HistoryEvent.Drained(partition.toString(), known));
+            context.history().event(new HistoryEvent.Drained(partition.toString(), known));
         }
     }
 
-    private void askForEnd() {
+    private void fetchEndOffset() {
         ListOffsetsRequest request = ListOffsetsRequest.newBuilder()
                 .addPartitions(ListOffsetsPartition.newBuilder()
                         .setTarget(RawProduce.wire(partition))
@@ -63,14 +63,14 @@ final class FinalReader extends PartitionReader {
         call(
                 FetchServiceGrpc.getListOffsetsMethod(),
                 request,
-                answer -> {
-                    if (answer.getOffsets(0).hasOffset()) {
-                        end = answer.getOffsets(0).getOffset();
+                response -> {
+                    if (response.getOffsets(0).hasOffset()) {
+                        end = response.getOffsets(0).getOffset();
                     } else {
-                        goElsewhere();
+                        switchBroker();
                     }
-                    again();
+                    scheduleNext();
                 },
-                refusal -> again());
+                failure -> scheduleNext());
     }
 }

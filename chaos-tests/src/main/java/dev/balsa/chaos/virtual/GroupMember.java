@@ -1,11 +1,11 @@
 package dev.balsa.chaos.virtual;
 
-import dev.balsa.chaos.history.Answer;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.history.Request;
+import dev.balsa.chaos.history.Response;
+import dev.balsa.chaos.workload.FailedCall;
 import dev.balsa.chaos.workload.RawProduce;
 import dev.balsa.chaos.workload.RawRead;
-import dev.balsa.chaos.workload.Refusal;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.proto.v1.CommitOffsetsRequest;
 import dev.balsa.proto.v1.FetchOffsetsRequest;
@@ -34,9 +34,9 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 
 /**
- * A member of a consumer group: heartbeats, reads what it is assigned, commits after every read that brought something, and leaves and
- * joins again now and then. It commits for partitions that it has given up, as a process does that was frozen before its commit left: that has
- * to be refused.
+ * A consumer group member that heartbeats, reads its assignment, commits after each non-empty fetch, and periodically
+ * leaves and rejoins. Like a zombie consumer, it also commits for partitions it no longer owns, which the coordinator
+ * must reject.
  */
 final class GroupMember extends VirtualClient {
     static final String GROUP = "readers";
@@ -45,31 +45,31 @@ final class GroupMember extends VirtualClient {
     private static final int REBALANCE_MS = 5_000;
     private static final int MAX_WAIT_MS = 20;
     private static final int MAX_BYTES = 64 << 10;
-    /** Few, so that each has its turn before the one who has the partition now gives it up as well. */
-    private static final int MAX_LATE = 4;
+    /** Kept small, so that each stale commit is sent while the partition's new owner still holds it. */
+    private static final int MAX_STALE_COMMITS = 4;
 
     private static final long STAY_MIN_MS = 2_000;
     private static final long STAY_MAX_MS = 8_000;
 
-    private record Committing(String member, long epoch, long sequence, TopicPartition partition, long offset) {}
+    private record CommitAttempt(String member, long epoch, long sequence, TopicPartition partition, long offset) {}
 
-    /** Where it goes on in each partition that is its own. */
+    /** The fetch position of each owned partition. */
     private final Map<TopicPartition, Long> positions = new TreeMap<>();
 
     private String memberId;
     private long epoch;
     private long sequence;
     private long nextHeartbeatUs;
-    private long heardUs;
+    private long lastHeartbeatUs;
     private long leavesUs;
     private int turn;
-    /** What it has given up, newest last. */
-    private final ArrayDeque<Committing> late = new ArrayDeque<>();
+    /** Commits for partitions no longer owned, newest last. */
+    private final ArrayDeque<CommitAttempt> staleCommits = new ArrayDeque<>();
 
-    private boolean isLateDue;
+    private boolean isStaleCommitDue;
 
-    GroupMember(VirtualSite site, int number) {
-        super(site, number);
+    GroupMember(VirtualClientContext context, int number) {
+        super(context, number);
         memberId = newId();
     }
 
@@ -80,7 +80,7 @@ final class GroupMember extends VirtualClient {
 
     @Override
     VirtualClient successor(int other) {
-        return new GroupMember(site, other);
+        return new GroupMember(context, other);
     }
 
     @Override
@@ -90,15 +90,15 @@ final class GroupMember extends VirtualClient {
     }
 
     private long stayUs() {
-        return VirtualRun.us(chance.between(STAY_MIN_MS, STAY_MAX_MS));
+        return VirtualRun.us(random.between(STAY_MIN_MS, STAY_MAX_MS));
     }
 
     private String newId() {
-        return new UUID(chance.nextLong(), chance.nextLong()).toString();
+        return new UUID(random.nextLong(), random.nextLong()).toString();
     }
 
     private long nowUs() {
-        return site.world().queue().nowUs();
+        return context.world().queue().nowUs();
     }
 
     private String member() {
@@ -112,13 +112,13 @@ final class GroupMember extends VirtualClient {
             leave();
         } else if (nowUs() >= nextHeartbeatUs) {
             heartbeat();
-        } else if (isLateDue) {
-            isLateDue = false;
-            commitLate();
+        } else if (isStaleCommitDue) {
+            isStaleCommitDue = false;
+            sendStaleCommit();
         } else if (!own.isEmpty()) {
             poll(own.get(turn++ % own.size()));
         } else {
-            again();
+            scheduleNext();
         }
     }
 
@@ -133,7 +133,7 @@ final class GroupMember extends VirtualClient {
                 .setSessionTimeoutMs(SESSION_MS)
                 .setHeartbeatIntervalMs(INTERVAL_MS)
                 .setRebalanceTimeoutMs(REBALANCE_MS);
-        String topic = site.partitions().getFirst().topic();
+        String topic = context.partitions().getFirst().topic();
         if (epoch == 0) {
             request.setSubscription(GroupSubscription.newBuilder().addTopics(topic));
         } else {
@@ -151,27 +151,27 @@ final class GroupMember extends VirtualClient {
         call(
                 GroupServiceGrpc.getGroupHeartbeatMethod(),
                 request.build(),
-                answer -> heard(answer, sentUs),
-                this::unheard);
+                response -> onHeartbeatResponse(response, sentUs),
+                this::onHeartbeatFailure);
     }
 
-    private void heard(GroupHeartbeatResponse answer, long sentUs) {
-        heardUs = sentUs;
-        isLateDue = !late.isEmpty();
+    private void onHeartbeatResponse(GroupHeartbeatResponse response, long sentUs) {
+        lastHeartbeatUs = sentUs;
+        isStaleCommitDue = !staleCommits.isEmpty();
         nextHeartbeatUs = sentUs + VirtualRun.us(INTERVAL_MS);
-        if (answer.getMemberEpoch() == epoch) {
-            again();
+        if (response.getMemberEpoch() == epoch) {
+            scheduleNext();
             return;
         }
         long epochBefore = epoch;
-        epoch = answer.getMemberEpoch();
-        // Confirms what was given up.
+        epoch = response.getMemberEpoch();
+        // Heartbeat immediately to acknowledge the revocation.
         nextHeartbeatUs = sentUs;
         List<TopicPartition> assigned = new ArrayList<>();
-        for (GroupPartitions topic : answer.getAssignment().getTopicsList()) {
+        for (GroupPartitions topic : response.getAssignment().getTopicsList()) {
             topic.getPartitionsList().forEach(number -> assigned.add(new TopicPartition(topic.getTopic(), number)));
         }
-        gaveUp(
+        release(
                 positions.keySet().stream()
                         .filter(partition -> !assigned.contains(partition))
                         .toList(),
@@ -181,28 +181,28 @@ final class GroupMember extends VirtualClient {
                 .filter(partition -> !positions.containsKey(partition))
                 .toList();
         if (gained.isEmpty()) {
-            again();
+            scheduleNext();
         } else {
             begin(gained);
         }
     }
 
-    private void unheard(Refusal refusal) {
+    private void onHeartbeatFailure(FailedCall failure) {
         boolean isRemoved =
-                refusal.reason().equals("UNKNOWN_MEMBER") || refusal.reason().equals("FENCED_MEMBER_EPOCH");
-        if (isRemoved || isSessionOver()) {
-            joinAgain();
+                failure.reason().equals("UNKNOWN_MEMBER") || failure.reason().equals("FENCED_MEMBER_EPOCH");
+        if (isRemoved || isSessionExpired()) {
+            rejoin();
         }
-        again();
+        scheduleNext();
     }
 
-    private boolean isSessionOver() {
-        return epoch > 0 && nowUs() - heardUs > VirtualRun.us(SESSION_MS);
+    private boolean isSessionExpired() {
+        return epoch > 0 && nowUs() - lastHeartbeatUs > VirtualRun.us(SESSION_MS);
     }
 
-    /** Under another id, so that nothing still under way from before is taken for its own. */
-    private void joinAgain() {
-        gaveUp(List.copyOf(positions.keySet()), epoch, true);
+    /** Rejoins with a new member id, so that earlier in-flight requests are not attributed to the new membership. */
+    private void rejoin() {
+        release(List.copyOf(positions.keySet()), epoch, true);
         memberId = newId();
         epoch = 0;
         sequence = 0;
@@ -211,47 +211,48 @@ final class GroupMember extends VirtualClient {
     private void leave() {
         leavesUs = nowUs() + stayUs();
         if (epoch == 0) {
-            again();
+            scheduleNext();
             return;
         }
-        gaveUp(List.copyOf(positions.keySet()), epoch, false);
+        release(List.copyOf(positions.keySet()), epoch, false);
         LeaveGroupRequest request = LeaveGroupRequest.newBuilder()
                 .setGroup(GROUP)
                 .setMemberId(memberId)
                 .setMemberEpoch(epoch)
                 .setCause("it comes again")
                 .build();
-        joinAgain();
-        // One try; a member that nobody hears is removed when its session is over.
-        call(GroupServiceGrpc.getLeaveGroupMethod(), request, answer -> again(), refusal -> again());
+        rejoin();
+        // No retry: if the request is lost, the session timeout removes the member.
+        call(GroupServiceGrpc.getLeaveGroupMethod(), request, response -> scheduleNext(), failure -> scheduleNext());
     }
 
     private void begin(List<TopicPartition> gained) {
         call(
                 OffsetServiceGrpc.getFetchOffsetsMethod(),
                 FetchOffsetsRequest.newBuilder().setGroup(GROUP).build(),
-                answer -> {
-                    if (isSessionOver()) {
-                        // The answer was long on its way: others may have been given what this member thinks it has.
-                        joinAgain();
-                        again();
+                response -> {
+                    if (isSessionExpired()) {
+                        // The response was delayed, so the partitions may have been assigned to another member.
+                        rejoin();
+                        scheduleNext();
                         return;
                     }
-                    Map<TopicPartition, Long> committed = committed(answer);
+                    Map<TopicPartition, Long> committed = committed(response);
                     gained.forEach(partition -> positions.put(partition, committed.getOrDefault(partition, 0L)));
-                    site.history().event(new HistoryEvent.Gained(number, GROUP, member(), Answer.NONE, names(gained)));
-                    again();
+                    context.history()
+                            .event(new HistoryEvent.Gained(number, GROUP, member(), Response.NONE, names(gained)));
+                    scheduleNext();
                 },
-                refusal -> {
-                    // Without knowing where to begin it has nothing to read, and asks for everything once more.
-                    joinAgain();
-                    again();
+                failure -> {
+                    // The member cannot read without committed offsets, so it starts over.
+                    rejoin();
+                    scheduleNext();
                 });
     }
 
-    private static Map<TopicPartition, Long> committed(FetchOffsetsResponse answer) {
+    private static Map<TopicPartition, Long> committed(FetchOffsetsResponse response) {
         Map<TopicPartition, Long> offsets = new HashMap<>();
-        for (FetchedOffset fetched : answer.getOffsetsList()) {
+        for (FetchedOffset fetched : response.getOffsetsList()) {
             if (fetched.hasOffset()) {
                 offsets.put(
                         new TopicPartition(
@@ -263,20 +264,20 @@ final class GroupMember extends VirtualClient {
         return offsets;
     }
 
-    /** @param lastEpoch in which it had them */
-    private void gaveUp(List<TopicPartition> partitions, long lastEpoch, boolean isLost) {
+    /** @param lastEpoch the last epoch in which the member owned the partitions */
+    private void release(List<TopicPartition> partitions, long lastEpoch, boolean isLost) {
         if (partitions.isEmpty()) {
             return;
         }
         for (TopicPartition partition : partitions) {
             long offset = positions.getOrDefault(partition, 0L);
-            late.add(new Committing(memberId, lastEpoch, ++sequence, partition, offset));
+            staleCommits.add(new CommitAttempt(memberId, lastEpoch, ++sequence, partition, offset));
             positions.remove(partition);
         }
-        while (late.size() > MAX_LATE) {
-            late.remove();
+        while (staleCommits.size() > MAX_STALE_COMMITS) {
+            staleCommits.remove();
         }
-        site.history().event(new HistoryEvent.GaveUp(number, GROUP, member(), names(partitions), isLost));
+        context.history().event(new HistoryEvent.Revoked(number, GROUP, member(), names(partitions), isLost));
     }
 
     private static List<String> names(List<TopicPartition> partitions) {
@@ -295,93 +296,93 @@ final class GroupMember extends VirtualClient {
                         .setMaxBytes(MAX_BYTES))
                 .build();
         Request request = new Request.Poll(GROUP);
-        long operation = site.history().invoked(number, request);
+        long operation = context.history().invoked(number, request);
         call(
                 FetchServiceGrpc.getFetchMethod(),
                 fetch,
-                answer -> fetched(operation, request, partition, offset, answer.getPartitions(0)),
-                refusal -> {
-                    site.history().unknown(number, operation, request, refusal.reason());
-                    again();
+                response -> onFetchResponse(operation, request, partition, offset, response.getPartitions(0)),
+                failure -> {
+                    context.history().unknown(number, operation, request, failure.reason());
+                    scheduleNext();
                 });
     }
 
-    private void fetched(
+    private void onFetchResponse(
             long operation, Request request, TopicPartition partition, long offset, FetchedPartition fetched) {
         if (fetched.hasError()) {
-            goElsewhere();
-            site.history()
+            switchBroker();
+            context.history()
                     .unknown(
                             number,
                             operation,
                             request,
-                            Refusal.of(fetched.getError()).reason());
-            again();
+                            FailedCall.of(fetched.getError()).reason());
+            scheduleNext();
             return;
         }
         RawRead read = RawRead.of(fetched.getData(), offset);
         positions.put(partition, read.nextOffset());
-        site.history().succeeded(number, operation, request, new Answer.Polled(List.of(read.batch(partition))));
+        context.history().succeeded(number, operation, request, new Response.Polled(List.of(read.batch(partition))));
         if (read.nextOffset() > offset) {
-            commit(new Committing(memberId, epoch, ++sequence, partition, read.nextOffset()));
+            commit(new CommitAttempt(memberId, epoch, ++sequence, partition, read.nextOffset()));
         } else {
-            again();
+            scheduleNext();
         }
     }
 
-    /** One commit for what is somebody else's by now, in turn; what has come back to it meanwhile is left alone. */
-    private void commitLate() {
-        Committing given = late.remove();
+    /** Sends the next stale commit, unless its partition has been assigned to this member again. */
+    private void sendStaleCommit() {
+        CommitAttempt given = staleCommits.remove();
         if (positions.containsKey(given.partition())) {
-            again();
+            scheduleNext();
         } else {
-            late.add(given);
+            staleCommits.add(given);
             commit(given);
         }
     }
 
-    private void commit(Committing committing) {
-        Request request = new Request.Commit(
-                GROUP, member(), Map.of(committing.partition().toString(), committing.offset()), false);
+    private void commit(CommitAttempt attempt) {
+        Request request =
+                new Request.Commit(GROUP, member(), Map.of(attempt.partition().toString(), attempt.offset()), false);
         CommitOffsetsRequest commit = CommitOffsetsRequest.newBuilder()
                 .setGroup(GROUP)
-                .setMemberId(committing.member())
-                .setMemberEpoch(committing.epoch())
-                .setCommitSequence(committing.sequence())
+                .setMemberId(attempt.member())
+                .setMemberEpoch(attempt.epoch())
+                .setCommitSequence(attempt.sequence())
                 .addOffsets(OffsetCommit.newBuilder()
-                        .setTarget(RawProduce.wire(committing.partition()))
-                        .setOffset(committing.offset()))
+                        .setTarget(RawProduce.wire(attempt.partition()))
+                        .setOffset(attempt.offset()))
                 .build();
-        long operation = site.history().invoked(number, request);
+        long operation = context.history().invoked(number, request);
         call(
                 OffsetServiceGrpc.getCommitOffsetsMethod(),
                 commit,
-                answer -> {
-                    if (answer.getOffsets(0).hasError()) {
-                        refused(
+                response -> {
+                    if (response.getOffsets(0).hasError()) {
+                        onCommitFailure(
                                 operation,
                                 request,
-                                Refusal.of(answer.getOffsets(0).getError()));
+                                FailedCall.of(response.getOffsets(0).getError()));
                     } else {
-                        site.history().succeeded(number, operation, request, new Answer.Done());
-                        again();
+                        context.history().succeeded(number, operation, request, new Response.Done());
+                        scheduleNext();
                     }
                 },
-                refusal -> refused(operation, request, refusal));
+                failure -> onCommitFailure(operation, request, failure));
     }
 
-    private void refused(long operation, Request request, Refusal refusal) {
-        if (refusal.isDefinite()) {
-            site.history().refused(number, operation, request, refusal.reason());
+    private void onCommitFailure(long operation, Request request, FailedCall failure) {
+        if (failure.isDefinite()) {
+            context.history().rejected(number, operation, request, failure.reason());
         } else {
-            site.history().unknown(number, operation, request, refusal.reason());
+            context.history().unknown(number, operation, request, failure.reason());
         }
-        again();
+        scheduleNext();
     }
 
     /** A member needs several requests for each poll, and must stay within its session timeout. */
     @Override
     int slowdown() {
-        return Math.min(2, site.slowdown());
+        return Math.min(2, context.slowdown());
     }
 }

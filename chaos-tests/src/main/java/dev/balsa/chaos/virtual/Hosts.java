@@ -2,7 +2,7 @@ package dev.balsa.chaos.virtual;
 
 import dev.balsa.broker.config.Endpoint;
 
-/** Names and numbers of simulated machines: brokers have the numbers of their ids, clients those from {@link #FIRST_CLIENT} on. */
+/** Names and numbers of simulated hosts. A broker's host number is its id; clients start at {@link #FIRST_CLIENT}. */
 final class Hosts {
     static final int FIRST_CLIENT = 100;
     static final int CLIENT_PORT = 9092;

@@ -4,7 +4,10 @@ import java.util.ArrayDeque;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** What has arrived at one end of a stream: handed on one by one, as many as were asked for, each as an event of its process. */
+/**
+ * The inbound queue of a stream. Delivers as many messages as were requested, each as an event of the receiving
+ * process.
+ */
 final class Inbox {
     private final VirtualProcess process;
     private final Consumer<byte[]> receiver;
@@ -28,13 +31,13 @@ final class Inbox {
         pump();
     }
 
-    /** To run when everything that has arrived is handed on. */
+    /** Runs the action after all queued messages are delivered. */
     void end(Runnable action) {
         last = action;
         pump();
     }
 
-    /** Nothing more is handed on, and this is run. */
+    /** Discards the queued messages and runs the action. */
     void abort(Runnable action) {
         waiting.clear();
         end(action);

@@ -1,7 +1,10 @@
 package dev.balsa.chaos.virtual;
 
-/** Runs a task where it is handed over. For tasks that somebody waits for, which nobody can do in one thread. */
-final class InlineExecutor extends VirtualThreads {
+/**
+ * Runs tasks on the calling thread. Needed for tasks whose caller blocks, which would deadlock a single-threaded
+ * simulation.
+ */
+final class InlineExecutor extends ThreadlessExecutor {
     @Override
     public void execute(Runnable task) {
         task.run();

@@ -1,9 +1,9 @@
 package dev.balsa.chaos.virtual;
 
-import dev.balsa.chaos.history.Answer;
 import dev.balsa.chaos.history.Request;
+import dev.balsa.chaos.history.Response;
+import dev.balsa.chaos.workload.FailedCall;
 import dev.balsa.chaos.workload.RawProduce;
-import dev.balsa.chaos.workload.Refusal;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.proto.v1.CommitOffsetsRequest;
 import dev.balsa.proto.v1.CommitOffsetsResponse;
@@ -16,16 +16,16 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Commits for a group without members, and asks what it has committed. A commit whose outcome is unknown may still arrive behind a later
- * one; from then on the group is another one.
+ * Commits and fetches offsets for a group without members. A commit with an unknown outcome may still be applied after
+ * a later one, so the client then switches to a new group.
  */
 final class OffsetCommitter extends VirtualClient {
     private int groups;
     private long next = 1;
     private int turn;
 
-    OffsetCommitter(VirtualSite site, int number) {
-        super(site, number);
+    OffsetCommitter(VirtualClientContext context, int number) {
+        super(context, number);
     }
 
     @Override
@@ -35,7 +35,7 @@ final class OffsetCommitter extends VirtualClient {
 
     @Override
     VirtualClient successor(int other) {
-        return new OffsetCommitter(site, other);
+        return new OffsetCommitter(context, other);
     }
 
     private String group() {
@@ -45,9 +45,9 @@ final class OffsetCommitter extends VirtualClient {
     @Override
     void act() {
         if (turn++ % 2 == 0) {
-            commit(site.partitions().get(turn / 2 % site.partitions().size()));
+            commit(context.partitions().get(turn / 2 % context.partitions().size()));
         } else {
-            ask();
+            fetchOffsets();
         }
     }
 
@@ -60,59 +60,59 @@ final class OffsetCommitter extends VirtualClient {
                         .setTarget(RawProduce.wire(partition))
                         .setOffset(offset))
                 .build();
-        long operation = site.history().invoked(number, request);
+        long operation = context.history().invoked(number, request);
         call(
                 OffsetServiceGrpc.getCommitOffsetsMethod(),
                 commit,
-                answer -> committed(operation, request, answer),
-                refusal -> failed(operation, request, refusal));
+                response -> onCommitResponse(operation, request, response),
+                failure -> onFailure(operation, request, failure));
     }
 
-    private void committed(long operation, Request request, CommitOffsetsResponse answer) {
-        if (answer.getOffsets(0).hasError()) {
-            failed(operation, request, Refusal.of(answer.getOffsets(0).getError()));
+    private void onCommitResponse(long operation, Request request, CommitOffsetsResponse response) {
+        if (response.getOffsets(0).hasError()) {
+            onFailure(operation, request, FailedCall.of(response.getOffsets(0).getError()));
         } else {
-            site.history().succeeded(number, operation, request, new Answer.Done());
-            again();
+            context.history().succeeded(number, operation, request, new Response.Done());
+            scheduleNext();
         }
     }
 
-    private void failed(long operation, Request request, Refusal refusal) {
-        if (refusal.isDefinite()) {
-            site.history().refused(number, operation, request, refusal.reason());
+    private void onFailure(long operation, Request request, FailedCall failure) {
+        if (failure.isDefinite()) {
+            context.history().rejected(number, operation, request, failure.reason());
         } else {
-            site.history().unknown(number, operation, request, refusal.reason());
+            context.history().unknown(number, operation, request, failure.reason());
             groups++;
         }
-        again();
+        scheduleNext();
     }
 
-    private void ask() {
+    private void fetchOffsets() {
         Request request = new Request.Committed(group());
-        long operation = site.history().invoked(number, request);
+        long operation = context.history().invoked(number, request);
         call(
                 OffsetServiceGrpc.getFetchOffsetsMethod(),
                 FetchOffsetsRequest.newBuilder().setGroup(group()).build(),
-                answer -> {
-                    site.history().succeeded(number, operation, request, offsets(answer));
-                    again();
+                response -> {
+                    context.history().succeeded(number, operation, request, offsets(response));
+                    scheduleNext();
                 },
-                refusal -> {
-                    // Questions change nothing.
-                    site.history().refused(number, operation, request, refusal.reason());
-                    again();
+                failure -> {
+                    // Reads have no side effects, so the failure is definite.
+                    context.history().rejected(number, operation, request, failure.reason());
+                    scheduleNext();
                 });
     }
 
-    private static Answer.Offsets offsets(FetchOffsetsResponse answer) {
+    private static Response.Offsets offsets(FetchOffsetsResponse response) {
         Map<String, Long> offsets = new TreeMap<>();
-        for (FetchedOffset fetched : answer.getOffsetsList()) {
+        for (FetchedOffset fetched : response.getOffsetsList()) {
             if (fetched.hasOffset()) {
                 TopicPartition partition = new TopicPartition(
                         fetched.getTarget().getTopic(), fetched.getTarget().getPartition());
                 offsets.put(partition.toString(), fetched.getOffset());
             }
         }
-        return new Answer.Offsets(offsets);
+        return new Response.Offsets(offsets);
     }
 }

@@ -1,33 +1,33 @@
 package dev.balsa.chaos.virtual;
 
-/** How much of a stream's one direction is under way, so that senders are told to wait. */
+/** Tracks the bytes in flight in one direction of a stream, to apply backpressure. */
 final class Outbox {
     private static final long LIMIT_BYTES = 256 << 10;
-    private static final long TOLD_AFTER_US = 150;
+    private static final long READY_DELAY_US = 150;
 
     private final VirtualProcess sender;
-    private final Runnable becomesReady;
-    private long underWayBytes;
+    private final Runnable onReady;
+    private long inFlightBytes;
 
-    Outbox(VirtualProcess sender, Runnable becomesReady) {
+    Outbox(VirtualProcess sender, Runnable onReady) {
         this.sender = sender;
-        this.becomesReady = becomesReady;
+        this.onReady = onReady;
     }
 
     boolean isReady() {
-        return underWayBytes < LIMIT_BYTES;
+        return inFlightBytes < LIMIT_BYTES;
     }
 
-    void sent(int bytes) {
-        underWayBytes += bytes;
+    void onSent(int bytes) {
+        inFlightBytes += bytes;
     }
 
-    /** The receiver has taken them. */
-    void taken(int bytes) {
+    /** Called when the receiver has consumed these bytes. */
+    void onConsumed(int bytes) {
         boolean wasReady = isReady();
-        underWayBytes -= bytes;
+        inFlightBytes -= bytes;
         if (!wasReady && isReady()) {
-            sender.in(TOLD_AFTER_US, becomesReady);
+            sender.in(READY_DELAY_US, onReady);
         }
     }
 }

@@ -1,11 +1,11 @@
 package dev.balsa.chaos.virtual;
 
-import dev.balsa.chaos.history.Answer;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.history.Request;
+import dev.balsa.chaos.history.Response;
+import dev.balsa.chaos.workload.FailedCall;
 import dev.balsa.chaos.workload.RawProduce;
 import dev.balsa.chaos.workload.RawRead;
-import dev.balsa.chaos.workload.Refusal;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.proto.v1.FetchPartition;
 import dev.balsa.proto.v1.FetchRequest;
@@ -15,7 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Reads one partition after the other from its beginning on. */
+/** Reads partitions round-robin, each from the beginning. */
 class PartitionReader extends VirtualClient {
     private static final int MAX_WAIT_MS = 20;
     private static final int MAX_BYTES = 64 << 10;
@@ -24,8 +24,8 @@ class PartitionReader extends VirtualClient {
     private final Map<TopicPartition, Long> positions = new HashMap<>();
     private int turn;
 
-    PartitionReader(VirtualSite site, int number, List<TopicPartition> partitions) {
-        super(site, number);
+    PartitionReader(VirtualClientContext context, int number, List<TopicPartition> partitions) {
+        super(context, number);
         this.partitions = partitions;
     }
 
@@ -36,12 +36,12 @@ class PartitionReader extends VirtualClient {
 
     @Override
     VirtualClient successor(int other) {
-        return new PartitionReader(site, other, partitions);
+        return new PartitionReader(context, other, partitions);
     }
 
     @Override
     void start() {
-        site.history()
+        context.history()
                 .event(new HistoryEvent.Assigned(
                         number,
                         partitions.stream().map(TopicPartition::toString).toList()));
@@ -64,28 +64,28 @@ class PartitionReader extends VirtualClient {
                         .setMaxBytes(MAX_BYTES))
                 .build();
         Request request = new Request.Poll(null);
-        long operation = site.history().invoked(number, request);
+        long operation = context.history().invoked(number, request);
         call(
                 FetchServiceGrpc.getFetchMethod(),
                 fetch,
-                answer -> fetched(operation, request, partition, answer.getPartitions(0)),
-                refusal -> failed(operation, request, refusal));
+                response -> onFetchResponse(operation, request, partition, response.getPartitions(0)),
+                failure -> onFailure(operation, request, failure));
     }
 
-    private void fetched(long operation, Request request, TopicPartition partition, FetchedPartition fetched) {
+    private void onFetchResponse(long operation, Request request, TopicPartition partition, FetchedPartition fetched) {
         if (fetched.hasError()) {
-            goElsewhere();
-            failed(operation, request, Refusal.of(fetched.getError()));
+            switchBroker();
+            onFailure(operation, request, FailedCall.of(fetched.getError()));
             return;
         }
         RawRead read = RawRead.of(fetched.getData(), position(partition));
         positions.put(partition, read.nextOffset());
-        site.history().succeeded(number, operation, request, new Answer.Polled(List.of(read.batch(partition))));
-        again();
+        context.history().succeeded(number, operation, request, new Response.Polled(List.of(read.batch(partition))));
+        scheduleNext();
     }
 
-    private void failed(long operation, Request request, Refusal refusal) {
-        site.history().unknown(number, operation, request, refusal.reason());
-        again();
+    private void onFailure(long operation, Request request, FailedCall failure) {
+        context.history().unknown(number, operation, request, failure.reason());
+        scheduleNext();
     }
 }

@@ -3,9 +3,9 @@ package dev.balsa.chaos.virtual;
 import com.google.protobuf.ByteString;
 import dev.balsa.chaos.history.AckLevel;
 import dev.balsa.chaos.history.Request;
+import dev.balsa.chaos.workload.FailedCall;
 import dev.balsa.chaos.workload.RawProduce;
 import dev.balsa.chaos.workload.RecordValue;
-import dev.balsa.chaos.workload.Refusal;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.proto.v1.PartitionWrite;
 import dev.balsa.proto.v1.PartitionWriteResult;
@@ -14,15 +14,15 @@ import dev.balsa.proto.v1.ProduceServiceGrpc;
 import dev.balsa.proto.v1.Record;
 import dev.balsa.proto.v1.RecordList;
 
-/** Sends plain records, and never repeats a call. */
+/** A non-idempotent producer that never retries. */
 final class PlainSender extends VirtualClient {
     private static final int TIMEOUT_MS = 2_000;
 
     private final AckLevel acks;
     private int turn;
 
-    PlainSender(VirtualSite site, int number, AckLevel acks) {
-        super(site, number);
+    PlainSender(VirtualClientContext context, int number, AckLevel acks) {
+        super(context, number);
         this.acks = acks;
         this.turn = number;
     }
@@ -34,14 +34,14 @@ final class PlainSender extends VirtualClient {
 
     @Override
     VirtualClient successor(int other) {
-        return new PlainSender(site, other, acks);
+        return new PlainSender(context, other, acks);
     }
 
     @Override
     void act() {
         TopicPartition partition =
-                site.partitions().get(turn++ % site.partitions().size());
-        long[] numbers = site.numbers().take(chance.between(1, 3));
+                context.partitions().get(turn++ % context.partitions().size());
+        long[] numbers = context.numbers().take(random.between(1, 3));
         RecordList.Builder records = RecordList.newBuilder();
         for (long value : numbers) {
             records.addRecords(Record.newBuilder().setValue(ByteString.copyFrom(RecordValue.encode(value))));
@@ -54,30 +54,30 @@ final class PlainSender extends VirtualClient {
                         .setRecords(records))
                 .build();
         Request.Send request = new Request.Send(partition.toString(), acks, false, numbers);
-        long operation = site.history().invoked(number, request);
+        long operation = context.history().invoked(number, request);
         call(
                 ProduceServiceGrpc.getProduceMethod(),
                 produce,
-                answer -> answered(operation, request, answer.getResults(0)),
-                refusal -> failed(operation, request, refusal));
+                response -> onResponse(operation, request, response.getResults(0)),
+                failure -> onFailure(operation, request, failure));
     }
 
-    private void answered(long operation, Request.Send request, PartitionWriteResult result) {
+    private void onResponse(long operation, Request.Send request, PartitionWriteResult result) {
         if (result.hasAppended()) {
-            site.history().succeeded(number, operation, request, RawProduce.sent(result.getAppended()));
-            again();
+            context.history().succeeded(number, operation, request, RawProduce.sent(result.getAppended()));
+            scheduleNext();
         } else {
-            goElsewhere();
-            failed(operation, request, Refusal.of(result.getError()));
+            switchBroker();
+            onFailure(operation, request, FailedCall.of(result.getError()));
         }
     }
 
-    private void failed(long operation, Request.Send request, Refusal refusal) {
-        if (refusal.isDefinite()) {
-            site.history().refused(number, operation, request, refusal.reason());
+    private void onFailure(long operation, Request.Send request, FailedCall failure) {
+        if (failure.isDefinite()) {
+            context.history().rejected(number, operation, request, failure.reason());
         } else {
-            site.history().unknown(number, operation, request, refusal.reason());
+            context.history().unknown(number, operation, request, failure.reason());
         }
-        again();
+        scheduleNext();
     }
 }

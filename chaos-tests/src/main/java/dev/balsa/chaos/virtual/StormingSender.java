@@ -3,9 +3,9 @@ package dev.balsa.chaos.virtual;
 import com.google.protobuf.ByteString;
 import dev.balsa.chaos.history.AckLevel;
 import dev.balsa.chaos.history.Request;
+import dev.balsa.chaos.workload.FailedCall;
 import dev.balsa.chaos.workload.RawProduce;
 import dev.balsa.chaos.workload.RecordValue;
-import dev.balsa.chaos.workload.Refusal;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.common.record.ProducerStamp;
 import dev.balsa.common.record.RecordBatchBuilder;
@@ -20,9 +20,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An idempotent producer that repeats a batch, at one broker after the other or at all of them together, until one has acknowledged it. All
- * copies together are one record in the log. Keeps to one partition, as its sequence does. What it gives up ends an epoch: copies that come
- * later must not get into the log behind what follows.
+ * An idempotent producer that resends a batch, to one broker at a time or to all, until it is acknowledged. The batch
+ * must appear in the log once. Sequences are per partition, so it writes to only one. Abandoning a batch bumps the
+ * epoch, so that delayed copies cannot be appended after later batches.
  */
 final class StormingSender extends VirtualClient {
     private static final int BATCH = 2;
@@ -35,9 +35,9 @@ final class StormingSender extends VirtualClient {
     private int epoch;
     private int sequence;
 
-    StormingSender(VirtualSite site, int number) {
-        super(site, number);
-        this.partition = site.partitions().get(number % site.partitions().size());
+    StormingSender(VirtualClientContext context, int number) {
+        super(context, number);
+        this.partition = context.partitions().get(number % context.partitions().size());
     }
 
     @Override
@@ -47,7 +47,7 @@ final class StormingSender extends VirtualClient {
 
     @Override
     VirtualClient successor(int other) {
-        return new StormingSender(site, other);
+        return new StormingSender(context, other);
     }
 
     @Override
@@ -57,17 +57,17 @@ final class StormingSender extends VirtualClient {
             call(
                     ProduceServiceGrpc.getInitProducerMethod(),
                     InitProducerRequest.getDefaultInstance(),
-                    answer -> {
-                        producer = answer;
-                        epoch = answer.getProducerEpoch();
-                        again();
+                    response -> {
+                        producer = response;
+                        epoch = response.getProducerEpoch();
+                        scheduleNext();
                     },
-                    refusal -> again());
+                    failure -> scheduleNext());
             return;
         }
-        long[] numbers = site.numbers().take(BATCH);
+        long[] numbers = context.numbers().take(BATCH);
         Request.Send request = new Request.Send(partition.toString(), AckLevel.ALL, true, numbers);
-        new Storm(site.history().invoked(number, request), request, produce(known, numbers)).round();
+        new Storm(context.history().invoked(number, request), request, produce(known, numbers)).round();
     }
 
     private ProduceRequest produce(InitProducerResponse known, long[] numbers) {
@@ -90,12 +90,12 @@ final class StormingSender extends VirtualClient {
         private final long operation;
         private final Request.Send request;
         private final ProduceRequest produce;
-        private final boolean isEverywhere = chance.chance(0.5);
+        private final boolean isBroadcast = random.chance(0.5);
         private int rounds;
-        private int open;
+        private int inFlight;
         private boolean isAllDefinite = true;
-        private boolean isOver;
-        private String error = "no answer";
+        private boolean isDone;
+        private String error = "no response";
 
         Storm(long operation, Request.Send request, ProduceRequest produce) {
             this.operation = operation;
@@ -104,56 +104,56 @@ final class StormingSender extends VirtualClient {
         }
 
         void round() {
-            if (isOver) {
+            if (isDone) {
                 return;
             }
             if (rounds++ >= MAX_ROUNDS) {
-                giveUp();
+                abandon();
                 return;
             }
-            int first = chance.between(0, channelCount() - 1);
-            for (int i = 0; i < (isEverywhere ? channelCount() : 1); i++) {
-                open++;
+            int first = random.between(0, channelCount() - 1);
+            for (int i = 0; i < (isBroadcast ? channelCount() : 1); i++) {
+                inFlight++;
                 call(
                         (first + i) % channelCount(),
                         ProduceServiceGrpc.getProduceMethod(),
                         produce,
-                        answer -> answered(answer.getResults(0)),
-                        this::failed);
+                        response -> onResponse(response.getResults(0)),
+                        this::onFailure);
             }
             process.in(VirtualRun.us(ROUND_MS), this::round);
         }
 
-        private void answered(PartitionWriteResult result) {
+        private void onResponse(PartitionWriteResult result) {
             if (!result.hasAppended()) {
-                failed(Refusal.of(result.getError()));
+                onFailure(FailedCall.of(result.getError()));
                 return;
             }
-            open--;
-            if (!isOver) {
-                isOver = true;
-                site.history().succeeded(number, operation, request, RawProduce.sent(result.getAppended()));
+            inFlight--;
+            if (!isDone) {
+                isDone = true;
+                context.history().succeeded(number, operation, request, RawProduce.sent(result.getAppended()));
                 sequence = ProducerStamp.sequenceAfter(sequence, BATCH);
-                again();
+                scheduleNext();
             }
         }
 
-        private void failed(Refusal refusal) {
-            open--;
-            error = refusal.reason();
-            isAllDefinite &= refusal.isDefinite();
+        private void onFailure(FailedCall failure) {
+            inFlight--;
+            error = failure.reason();
+            isAllDefinite &= failure.isDefinite();
         }
 
-        private void giveUp() {
-            isOver = true;
-            if (isAllDefinite && open == 0) {
-                site.history().refused(number, operation, request, error);
+        private void abandon() {
+            isDone = true;
+            if (isAllDefinite && inFlight == 0) {
+                context.history().rejected(number, operation, request, error);
             } else {
-                site.history().unknown(number, operation, request, error);
+                context.history().unknown(number, operation, request, error);
             }
             epoch++;
             sequence = 0;
-            again();
+            scheduleNext();
         }
     }
 }

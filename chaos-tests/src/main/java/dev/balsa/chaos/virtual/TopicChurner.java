@@ -1,8 +1,8 @@
 package dev.balsa.chaos.virtual;
 
-import dev.balsa.chaos.history.Answer;
 import dev.balsa.chaos.history.Request;
-import dev.balsa.chaos.workload.Refusal;
+import dev.balsa.chaos.history.Response;
+import dev.balsa.chaos.workload.FailedCall;
 import dev.balsa.proto.v1.AddPartitionsRequest;
 import dev.balsa.proto.v1.AlterTopicRequest;
 import dev.balsa.proto.v1.CreateTopicRequest;
@@ -12,8 +12,8 @@ import dev.balsa.proto.v1.TopicServiceGrpc;
 import io.grpc.MethodDescriptor;
 
 /**
- * Makes a topic, adds partitions, sets an option, deletes it, and begins anew with the next, asking after every step what is there. The
- * number of partitions is a register.
+ * Repeatedly creates a topic, adds partitions, alters its config and deletes it, describing it after each step. The
+ * partition count is checked as a linearizable register.
  */
 final class TopicChurner extends VirtualClient {
     static final String TOPIC_PREFIX = "churn-";
@@ -22,16 +22,16 @@ final class TopicChurner extends VirtualClient {
     private static final long PAUSE_MIN_MS = 20;
     private static final long PAUSE_MAX_MS = 150;
     private static final int MAX_PARTITIONS = 2;
-    /** Of a topic that was deleted. One that never was has none. */
+    /** Register value of a deleted topic. A topic that never existed has no value. */
     private static final long DELETED = 0;
 
     private int topics;
     private int step;
-    private boolean isKnownToHaveBeen;
+    private boolean isKnownToHaveExisted;
     private boolean isDeleting;
 
-    TopicChurner(VirtualSite site, int number) {
-        super(site, number);
+    TopicChurner(VirtualClientContext context, int number) {
+        super(context, number);
     }
 
     @Override
@@ -41,12 +41,12 @@ final class TopicChurner extends VirtualClient {
 
     @Override
     VirtualClient successor(int other) {
-        return new TopicChurner(site, other);
+        return new TopicChurner(context, other);
     }
 
     @Override
     long pauseUs() {
-        return VirtualRun.us(chance.between(PAUSE_MIN_MS, PAUSE_MAX_MS)) * Math.ceilDiv(site.slowdown(), 2);
+        return VirtualRun.us(random.between(PAUSE_MIN_MS, PAUSE_MAX_MS)) * Math.ceilDiv(context.slowdown(), 2);
     }
 
     private String topic() {
@@ -59,7 +59,7 @@ final class TopicChurner extends VirtualClient {
 
     @Override
     void act() {
-        goElsewhere();
+        switchBroker();
         switch (step++) {
             case 0 ->
                 set(
@@ -95,11 +95,11 @@ final class TopicChurner extends VirtualClient {
             case 8 -> {
                 topics++;
                 step = 0;
-                isKnownToHaveBeen = false;
+                isKnownToHaveExisted = false;
                 isDeleting = false;
-                again();
+                scheduleNext();
             }
-            default -> ask();
+            default -> describe();
         }
     }
 
@@ -108,50 +108,50 @@ final class TopicChurner extends VirtualClient {
     }
 
     private <Q, S> void change(Request request, MethodDescriptor<Q, S> method, Q change) {
-        long operation = site.history().invoked(number, request);
+        long operation = context.history().invoked(number, request);
         call(
                 method,
                 change,
-                answer -> {
-                    isKnownToHaveBeen = true;
-                    site.history().succeeded(number, operation, request, new Answer.Done());
-                    again();
+                response -> {
+                    isKnownToHaveExisted = true;
+                    context.history().succeeded(number, operation, request, new Response.Done());
+                    scheduleNext();
                 },
-                refusal -> {
-                    if (refusal.isDefinite()) {
-                        site.history().refused(number, operation, request, refusal.reason());
+                failure -> {
+                    if (failure.isDefinite()) {
+                        context.history().rejected(number, operation, request, failure.reason());
                     } else {
-                        site.history().unknown(number, operation, request, refusal.reason());
+                        context.history().unknown(number, operation, request, failure.reason());
                     }
-                    again();
+                    scheduleNext();
                 });
     }
 
-    private void ask() {
+    private void describe() {
         Request request = new Request.Read(register());
-        long operation = site.history().invoked(number, request);
+        long operation = context.history().invoked(number, request);
         call(
                 TopicServiceGrpc.getGetTopicMethod(),
                 GetTopicRequest.newBuilder().setName(topic()).build(),
-                answer -> {
-                    isKnownToHaveBeen = true;
-                    long partitions = answer.getTopic().getPartitionsCount();
-                    site.history().succeeded(number, operation, request, new Answer.Value(partitions));
-                    again();
+                response -> {
+                    isKnownToHaveExisted = true;
+                    long partitions = response.getTopic().getPartitionsCount();
+                    context.history().succeeded(number, operation, request, new Response.Value(partitions));
+                    scheduleNext();
                 },
-                refusal -> {
-                    notFound(operation, request, refusal);
-                    again();
+                failure -> {
+                    notFound(operation, request, failure);
+                    scheduleNext();
                 });
     }
 
-    private void notFound(long operation, Request request, Refusal refusal) {
-        // While nobody knows whether it ever was there, not being there may mean two things.
-        boolean isTelling = !isDeleting || isKnownToHaveBeen;
-        if (refusal.reason().equals(UNKNOWN_TOPIC) && isTelling) {
-            site.history().succeeded(number, operation, request, new Answer.Value(isDeleting ? DELETED : null));
+    private void notFound(long operation, Request request, FailedCall failure) {
+        // Unless the topic is known to have existed, it may be either deleted or never created.
+        boolean isConclusive = !isDeleting || isKnownToHaveExisted;
+        if (failure.reason().equals(UNKNOWN_TOPIC) && isConclusive) {
+            context.history().succeeded(number, operation, request, new Response.Value(isDeleting ? DELETED : null));
         } else {
-            site.history().refused(number, operation, request, refusal.reason());
+            context.history().rejected(number, operation, request, failure.reason());
         }
     }
 }

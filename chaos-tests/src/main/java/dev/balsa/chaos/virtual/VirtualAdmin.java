@@ -22,8 +22,8 @@ final class VirtualAdmin extends VirtualClient {
     private final List<VirtualMachine> machines;
     private final List<Waiter> waiters = new ArrayList<>();
 
-    VirtualAdmin(VirtualSite site, List<VirtualMachine> machines) {
-        super(site, 0);
+    VirtualAdmin(VirtualClientContext context, List<VirtualMachine> machines) {
+        super(context, 0);
         this.machines = machines;
     }
 
@@ -67,7 +67,7 @@ final class VirtualAdmin extends VirtualClient {
                 ClusterServiceGrpc.getGetClusterMethod(),
                 GetClusterRequest.getDefaultInstance(),
                 response -> {
-                    goElsewhere();
+                    switchBroker();
                     onVerdict(response, oracle, waiting);
                 },
                 error -> keepWaiting(waiting, error));
@@ -77,12 +77,12 @@ final class VirtualAdmin extends VirtualClient {
         List<ClusterProblem> diverged = response.getProblemsList().stream()
                 .filter(problem -> problem.getKind().equals("DIVERGED"))
                 .toList();
-        site.history()
+        context.history()
                 .event(new HistoryEvent.HealthChecked(response.getHealthy(), !diverged.isEmpty(), oracle.atRisk()));
         if (response.getHealthy()) {
             waiters.removeAll(waiting);
             waiting.forEach(waiter -> waiter.then().run());
-            again();
+            scheduleNext();
             return;
         }
         if (waiting.stream().anyMatch(Waiter::clearsQuarantine)) {
@@ -97,27 +97,27 @@ final class VirtualAdmin extends VirtualClient {
 
     private void keepWaiting(List<Waiter> waiting, Object cause) {
         waiting.forEach(waiter -> failAfter(waiter.deadlineUs(), "the cluster did not become healthy", cause));
-        again();
+        scheduleNext();
     }
 
     private long deadlineUs() {
-        return site.world().queue().nowUs() + VirtualRun.us(WAIT_TIMEOUT_MS);
+        return context.world().queue().nowUs() + VirtualRun.us(WAIT_TIMEOUT_MS);
     }
 
     private void failAfter(long deadlineUs, String message, Object cause) {
-        if (site.world().queue().nowUs() > deadlineUs) {
+        if (context.world().queue().nowUs() > deadlineUs) {
             throw new InvariantViolation("liveness", message + " within " + WAIT_TIMEOUT_MS + " ms: " + cause);
         }
     }
 
     @Override
     void start() {
-        again();
+        scheduleNext();
     }
 
     @Override
     long pauseUs() {
-        return VirtualRun.us(chance.between(10, waiters.isEmpty() ? 1_000 : 200));
+        return VirtualRun.us(random.between(10, waiters.isEmpty() ? 1_000 : 200));
     }
 
     @Override

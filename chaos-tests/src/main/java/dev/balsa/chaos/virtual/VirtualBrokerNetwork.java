@@ -11,17 +11,17 @@ import java.time.Duration;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
-/** How a simulated broker is reached and reaches others. */
+/** The listeners and outbound channels of a simulated broker. */
 record VirtualBrokerNetwork(VirtualNetwork network, VirtualProcess process) implements BrokerNetwork {
-    private static final VirtualChannel.Patience CALLS =
-            new VirtualChannel.Patience(TimeUnit.SECONDS.toMicros(20), TimeUnit.SECONDS.toMicros(25));
+    private static final VirtualChannel.Timeouts CALL_TIMEOUTS =
+            new VirtualChannel.Timeouts(TimeUnit.SECONDS.toMicros(20), TimeUnit.SECONDS.toMicros(25));
 
     @Override
     public RaftChannels raftChannels(TransportSettings settings) {
-        // The end of an unanswered probe or of data that nobody acknowledges, whichever there is.
-        VirtualChannel.Patience patience = new VirtualChannel.Patience(
+        // One timeout models both a failed keepalive ping and unacknowledged data.
+        VirtualChannel.Timeouts timeouts = new VirtualChannel.Timeouts(
                 microseconds(settings.connectTimeout()), microseconds(settings.keepAliveTimeout()));
-        return address -> new VirtualChannel(network, process, address.host() + ":" + address.port(), patience);
+        return address -> new VirtualChannel(network, process, address.host() + ":" + address.port(), timeouts);
     }
 
     private static long microseconds(Duration duration) {
@@ -30,7 +30,7 @@ record VirtualBrokerNetwork(VirtualNetwork network, VirtualProcess process) impl
 
     @Override
     public CallChannels calls() {
-        return endpoint -> new VirtualChannel(network, process, endpoint, CALLS);
+        return endpoint -> new VirtualChannel(network, process, endpoint, CALL_TIMEOUTS);
     }
 
     @Override

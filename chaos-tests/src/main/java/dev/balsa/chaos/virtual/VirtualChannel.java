@@ -12,39 +12,38 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The way of a process to an endpoint. Connects when there is a call, and anew with the next one when the connection was lost. */
+/** A simulated gRPC channel. Connects on the first call, and reconnects on the next call after a disconnect. */
 final class VirtualChannel extends ManagedChannel {
-    /** How long a call may take; what is not set has no end but the connection's. */
+    /** The call timeout in virtual time. If unset, a call can last as long as its connection. */
     static final CallOptions.Key<Long> TIMEOUT_MS = CallOptions.Key.create("virtual-timeout-ms");
 
     private static final long CONNECT_RETRY_US = 300_000;
 
-    /** Of a channel. */
-    record Patience(long connectUs, long keepAliveUs) {}
+    record Timeouts(long connectUs, long keepAliveUs) {}
 
     private final VirtualNetwork network;
     private final VirtualProcess process;
     private final String endpoint;
     private final int host;
-    private final Patience patience;
+    private final Timeouts timeouts;
     private final List<VirtualClientCall<?, ?>> waiting = new ArrayList<>();
     private @Nullable VirtualConnection connection;
     private @Nullable VirtualServer peer;
     private boolean isConnecting;
     private boolean isShutdown;
 
-    VirtualChannel(VirtualNetwork network, VirtualProcess process, String endpoint, Patience patience) {
+    VirtualChannel(VirtualNetwork network, VirtualProcess process, String endpoint, Timeouts timeouts) {
         this.network = network;
         this.process = process;
         this.endpoint = endpoint;
         this.host = Hosts.ofEndpoint(endpoint);
-        this.patience = patience;
+        this.timeouts = timeouts;
     }
 
     @Override
     public <Q, S> ClientCall<Q, S> newCall(MethodDescriptor<Q, S> method, CallOptions options) {
         if (options.getExecutor() != null) {
-            throw new IllegalStateException("a call that waits for its answer: " + method.getFullMethodName());
+            throw new IllegalStateException("blocking calls cannot be simulated: " + method.getFullMethodName());
         }
         return new VirtualClientCall<>(network, process, this, method, options);
     }
@@ -54,10 +53,10 @@ final class VirtualChannel extends ManagedChannel {
         return endpoint;
     }
 
-    /** Has a call begin when there is a connection. */
+    /** Starts the call once the channel is connected. */
     void start(VirtualClientCall<?, ?> call) {
         if (isShutdown) {
-            call.lost(Status.UNAVAILABLE.withDescription("Channel shutdown invoked"));
+            call.onDisconnect(Status.UNAVAILABLE.withDescription("Channel shutdown invoked"));
             return;
         }
         VirtualConnection current = connection;
@@ -69,7 +68,7 @@ final class VirtualChannel extends ManagedChannel {
         waiting.add(call);
         if (!isConnecting) {
             isConnecting = true;
-            connect(network.world().queue().nowUs() + patience.connectUs());
+            connect(network.world().queue().nowUs() + timeouts.connectUs());
         }
     }
 
@@ -78,28 +77,29 @@ final class VirtualChannel extends ManagedChannel {
     }
 
     private void connect(long untilUs) {
-        long thereUs = network.latencyUs(process.host(), host);
-        long backUs = network.latencyUs(host, process.host());
-        network.world().queue().in(thereUs, () -> {
-            boolean isHeard = !network.link(process.host(), host).isCut() && network.hasPower(host);
-            boolean isAnswered = isHeard && !network.link(host, process.host()).isCut();
-            VirtualServer server = isAnswered ? network.listener(endpoint) : null;
-            process.in(backUs, () -> answered(isAnswered, server, untilUs));
+        long outboundUs = network.latencyUs(process.host(), host);
+        long inboundUs = network.latencyUs(host, process.host());
+        network.world().queue().in(outboundUs, () -> {
+            boolean isReachable = !network.link(process.host(), host).isCut() && network.hasPower(host);
+            boolean hasResponse =
+                    isReachable && !network.link(host, process.host()).isCut();
+            VirtualServer server = hasResponse ? network.listener(endpoint) : null;
+            process.in(inboundUs, () -> onConnectResult(hasResponse, server, untilUs));
         });
     }
 
-    private void answered(boolean isAnswered, @Nullable VirtualServer server, long untilUs) {
+    private void onConnectResult(boolean hasResponse, @Nullable VirtualServer server, long untilUs) {
         if (isShutdown) {
             return;
         }
         if (server != null && !server.process().isDead() && !server.isShutdown()) {
-            connected(server);
-        } else if (isAnswered) {
-            failed(Status.UNAVAILABLE
+            onConnected(server);
+        } else if (hasResponse) {
+            failWaitingCalls(Status.UNAVAILABLE
                     .withDescription("io exception")
                     .withCause(new ConnectException("Connection refused: " + endpoint)));
         } else if (network.world().queue().nowUs() >= untilUs) {
-            failed(Status.UNAVAILABLE
+            failWaitingCalls(Status.UNAVAILABLE
                     .withDescription("io exception")
                     .withCause(new ConnectException("connection timed out: " + endpoint)));
         } else {
@@ -107,9 +107,9 @@ final class VirtualChannel extends ManagedChannel {
         }
     }
 
-    private void connected(VirtualServer server) {
+    private void onConnected(VirtualServer server) {
         isConnecting = false;
-        VirtualConnection made = new VirtualConnection(network, process, server.process(), patience.keepAliveUs());
+        VirtualConnection made = new VirtualConnection(network, process, server.process(), timeouts.keepAliveUs());
         connection = made;
         peer = server;
         server.accepted(made);
@@ -118,16 +118,16 @@ final class VirtualChannel extends ManagedChannel {
         calls.forEach(call -> call.begin(made, server));
     }
 
-    private void failed(Status status) {
+    private void failWaitingCalls(Status status) {
         isConnecting = false;
         List<VirtualClientCall<?, ?>> calls = List.copyOf(waiting);
         waiting.clear();
-        calls.forEach(call -> call.lost(status));
+        calls.forEach(call -> call.onDisconnect(status));
     }
 
     @Override
     public ManagedChannel shutdown() {
-        // Calls under way end by themselves.
+        // In-flight calls run to completion.
         isShutdown = true;
         return this;
     }
@@ -135,7 +135,7 @@ final class VirtualChannel extends ManagedChannel {
     @Override
     public ManagedChannel shutdownNow() {
         isShutdown = true;
-        failed(Status.UNAVAILABLE.withDescription("Channel shutdownNow invoked"));
+        failWaitingCalls(Status.UNAVAILABLE.withDescription("Channel shutdownNow invoked"));
         VirtualConnection current = connection;
         if (current != null) {
             current.closeBy(process);

@@ -1,6 +1,6 @@
 package dev.balsa.chaos.virtual;
 
-import dev.balsa.chaos.workload.Refusal;
+import dev.balsa.chaos.workload.FailedCall;
 import dev.balsa.simulation.engine.Randomness;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -14,50 +14,50 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client of a simulated cluster that has nothing but the generated stubs, as those of the raw loads. Does one thing after the other; its
- * crash is the end of its process, without a word to anybody.
+ * A client of a simulated cluster that uses only the generated stubs, like the raw workloads. It runs one operation at
+ * a time. A crash terminates its process without a graceful shutdown.
  */
 abstract class VirtualClient {
     static final long TIMEOUT_MS = 3_000;
-    private static final VirtualChannel.Patience PATIENCE =
-            new VirtualChannel.Patience(VirtualRun.us(2_000), VirtualRun.us(5_000));
+    private static final VirtualChannel.Timeouts TIMEOUTS =
+            new VirtualChannel.Timeouts(VirtualRun.us(2_000), VirtualRun.us(5_000));
 
-    final VirtualSite site;
+    final VirtualClientContext context;
     final int number;
     final VirtualProcess process;
-    final Randomness chance;
+    final Randomness random;
     private final List<VirtualChannel> channels = new ArrayList<>();
     private int current;
     private boolean isStopping;
 
-    /** @param number of this client in the history; unique */
-    VirtualClient(VirtualSite site, int number) {
-        this.site = site;
+    /** @param number the client's unique process number in the history */
+    VirtualClient(VirtualClientContext context, int number) {
+        this.context = context;
         this.number = number;
-        this.process = VirtualProcess.plain(site.world().queue(), Hosts.FIRST_CLIENT + number);
-        this.chance = site.world().chance("client-" + number);
-        for (int broker : site.brokers()) {
-            channels.add(new VirtualChannel(site.network(), process, Hosts.listener(broker), PATIENCE));
+        this.process = VirtualProcess.plain(context.world().queue(), Hosts.FIRST_CLIENT + number);
+        this.random = context.world().random("client-" + number);
+        for (int broker : context.brokers()) {
+            channels.add(new VirtualChannel(context.network(), process, Hosts.listener(broker), TIMEOUTS));
         }
         current = number % channels.size();
     }
 
-    /** Name of the load that it is part of. */
+    /** Returns the name of the client's workload. */
     abstract String load();
 
-    /** One more of the same kind, with another number; takes the place of one that has crashed. */
+    /** Creates a replacement with a new process number, after this client has crashed. */
     abstract VirtualClient successor(int other);
 
-    /** Begins one piece of work, which calls {@link #again} when it is over. */
+    /** Starts one operation, which must call {@link #scheduleNext} on completion. */
     abstract void act();
 
-    /** Between two pieces of work. */
+    /** Returns the pause between operations. */
     long pauseUs() {
-        return VirtualRun.us(chance.between(1, 60)) * slowdown();
+        return VirtualRun.us(random.between(1, 60)) * slowdown();
     }
 
     int slowdown() {
-        return site.slowdown();
+        return context.slowdown();
     }
 
     long timeoutMs() {
@@ -65,11 +65,11 @@ abstract class VirtualClient {
     }
 
     void start() {
-        site.history().event(new dev.balsa.chaos.history.HistoryEvent.Joined(number, load()));
-        again();
+        context.history().event(new dev.balsa.chaos.history.HistoryEvent.Joined(number, load()));
+        scheduleNext();
     }
 
-    final void again() {
+    final void scheduleNext() {
         process.in(pauseUs(), () -> {
             if (!isStopping) {
                 act();
@@ -77,17 +77,17 @@ abstract class VirtualClient {
         });
     }
 
-    /** Begins nothing more. */
+    /** Stops starting new operations. */
     final void stop() {
         isStopping = true;
     }
 
     final void crash() {
         process.die();
-        site.network().processDied(process);
+        context.network().onProcessDeath(process);
     }
 
-    final boolean isGone() {
+    final boolean hasCrashed() {
         return process.isDead();
     }
 
@@ -97,43 +97,43 @@ abstract class VirtualClient {
         return channels.size();
     }
 
-    final void goElsewhere() {
+    final void switchBroker() {
         current = (current + 1) % channels.size();
     }
 
-    /** One call at the present broker; exactly one of the two is told how it ended. */
-    final <Q, S> void call(MethodDescriptor<Q, S> method, Q request, Consumer<S> done, Consumer<Refusal> failed) {
-        call(current, method, request, done, refusal -> {
-            goElsewhere();
-            failed.accept(refusal);
+    /** Sends a request to the current broker and invokes exactly one of the callbacks. */
+    final <Q, S> void call(MethodDescriptor<Q, S> method, Q request, Consumer<S> done, Consumer<FailedCall> failed) {
+        call(current, method, request, done, failure -> {
+            switchBroker();
+            failed.accept(failure);
         });
     }
 
     final <Q, S> void call(
-            int channel, MethodDescriptor<Q, S> method, Q request, Consumer<S> done, Consumer<Refusal> failed) {
+            int channel, MethodDescriptor<Q, S> method, Q request, Consumer<S> done, Consumer<FailedCall> failed) {
         ClientCall<Q, S> call = channels.get(channel)
                 .newCall(method, CallOptions.DEFAULT.withOption(VirtualChannel.TIMEOUT_MS, timeoutMs()));
         ClientCalls.asyncUnaryCall(call, request, new StreamObserver<>() {
-            private @Nullable S answer;
+            private @Nullable S response;
 
             @Override
             public void onNext(S value) {
-                answer = value;
+                response = value;
             }
 
             @Override
             public void onError(Throwable thrown) {
                 failed.accept(
                         thrown instanceof StatusRuntimeException status
-                                ? Refusal.of(status)
-                                : new Refusal(String.valueOf(thrown), false));
+                                ? FailedCall.of(status)
+                                : new FailedCall(String.valueOf(thrown), false));
             }
 
             @Override
             public void onCompleted() {
-                S given = answer;
+                S given = response;
                 if (given == null) {
-                    failed.accept(new Refusal("no answer", false));
+                    failed.accept(new FailedCall("no response", false));
                 } else {
                     done.accept(given);
                 }

@@ -17,11 +17,11 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The client's end of a stream. */
+/** The client side of a simulated gRPC call. */
 final class VirtualClientCall<Q, S> extends ClientCall<Q, S> implements VirtualConnection.End {
     /**
-     * Deadlines of calls between brokers are points of real time, of which a run must not depend: each is taken for the next longer one of
-     * these.
+     * Deadlines of calls between brokers use real time. To keep runs deterministic, each is rounded up to one of these
+     * values.
      */
     private static final long[] COARSE_TIMEOUTS_MS = {1_000, 5_000, 30_000, 300_000};
 
@@ -36,7 +36,7 @@ final class VirtualClientCall<Q, S> extends ClientCall<Q, S> implements VirtualC
     private @Nullable Listener<S> listener;
     private @Nullable VirtualConnection connection;
     private @Nullable VirtualServerCall<?, ?> other;
-    private boolean isOver;
+    private boolean isClosed;
 
     VirtualClientCall(
             VirtualNetwork network,
@@ -49,11 +49,11 @@ final class VirtualClientCall<Q, S> extends ClientCall<Q, S> implements VirtualC
         this.channel = channel;
         this.method = method;
         this.timeoutMs = timeoutMs(options);
-        this.inbox = new Inbox(process, this::received);
+        this.inbox = new Inbox(process, this::deliver);
         this.outbox = new Outbox(process, () -> listener().onReady());
     }
 
-    /** 0 for none. */
+    /** Returns the call's timeout, or 0 for none. */
     private static long timeoutMs(CallOptions options) {
         Long exact = options.getOption(VirtualChannel.TIMEOUT_MS);
         if (exact != null) {
@@ -77,35 +77,35 @@ final class VirtualClientCall<Q, S> extends ClientCall<Q, S> implements VirtualC
     }
 
     @Override
-    public void start(Listener<S> told, Metadata headers) {
-        listener = told;
+    public void start(Listener<S> responseListener, Metadata headers) {
+        listener = responseListener;
         if (timeoutMs > 0) {
-            process.in(TimeUnit.MILLISECONDS.toMicros(timeoutMs), this::tookTooLong);
+            process.in(TimeUnit.MILLISECONDS.toMicros(timeoutMs), this::onTimeout);
         }
-        // After the caller's own turn: it may not expect to be answered inside of it.
+        // Deferred, because the caller may not expect a reentrant callback.
         process.in(0, () -> {
-            if (!isOver) {
+            if (!isClosed) {
                 channel.start(this);
             }
         });
     }
 
-    private void tookTooLong() {
-        if (!isOver) {
+    private void onTimeout() {
+        if (!isClosed) {
             cancelOther();
-            over(Status.DEADLINE_EXCEEDED.withDescription("not answered within " + timeoutMs + " ms"), new Metadata());
+            abort(Status.DEADLINE_EXCEEDED.withDescription("no response within " + timeoutMs + " ms"), new Metadata());
         }
     }
 
     void begin(VirtualConnection through, VirtualServer server) {
-        if (isOver) {
+        if (isClosed) {
             return;
         }
         connection = through;
         through.addClientEnd(this);
         ServerMethodDefinition<?, ?> definition = server.method(method.getFullMethodName());
         if (definition == null) {
-            lost(Status.UNIMPLEMENTED.withDescription(method.getFullMethodName()));
+            onDisconnect(Status.UNIMPLEMENTED.withDescription(method.getFullMethodName()));
             return;
         }
         VirtualServerCall<?, ?> call =
@@ -113,7 +113,7 @@ final class VirtualClientCall<Q, S> extends ClientCall<Q, S> implements VirtualC
         other = call;
         through.toServer(call::begin);
         process.in(0, () -> {
-            if (!isOver) {
+            if (!isClosed) {
                 listener().onReady();
             }
         });
@@ -136,7 +136,7 @@ final class VirtualClientCall<Q, S> extends ClientCall<Q, S> implements VirtualC
 
     @Override
     public void sendMessage(Q message) {
-        if (isOver) {
+        if (isClosed) {
             return;
         }
         byte[] bytes;
@@ -145,23 +145,23 @@ final class VirtualClientCall<Q, S> extends ClientCall<Q, S> implements VirtualC
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        outbox.sent(bytes.length);
+        outbox.onSent(bytes.length);
         whenBegun(() -> {
             VirtualServerCall<?, ?> call = Objects.requireNonNull(other);
-            Objects.requireNonNull(connection).toServer(() -> call.arrived(bytes));
+            Objects.requireNonNull(connection).toServer(() -> call.onArrived(bytes));
         });
     }
 
     @Override
     public void halfClose() {
-        whenBegun(() -> Objects.requireNonNull(connection).toServer(Objects.requireNonNull(other)::halfClosed));
+        whenBegun(() -> Objects.requireNonNull(connection).toServer(Objects.requireNonNull(other)::onHalfClosed));
     }
 
     @Override
     public void cancel(@Nullable String message, @Nullable Throwable cause) {
-        if (!isOver) {
+        if (!isClosed) {
             cancelOther();
-            over(Status.CANCELLED.withDescription(message).withCause(cause), new Metadata());
+            abort(Status.CANCELLED.withDescription(message).withCause(cause), new Metadata());
         }
     }
 
@@ -170,7 +170,7 @@ final class VirtualClientCall<Q, S> extends ClientCall<Q, S> implements VirtualC
         VirtualConnection current = connection;
         VirtualServerCall<?, ?> call = other;
         if (current != null && call != null) {
-            current.toServer(() -> call.lost(Status.CANCELLED));
+            current.toServer(() -> call.onDisconnect(Status.CANCELLED));
         }
     }
 
@@ -179,59 +179,59 @@ final class VirtualClientCall<Q, S> extends ClientCall<Q, S> implements VirtualC
         return other != null && outbox.isReady();
     }
 
-    // ---- what comes back ----------------------------------------------------------------------------------------
+    // ---- inbound ----
 
-    /** A message has reached this process. */
-    void arrived(byte[] message) {
-        if (!isOver) {
-            network.note(process.host(), method.getFullMethodName(), message);
+    /** Called when a message reaches this process. */
+    void onArrived(byte[] message) {
+        if (!isClosed) {
+            network.traceMessage(process.host(), method.getFullMethodName(), message);
             inbox.arrived(message);
         }
     }
 
-    private void received(byte[] message) {
+    private void deliver(byte[] message) {
         VirtualServerCall<?, ?> call = other;
         if (call != null) {
-            call.taken(message.length);
+            call.onConsumed(message.length);
         }
         listener().onMessage(method.parseResponse(new ByteArrayInputStream(message)));
     }
 
-    void headers(Metadata headers) {
-        if (!isOver) {
+    void onHeaders(Metadata headers) {
+        if (!isClosed) {
             listener().onHeaders(headers);
         }
     }
 
-    /** The server has ended the stream. */
-    void closed(Status status, Metadata trailers) {
-        if (!isOver) {
-            isOver = true;
-            leave();
+    /** Called when the server closes the stream. */
+    void onClosed(Status status, Metadata trailers) {
+        if (!isClosed) {
+            isClosed = true;
+            detach();
             inbox.end(() -> listener().onClose(status, trailers));
         }
     }
 
-    void taken(int bytes) {
-        if (!isOver) {
-            outbox.taken(bytes);
+    void onConsumed(int bytes) {
+        if (!isClosed) {
+            outbox.onConsumed(bytes);
         }
     }
 
     @Override
-    public void lost(Status status) {
-        if (!isOver) {
-            over(status, new Metadata());
+    public void onDisconnect(Status status) {
+        if (!isClosed) {
+            abort(status, new Metadata());
         }
     }
 
-    private void over(Status status, Metadata trailers) {
-        isOver = true;
-        leave();
+    private void abort(Status status, Metadata trailers) {
+        isClosed = true;
+        detach();
         inbox.abort(() -> listener().onClose(status, trailers));
     }
 
-    private void leave() {
+    private void detach() {
         VirtualConnection current = connection;
         if (current != null) {
             current.removeClientEnd(this);

@@ -8,19 +8,19 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
-/** A connection between two processes: two directions that keep their order, and streams. */
+/** A connection between two processes. It multiplexes streams and preserves order in each direction. */
 final class VirtualConnection {
     /** One end of a stream. */
     interface End {
-        /** The connection is no more. */
-        void lost(Status status);
+        /** Called when the connection is lost. */
+        void onDisconnect(Status status);
     }
 
     private static final class Pipe {
         private final int from;
         private final int to;
         private final VirtualProcess receiver;
-        /** Could not arrive, in their order. */
+        /** Messages that could not be delivered yet, in order. */
         private final ArrayDeque<Runnable> stalled = new ArrayDeque<>();
 
         private long lastArrivalUs;
@@ -42,7 +42,7 @@ final class VirtualConnection {
     private final Set<End> serverEnds = new LinkedHashSet<>();
     private boolean isClosed;
 
-    /** @param keepAliveUs after which a connection is given up over which nothing comes back */
+    /** @param keepAliveUs time without a response after which the connection is closed */
     VirtualConnection(VirtualNetwork network, VirtualProcess client, VirtualProcess server, long keepAliveUs) {
         this.network = network;
         this.client = client;
@@ -50,7 +50,7 @@ final class VirtualConnection {
         this.keepAliveUs = keepAliveUs;
         this.up = new Pipe(client, server);
         this.down = new Pipe(server, client);
-        network.opened(this);
+        network.onOpened(this);
     }
 
     VirtualProcess client() {
@@ -116,18 +116,18 @@ final class VirtualConnection {
         return !network.link(pipe.from, pipe.to).isCut() && network.hasPower(pipe.to);
     }
 
-    /** The system of a machine on which nobody has the connection any more says so to whoever still sends. */
+    /** Delivers a message, or resets the connection, as TCP does, if the receiving process is dead. */
     private void deliver(Pipe pipe, Runnable arrival) {
         if (!pipe.receiver.isDead()) {
             pipe.receiver.in(0, arrival);
         } else if (!network.link(pipe.to, pipe.from).isCut()) {
-            end(broken(), pipe == up ? client : server, network.latencyUs(pipe.to, pipe.from));
+            end(resetStatus(), pipe == up ? client : server, network.latencyUs(pipe.to, pipe.from));
             close();
         }
     }
 
-    /** What was stalled comes through if nothing is in its way any more. */
-    void goOn() {
+    /** Delivers stalled messages if the link is up again. */
+    void deliverStalled() {
         for (Pipe pipe : List.of(up, down)) {
             while (!isClosed && !pipe.stalled.isEmpty() && isPassable(pipe)) {
                 deliver(pipe, pipe.stalled.remove());
@@ -135,10 +135,10 @@ final class VirtualConnection {
         }
     }
 
-    // ---- ends ---------------------------------------------------------------------------------------------------
+    // ---- disconnects ----
 
-    /** A link was cut; if it stays so, both sides notice at some time that nothing comes back. */
-    void watch(int from, int to) {
+    /** Fails the connection on both sides if the link stays cut for the keepalive timeout. */
+    void onLinkCut(int from, int to) {
         boolean concerns = (from == up.from && to == up.to) || (from == down.from && to == down.to);
         if (!concerns) {
             return;
@@ -146,55 +146,55 @@ final class VirtualConnection {
         long cutNumber = network.link(from, to).cutNumber();
         network.world().queue().in(keepAliveUs, () -> {
             if (network.link(from, to).isCut() && network.link(from, to).cutNumber() == cutNumber) {
-                fallApart();
+                failKeepAlive();
             }
         });
     }
 
-    private void fallApart() {
+    private void failKeepAlive() {
         Status status = Status.UNAVAILABLE.withDescription("Keepalive failed. The connection is likely gone");
         end(status, client, 0);
         end(status, server, 0);
         close();
     }
 
-    /** One machine has no power any more. */
-    void fallSilent() {
+    /** Called when one side disappears silently, as in a power cut. */
+    void scheduleKeepAliveFailure() {
         network.world().queue().in(keepAliveUs, () -> {
             if (!isClosed) {
-                fallApart();
+                failKeepAlive();
             }
         });
     }
 
     void reset() {
-        Status status = broken();
+        Status status = resetStatus();
         end(status, client, 0);
         end(status, server, 0);
         close();
     }
 
-    private static Status broken() {
+    private static Status resetStatus() {
         return Status.UNAVAILABLE
                 .withDescription("io exception")
                 .withCause(new IOException("Connection reset by peer"));
     }
 
-    void endDied(VirtualProcess dead) {
+    void onProcessDeath(VirtualProcess dead) {
         if (dead != client && dead != server) {
             return;
         }
         VirtualProcess other = dead == client ? server : client;
         if (network.link(dead.host(), other.host()).isCut()) {
-            // The last packet is lost; whoever is left notices when nothing answers.
-            fallSilent();
+            // The reset packet is lost, so the survivor notices only at the keepalive timeout.
+            scheduleKeepAliveFailure();
             return;
         }
-        end(broken(), other, network.latencyUs(dead.host(), other.host()));
+        end(resetStatus(), other, network.latencyUs(dead.host(), other.host()));
         close();
     }
 
-    /** One side closes it in order. */
+    /** Closes the connection gracefully from one side. */
     void closeBy(VirtualProcess side) {
         if (isClosed) {
             return;
@@ -205,7 +205,7 @@ final class VirtualConnection {
         if (!network.link(side.host(), other.host()).isCut()) {
             end(status, other, network.latencyUs(side.host(), other.host()));
         } else {
-            // It hears nothing until it notices by itself.
+            // The other side notices only at the keepalive timeout.
             end(status, other, keepAliveUs);
         }
         close();
@@ -214,12 +214,12 @@ final class VirtualConnection {
     private void end(Status status, VirtualProcess side, long afterUs) {
         List<End> ends = List.copyOf(side == client ? clientEnds : serverEnds);
         if (!ends.isEmpty()) {
-            side.in(afterUs, () -> ends.forEach(end -> end.lost(status)));
+            side.in(afterUs, () -> ends.forEach(end -> end.onDisconnect(status)));
         }
     }
 
     private void close() {
         isClosed = true;
-        network.closed(this);
+        network.onClosed(this);
     }
 }

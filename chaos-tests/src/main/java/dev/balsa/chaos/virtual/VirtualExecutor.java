@@ -10,12 +10,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Threads of a simulated process: each task is an event of it. Nobody can wait for a task; there is only one thread. */
-final class VirtualExecutor extends VirtualThreads implements ScheduledExecutorService {
+/**
+ * An executor that runs each task as an event of a simulated process. Callers must not block on a task, since there is
+ * only one thread.
+ */
+final class VirtualExecutor extends ThreadlessExecutor implements ScheduledExecutorService {
     private final VirtualProcess process;
     private final LongSupplier delayUs;
 
-    /** @param delayUs until a task runs; tasks with the same delay run in their order */
+    /** @param delayUs delay before a task runs; tasks with equal delays run in submission order */
     VirtualExecutor(VirtualProcess process, LongSupplier delayUs) {
         this.process = process;
         this.delayUs = delayUs;
@@ -97,12 +100,12 @@ final class VirtualExecutor extends VirtualThreads implements ScheduledExecutorS
 
         @Override
         public long getDelay(TimeUnit unit) {
-            throw new UnsupportedOperationException("nobody asks for it here");
+            throw new UnsupportedOperationException("not supported in simulation");
         }
 
         @Override
         public int compareTo(Delayed other) {
-            throw new UnsupportedOperationException("nobody asks for it here");
+            throw new UnsupportedOperationException("not supported in simulation");
         }
     }
 }

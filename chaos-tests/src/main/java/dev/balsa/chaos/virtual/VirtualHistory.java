@@ -1,18 +1,18 @@
 package dev.balsa.chaos.virtual;
 
-import dev.balsa.chaos.history.Answer;
 import dev.balsa.chaos.history.History;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.history.HistoryHeader;
 import dev.balsa.chaos.history.HistoryLine;
 import dev.balsa.chaos.history.Request;
+import dev.balsa.chaos.history.Response;
 import dev.balsa.simulation.engine.Trace;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** The history of a simulated run, in memory: it is short. */
+/** The history of a simulated run, which is short enough to keep in memory. */
 final class VirtualHistory implements History {
     private final VirtualWorld world;
     private final HistoryHeader header;
@@ -37,7 +37,7 @@ final class VirtualHistory implements History {
         }
     }
 
-    /** Records that were acknowledged so far. */
+    /** Returns the number of records acknowledged so far. */
     long acknowledged() {
         return acknowledged;
     }
@@ -54,15 +54,15 @@ final class VirtualHistory implements History {
         return operation;
     }
 
-    void succeeded(int process, long operation, Request request, Answer answer) {
-        if (answer instanceof Answer.Sent && request instanceof Request.Send send) {
+    void succeeded(int process, long operation, Request request, Response response) {
+        if (response instanceof Response.Sent && request instanceof Request.Send send) {
             acknowledged += send.values().length;
         }
-        event(new HistoryEvent.Succeeded(process, operation, request.function(), answer));
+        event(new HistoryEvent.Succeeded(process, operation, request.function(), response));
     }
 
-    void refused(int process, long operation, Request request, String error) {
-        event(new HistoryEvent.Refused(process, operation, request.function(), error));
+    void rejected(int process, long operation, Request request, String error) {
+        event(new HistoryEvent.Rejected(process, operation, request.function(), error));
     }
 
     void unknown(int process, long operation, Request request, String error) {

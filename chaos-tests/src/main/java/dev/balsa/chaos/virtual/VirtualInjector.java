@@ -17,9 +17,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** Does to simulated machines what a plan says. */
+/** Executes a fault plan on simulated machines. */
 final class VirtualInjector {
-    /** What can be done to a simulated cluster. */
+    /** The fault kinds that a simulated cluster supports. */
     static final Set<FaultKind> KINDS = Collections.unmodifiableSet(EnumSet.of(
             FaultKind.KILL,
             FaultKind.PAUSE,
@@ -42,8 +42,8 @@ final class VirtualInjector {
     private final VirtualNetwork network;
     private final VirtualHistory history;
     private final List<VirtualMachine> machines;
-    private final Watcher watcher;
-    private final VirtualCrew crew;
+    private final LeaderWatcher watcher;
+    private final VirtualWorkload workload;
     private final VirtualAdmin admin;
     private final VirtualSupervisor supervisor;
     private final VirtualOperator operator;
@@ -55,15 +55,15 @@ final class VirtualInjector {
             VirtualNetwork network,
             VirtualHistory history,
             List<VirtualMachine> machines,
-            Watcher watcher,
-            VirtualCrew crew,
+            LeaderWatcher watcher,
+            VirtualWorkload workload,
             VirtualAdmin admin) {
         this.world = world;
         this.network = network;
         this.history = history;
         this.machines = machines;
         this.watcher = watcher;
-        this.crew = crew;
+        this.workload = workload;
         this.admin = admin;
         this.supervisor = new VirtualSupervisor(world, machines);
         this.operator = new VirtualOperator(world, supervisor, admin);
@@ -107,7 +107,7 @@ final class VirtualInjector {
             next.run();
         };
         world.queue().in(VirtualRun.us(planned.atMs() - nowMs), () -> {
-            if (planned.fault().kind().isAlone()) {
+            if (planned.fault().kind().isExclusive()) {
                 whenIdle(() -> admin.whenHealthy(false, () -> begin(planned, next)));
             } else if (planned.fault().kind().awaitsHealth()) {
                 admin.whenHealthy(false, concurrently);
@@ -153,7 +153,7 @@ final class VirtualInjector {
                 planned.id(), phase, PlanText.fault(planned.fault()), PlanText.target(planned.target()), brokers));
     }
 
-    // ---- whom ---------------------------------------------------------------------------------------------------
+    // ---- targets ----
 
     private List<Integer> brokers(Target target) {
         int all = machines.size();
@@ -188,22 +188,22 @@ final class VirtualInjector {
         return machines.get(broker - 1);
     }
 
-    // ---- what ---------------------------------------------------------------------------------------------------
+    // ---- faults ----
 
-    /** @return what undoes it */
+    /** Injects a fault and returns the action that heals it. */
     private Runnable inject(PlannedFault planned, List<Integer> brokers) {
         return switch (planned.fault()) {
-            case Fault.Kill _ -> ends(brokers, VirtualMachine::kill);
-            case Fault.PowerCut _ -> ends(brokers, VirtualMachine::cutPower);
-            case Fault.Pause _ -> pauses(brokers);
-            case Fault.Cut _ -> cuts(between(brokers, others(brokers), true, true));
-            case Fault.OneWayCut(boolean isInbound) -> cuts(between(brokers, others(brokers), !isInbound, isInbound));
-            case Fault.Bridge _ -> cuts(halves(others(brokers)));
-            case Fault.Isolate _ -> cuts(isolation(brokers));
-            case Fault.Loss(int percent) -> troubles(brokers, new VirtualLink.Trouble(0, 0, percent, 0));
+            case Fault.Kill _ -> stop(brokers, VirtualMachine::kill);
+            case Fault.PowerCut _ -> stop(brokers, VirtualMachine::cutPower);
+            case Fault.Pause _ -> pause(brokers);
+            case Fault.Cut _ -> cut(between(brokers, others(brokers), true, true));
+            case Fault.OneWayCut(boolean isInbound) -> cut(between(brokers, others(brokers), !isInbound, isInbound));
+            case Fault.Bridge _ -> cut(halves(others(brokers)));
+            case Fault.Isolate _ -> cut(isolation(brokers));
+            case Fault.Loss(int percent) -> degrade(brokers, new VirtualLink.Degradation(0, 0, percent, 0));
             case Fault.Delay(int delayMs, int jitterMs) ->
-                troubles(brokers, new VirtualLink.Trouble(delayMs, jitterMs, 0, 0));
-            case Fault.Reorder(int percent) -> troubles(brokers, new VirtualLink.Trouble(0, 0, 0, percent));
+                degrade(brokers, new VirtualLink.Degradation(delayMs, jitterMs, 0, 0));
+            case Fault.Reorder(int percent) -> degrade(brokers, new VirtualLink.Degradation(0, 0, 0, percent));
             case Fault.Reset _ -> {
                 brokers.forEach(network::reset);
                 yield () -> {};
@@ -221,7 +221,7 @@ final class VirtualInjector {
                 yield () -> {};
             }
             case Fault.CrashClient _ -> {
-                crew.crash(planned.target() instanceof Target.Client(int pick) ? pick : 0);
+                workload.crash(planned.target() instanceof Target.Client(int pick) ? pick : 0);
                 yield () -> {};
             }
             case Fault.BootstrapCrash(int step) -> {
@@ -246,17 +246,17 @@ final class VirtualInjector {
         };
     }
 
-    private Runnable ends(List<Integer> brokers, Consumer<VirtualMachine> how) {
+    private Runnable stop(List<Integer> brokers, Consumer<VirtualMachine> how) {
         brokers.forEach(broker -> supervisor.stop(broker, how));
         return () -> brokers.forEach(supervisor::release);
     }
 
-    private Runnable pauses(List<Integer> brokers) {
+    private Runnable pause(List<Integer> brokers) {
         brokers.forEach(supervisor::pause);
         return () -> brokers.forEach(supervisor::resume);
     }
 
-    private record Way(int from, int to) {}
+    private record Route(int from, int to) {}
 
     private List<Integer> others(List<Integer> brokers) {
         return machines.stream()
@@ -265,46 +265,47 @@ final class VirtualInjector {
                 .toList();
     }
 
-    private static List<Way> between(List<Integer> some, List<Integer> others, boolean out, boolean in) {
-        List<Way> ways = new ArrayList<>();
+    private static List<Route> between(List<Integer> some, List<Integer> others, boolean out, boolean in) {
+        List<Route> routes = new ArrayList<>();
         for (int one : some) {
             for (int other : others) {
                 if (out) {
-                    ways.add(new Way(one, other));
+                    routes.add(new Route(one, other));
                 }
                 if (in) {
-                    ways.add(new Way(other, one));
+                    routes.add(new Route(other, one));
                 }
             }
         }
-        return ways;
+        return routes;
     }
 
-    private static List<Way> halves(List<Integer> brokers) {
+    private static List<Route> halves(List<Integer> brokers) {
         int middle = brokers.size() / 2;
         return between(brokers.subList(0, middle), brokers.subList(middle, brokers.size()), true, true);
     }
 
-    private List<Way> isolation(List<Integer> brokers) {
-        List<Integer> everybody = new ArrayList<>(others(brokers));
-        everybody.addAll(crew.hosts());
-        List<Way> ways = between(brokers, everybody, true, true);
+    private List<Route> isolation(List<Integer> brokers) {
+        List<Integer> allHosts = new ArrayList<>(others(brokers));
+        allHosts.addAll(workload.hosts());
+        List<Route> routes = between(brokers, allHosts, true, true);
         for (int i = 0; i < brokers.size(); i++) {
-            ways.addAll(between(brokers.subList(i, i + 1), brokers.subList(i + 1, brokers.size()), true, true));
+            routes.addAll(between(brokers.subList(i, i + 1), brokers.subList(i + 1, brokers.size()), true, true));
         }
-        return ways;
+        return routes;
     }
 
-    private Runnable cuts(List<Way> ways) {
-        ways.forEach(way -> network.cut(way.from(), way.to()));
-        return () -> ways.forEach(way -> network.mend(way.from(), way.to()));
+    private Runnable cut(List<Route> routes) {
+        routes.forEach(route -> network.cut(route.from(), route.to()));
+        return () -> routes.forEach(route -> network.heal(route.from(), route.to()));
     }
 
-    private Runnable troubles(List<Integer> brokers, VirtualLink.Trouble trouble) {
-        List<Integer> everybody = new ArrayList<>(others(brokers));
-        everybody.addAll(crew.hosts());
-        List<Way> ways = between(brokers, everybody, true, true);
-        ways.forEach(way -> network.link(way.from(), way.to()).add(trouble));
-        return () -> ways.forEach(way -> network.link(way.from(), way.to()).remove(trouble));
+    private Runnable degrade(List<Integer> brokers, VirtualLink.Degradation degradation) {
+        List<Integer> allHosts = new ArrayList<>(others(brokers));
+        allHosts.addAll(workload.hosts());
+        List<Route> routes = between(brokers, allHosts, true, true);
+        routes.forEach(route -> network.link(route.from(), route.to()).add(degradation));
+        return () ->
+                routes.forEach(route -> network.link(route.from(), route.to()).remove(degradation));
     }
 }

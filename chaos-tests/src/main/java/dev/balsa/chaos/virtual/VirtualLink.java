@@ -4,21 +4,21 @@ import dev.balsa.simulation.engine.Randomness;
 import java.util.ArrayList;
 import java.util.List;
 
-/** One direction between two machines. */
+/** A one-way network link between two machines. */
 final class VirtualLink {
     private static final long LATENCY_MIN_US = 60;
     private static final long LATENCY_MAX_US = 350;
 
-    /** Until a lost packet is sent again; doubled with every further loss. */
+    /** Retransmission timeout, doubled after each further loss. */
     private static final long RETRANSMISSION_US = 200_000;
 
     private static final int MAX_LOSSES = 5;
-    private static final long OVERTAKEN_US = 20_000;
+    private static final long MAX_REORDER_DELAY_US = 20_000;
 
-    /** What is wrong with it for a while. */
-    record Trouble(int delayMs, int jitterMs, int lossPercent, int reorderPercent) {}
+    /** A temporary impairment of the link. */
+    record Degradation(int delayMs, int jitterMs, int lossPercent, int reorderPercent) {}
 
-    private final List<Trouble> troubles = new ArrayList<>();
+    private final List<Degradation> degradations = new ArrayList<>();
     private int cuts;
     private long cutNumber;
 
@@ -26,7 +26,7 @@ final class VirtualLink {
         return cuts > 0;
     }
 
-    /** Changes with every cut of an open link. */
+    /** Returns a counter that increases each time the link goes down. */
     long cutNumber() {
         return cutNumber;
     }
@@ -37,28 +37,28 @@ final class VirtualLink {
         }
     }
 
-    void mend() {
+    void heal() {
         cuts--;
     }
 
-    void add(Trouble trouble) {
-        troubles.add(trouble);
+    void add(Degradation degradation) {
+        degradations.add(degradation);
     }
 
-    void remove(Trouble trouble) {
-        troubles.remove(trouble);
+    void remove(Degradation degradation) {
+        degradations.remove(degradation);
     }
 
-    /** How long a packet takes that is sent now. */
-    long latencyUs(Randomness chance) {
-        long us = chance.between(LATENCY_MIN_US, LATENCY_MAX_US);
-        for (Trouble trouble : troubles) {
-            us += 1_000L * trouble.delayMs() + chance.between(0L, 1_000L * trouble.jitterMs());
-            for (int lost = 0; lost < MAX_LOSSES && chance.between(1, 100) <= trouble.lossPercent(); lost++) {
+    /** Samples the latency of a packet sent now. */
+    long latencyUs(Randomness random) {
+        long us = random.between(LATENCY_MIN_US, LATENCY_MAX_US);
+        for (Degradation degradation : degradations) {
+            us += 1_000L * degradation.delayMs() + random.between(0L, 1_000L * degradation.jitterMs());
+            for (int lost = 0; lost < MAX_LOSSES && random.between(1, 100) <= degradation.lossPercent(); lost++) {
                 us += RETRANSMISSION_US << lost;
             }
-            if (chance.between(1, 100) <= trouble.reorderPercent()) {
-                us += chance.between(0L, OVERTAKEN_US);
+            if (random.between(1, 100) <= degradation.reorderPercent()) {
+                us += random.between(0L, MAX_REORDER_DELAY_US);
             }
         }
         return us;

@@ -26,11 +26,11 @@ import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** One machine with a broker: its disk, its clock, and the process that may come and go. */
+/** A simulated machine: a disk, a clock and at most one broker process. */
 final class VirtualMachine {
-    /** Hears of processes that end when nobody has ended them. */
-    interface Watch {
-        void ended(VirtualMachine machine, String reason);
+    /** Notified when a broker exits on its own. */
+    interface ExitListener {
+        void onExit(VirtualMachine machine, String reason);
     }
 
     private record Backup(CrashFs disk, MemoryStateStore state) {}
@@ -41,11 +41,11 @@ final class VirtualMachine {
     private static final Path DATA = Path.of("/data");
     private static final Path QUARANTINE = DATA.resolve("quarantine");
     private static final long EPOCH_MS = 1_700_000_000_000L;
-    private static final long UPKEEP_US = 10_000;
+    private static final long BACKGROUND_INTERVAL_US = 10_000;
     private static final long SYNC_MIN_US = 80;
     private static final long SYNC_MAX_US = 900;
 
-    /** Of a power cut that comes in the middle of something: how many changes of the disk it may be away, and how long it waits for them. */
+    /** A power cut happens within this many disk operations, or after the timeout below. */
     private static final int MAX_CHANGES_TO_CUT = 40;
 
     private static final long CUT_AFTER_US = 20_000;
@@ -54,8 +54,8 @@ final class VirtualMachine {
     private final VirtualWorld world;
     private final VirtualNetwork network;
     private final int id;
-    private final Watch watch;
-    private final Randomness chance;
+    private final ExitListener exitListener;
+    private final Randomness random;
     private CrashFs disk;
     private MemoryStateStore state = new MemoryStateStore();
     private long wallOffsetMs;
@@ -74,17 +74,17 @@ final class VirtualMachine {
     private @Nullable VirtualPlatform platform;
     private boolean isJournalDue;
     private boolean isJournalIdle;
-    private boolean isCutComing;
+    private boolean isCutPending;
     private @Nullable String fatal;
 
-    VirtualMachine(VirtualWorld world, VirtualNetwork network, int id, int brokers, Watch watch) {
+    VirtualMachine(VirtualWorld world, VirtualNetwork network, int id, int brokers, ExitListener exitListener) {
         this.brokers = brokers;
         this.world = world;
         this.network = network;
         this.id = id;
-        this.watch = watch;
-        this.chance = world.chance("machine-" + id);
-        this.disk = new CrashFs(chance.nextLong());
+        this.exitListener = exitListener;
+        this.random = world.random("machine-" + id);
+        this.disk = new CrashFs(random.nextLong());
     }
 
     int id() {
@@ -115,7 +115,7 @@ final class VirtualMachine {
         return disruptions;
     }
 
-    /** The store stands for the files in its directory, and is lost when they are wiped or quarantined. */
+    /** The store models the files in its directory, and is lost when they are wiped or quarantined. */
     private StateStore openState(Path directory) throws IOException {
         if (!disk.exists(directory)) {
             state = new MemoryStateStore();
@@ -144,7 +144,7 @@ final class VirtualMachine {
         made[0] = new VirtualProcess(world.queue(), id, event -> run(made[0], event));
         process = made[0];
         made[0].in(0, () -> open(made[0]));
-        upkeep(made[0], UPKEEP_US);
+        scheduleBackgroundWork(made[0], BACKGROUND_INTERVAL_US);
     }
 
     private void open(VirtualProcess self) {
@@ -163,7 +163,7 @@ final class VirtualMachine {
         try {
             node = Node.start(settings(), ports, reason -> fatal = reason);
         } catch (IOException | ConfigException e) {
-            fatal = "it does not start: " + e;
+            fatal = "failed to start: " + e;
         }
     }
 
@@ -188,12 +188,12 @@ final class VirtualMachine {
                 .read());
     }
 
-    /** One event of the process, and whatever its loop has to do then. */
+    /** Runs one event of the process, then drains its event loop. */
     private void run(VirtualProcess self, Runnable event) {
         try {
             event.run();
             if (!disk.isCut()) {
-                settle(self);
+                drainEventLoop(self);
             }
         } catch (PowerCutException cut) {
             world.trace().count(id, "cut", 0);
@@ -205,10 +205,10 @@ final class VirtualMachine {
             }
         }
         if (disk.isCut()) {
-            if (afterCrash != null && !isCutComing && chance.chance(0.5)) {
+            if (afterCrash != null && !isCutPending && random.chance(0.5)) {
                 kill();
             } else {
-                blackout();
+                losePower();
             }
             return;
         }
@@ -217,34 +217,34 @@ final class VirtualMachine {
             end(self);
             disk = disk.afterKill();
             if (mistake == Misconfiguration.NONE) {
-                watch.ended(this, reason);
+                exitListener.onExit(this, reason);
             }
         }
     }
 
-    private void settle(VirtualProcess self) {
+    private void drainEventLoop(VirtualProcess self) {
         VirtualPlatform runsOn = platform;
         MultiRaftHost loops = runsOn == null ? null : runsOn.loops();
         if (loops == null) {
             return;
         }
         while (loops.turn(world.nowNanos())) {
-            // A turn takes a bounded number of events; the rest comes at the same time.
+            // Each iteration handles a bounded number of events; the rest run at the same virtual time.
         }
-        // A journal that had nothing to write has changed nothing, so there is nothing new for it either.
+        // An idle journal pass changed nothing, so it cannot have caused new writes.
         if (!isJournalIdle) {
-            journalSoon(self);
+            scheduleJournalWrite(self);
         }
         isJournalIdle = false;
     }
 
-    /** What was handed in by then becomes durable with one sync. */
-    private void journalSoon(VirtualProcess self) {
+    /** Schedules one fsync that makes all writes queued by then durable. */
+    private void scheduleJournalWrite(VirtualProcess self) {
         if (isJournalDue) {
             return;
         }
         isJournalDue = true;
-        self.in(chance.between(SYNC_MIN_US, SYNC_MAX_US) + 1_000L * syncDelayMs, () -> {
+        self.in(random.between(SYNC_MIN_US, SYNC_MAX_US) + 1_000L * syncDelayMs, () -> {
             isJournalDue = false;
             isJournalIdle = true;
             for (JournaledLogStore store : Objects.requireNonNull(platform).stores()) {
@@ -253,19 +253,19 @@ final class VirtualMachine {
         });
     }
 
-    private void upkeep(VirtualProcess self, long delayUs) {
+    private void scheduleBackgroundWork(VirtualProcess self, long delayUs) {
         self.in(delayUs, () -> {
             Objects.requireNonNull(platform).stores().forEach(JournaledLogStore::stepBackground);
             if (operationsAtStart >= 0 && node != null && node.isReady()) {
                 startupOperations = Math.max(startupOperations, disk.operations() - operationsAtStart);
                 operationsAtStart = -1;
             }
-            upkeep(self, UPKEEP_US);
+            scheduleBackgroundWork(self, BACKGROUND_INTERVAL_US);
         });
     }
 
     private void terminate(VirtualProcess self) {
-        isCutComing = false;
+        isCutPending = false;
         disruptions++;
         self.die();
         process = null;
@@ -278,61 +278,61 @@ final class VirtualMachine {
 
     private void end(VirtualProcess self) {
         terminate(self);
-        network.processDied(self);
+        network.onProcessDeath(self);
     }
 
-    // ---- what is done to it -------------------------------------------------------------------------------------
+    // ---- faults ----
 
-    /** SIGKILL: what the system holds of the files survives, what the process had not handed on does not. */
+    /** Simulates SIGKILL: the page cache survives, but data buffered in the process is lost. */
     void kill() {
         VirtualProcess self = process;
         if (self != null) {
             end(self);
             disk = disk.afterKill();
-            forgetState();
+            crashStateStore();
         }
     }
 
-    /** No power, at this moment or in the middle of one of the next changes of the disk. */
+    /** Cuts the power, either now or during one of the next disk operations. */
     void cutPower() {
         VirtualProcess self = process;
         if (self == null) {
-            network.powerLost(id);
-            disk = disk.afterPowerCut(chance);
+            network.onPowerLost(id);
+            disk = disk.afterPowerCut(random);
             return;
         }
-        isCutComing = true;
-        disk.cutAtOperation(disk.operations() + chance.between(1, MAX_CHANGES_TO_CUT));
+        isCutPending = true;
+        disk.cutAtOperation(disk.operations() + random.between(1, MAX_CHANGES_TO_CUT));
         world.queue().in(CUT_AFTER_US, () -> {
             if (process == self) {
                 disk.powerOff();
-                blackout();
+                losePower();
             }
         });
     }
 
-    private void blackout() {
+    private void losePower() {
         VirtualProcess self = process;
         if (self == null) {
             return;
         }
-        network.powerLost(id);
+        network.onPowerLost(id);
         terminate(self);
-        disk = disk.afterPowerCut(chance);
-        forgetState();
+        disk = disk.afterPowerCut(random);
+        crashStateStore();
     }
 
-    private void forgetState() {
-        state = state.crashed(chance.chance(0.5) ? Integer.MAX_VALUE : chance.between(0, LOST_BATCHES));
+    private void crashStateStore() {
+        state = state.crashed(random.chance(0.5) ? Integer.MAX_VALUE : random.between(0, LOST_BATCHES));
     }
 
-    /** A cut that was still to come comes first. */
+    /** Restores power, first applying any pending cut. */
     void powerOn() {
-        if (isCutComing) {
+        if (isCutPending) {
             disk.powerOff();
-            blackout();
+            losePower();
         }
-        network.powerIsBack(id);
+        network.onPowerRestored(id);
     }
 
     /** Kills the starting process, or cuts its power, at this disk operation from now. Runs {@code then} when the process has ended. */
@@ -359,7 +359,7 @@ final class VirtualMachine {
     void wipe() {
         checkQuarantine();
         mayBeRolledBack = false;
-        disk = new CrashFs(chance.nextLong());
+        disk = new CrashFs(random.nextLong());
         deleteState();
     }
 
@@ -369,7 +369,7 @@ final class VirtualMachine {
 
     /** Takes a crash-consistent copy of the disk, like a volume snapshot. */
     void backUp() {
-        backup = new Backup(disk.afterPowerCut(chance), state.crashed(Integer.MAX_VALUE));
+        backup = new Backup(disk.afterPowerCut(random), state.crashed(Integer.MAX_VALUE));
     }
 
     void restore() {
@@ -415,12 +415,12 @@ final class VirtualMachine {
         wallOffsetMs += ms;
     }
 
-    /** How much longer every sync takes. */
+    /** Sets the extra latency of each fsync. */
     void slowSyncs(int ms) {
         syncDelayMs = ms;
     }
 
-    /** Lies from now on about what is synced. A control: promises do not hold then. */
+    /** Makes fsync a no-op. This is a negative control: durability guarantees no longer hold. */
     void lieAboutSyncs() {
         disk.ignoreForce();
         mayBeRolledBack = true;

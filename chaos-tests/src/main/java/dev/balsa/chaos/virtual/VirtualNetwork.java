@@ -11,18 +11,18 @@ import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Machines, listeners and connections. A connection keeps order and loses nothing while it stands, as TCP does; what a network loses
- * comes later, or the connection ends and everything on its way with it.
+ * Simulated links, listeners and connections. As in TCP, an open connection is ordered and reliable: a lost packet is
+ * retransmitted, or the connection fails and loses all data in flight.
  */
 final class VirtualNetwork {
-    private static final long MEND_MIN_US = 1_000;
-    private static final long MEND_MAX_US = 200_000;
+    private static final long RETRANSMIT_MIN_US = 1_000;
+    private static final long RETRANSMIT_MAX_US = 200_000;
 
     private record Route(int from, int to) {}
 
     private final VirtualWorld world;
-    private final Randomness chance;
-    /** Never walked through: its order is no part of a run. */
+    private final Randomness random;
+    /** Never iterated, so its order cannot affect determinism. */
     private final Map<Route, VirtualLink> links = new HashMap<>();
 
     private final Map<String, VirtualServer> listeners = new HashMap<>();
@@ -31,7 +31,7 @@ final class VirtualNetwork {
 
     VirtualNetwork(VirtualWorld world) {
         this.world = world;
-        this.chance = world.chance("network");
+        this.random = world.random("network");
     }
 
     VirtualWorld world() {
@@ -43,7 +43,7 @@ final class VirtualNetwork {
     }
 
     long latencyUs(int from, int to) {
-        return link(from, to).latencyUs(chance);
+        return link(from, to).latencyUs(random);
     }
 
     // ---- listeners ----------------------------------------------------------------------------------------------
@@ -52,7 +52,7 @@ final class VirtualNetwork {
         listeners.put(endpoint, server);
     }
 
-    void silence(VirtualServer server) {
+    void stopListening(VirtualServer server) {
         listeners.remove(server.endpoint(), server);
     }
 
@@ -62,18 +62,18 @@ final class VirtualNetwork {
         return server == null || server.process().isDead() ? null : server;
     }
 
-    /** Whether the machine answers at all, if only that nobody listens. */
+    /** Whether the machine responds to packets, even if it has no listener. */
     boolean hasPower(int host) {
         return !withoutPower.contains(host);
     }
 
     // ---- connections --------------------------------------------------------------------------------------------
 
-    void opened(VirtualConnection connection) {
+    void onOpened(VirtualConnection connection) {
         connections.add(connection);
     }
 
-    void closed(VirtualConnection connection) {
+    void onClosed(VirtualConnection connection) {
         connections.remove(connection);
     }
 
@@ -87,8 +87,8 @@ final class VirtualNetwork {
         return found;
     }
 
-    /** Something arrives: part of what two runs of one seed must share. */
-    void note(int host, String what, byte[] content) {
+    /** Adds a received message to the trace, which must be identical for two runs of a seed. */
+    void traceMessage(int host, String what, byte[] content) {
         CRC32 digest = new CRC32();
         digest.update(content);
         world.trace().count(host, what, digest.getValue());
@@ -96,43 +96,43 @@ final class VirtualNetwork {
 
     // ---- faults -------------------------------------------------------------------------------------------------
 
-    /** No packets from one machine to another until {@link #mend}. */
+    /** Drops all packets from one machine to another until {@link #heal}. */
     void cut(int from, int to) {
         link(from, to).cut();
         for (VirtualConnection connection : List.copyOf(connections)) {
-            connection.watch(from, to);
+            connection.onLinkCut(from, to);
         }
     }
 
-    void mend(int from, int to) {
-        link(from, to).mend();
-        sendAgain();
+    void heal(int from, int to) {
+        link(from, to).heal();
+        scheduleRetransmission();
     }
 
-    /** What could not arrive is tried again after a while. */
-    private void sendAgain() {
-        long pauseUs = chance.between(MEND_MIN_US, MEND_MAX_US);
-        world.queue().in(pauseUs, () -> List.copyOf(connections).forEach(VirtualConnection::goOn));
+    /** Retransmits stalled messages after a random delay. */
+    private void scheduleRetransmission() {
+        long pauseUs = random.between(RETRANSMIT_MIN_US, RETRANSMIT_MAX_US);
+        world.queue().in(pauseUs, () -> List.copyOf(connections).forEach(VirtualConnection::deliverStalled));
     }
 
-    /** Every connection of a machine ends, and both sides hear of it. */
+    /** Resets all connections of a machine, notifying both sides. */
     void reset(int host) {
         connectionsOf(host).forEach(VirtualConnection::reset);
     }
 
-    /** A process is gone, its machine is not: its system ends the connections. */
-    void processDied(VirtualProcess process) {
-        connectionsOf(process.host()).forEach(connection -> connection.endDied(process));
+    /** Closes a dead process's connections, as its kernel would. */
+    void onProcessDeath(VirtualProcess process) {
+        connectionsOf(process.host()).forEach(connection -> connection.onProcessDeath(process));
     }
 
-    /** A machine is gone: nobody tells anybody. */
-    void powerLost(int host) {
+    /** Takes a machine off the network without notifying its peers. */
+    void onPowerLost(int host) {
         withoutPower.add(host);
-        connectionsOf(host).forEach(VirtualConnection::fallSilent);
+        connectionsOf(host).forEach(VirtualConnection::scheduleKeepAliveFailure);
     }
 
-    void powerIsBack(int host) {
+    void onPowerRestored(int host) {
         withoutPower.remove(host);
-        sendAgain();
+        scheduleRetransmission();
     }
 }

@@ -27,7 +27,7 @@ final class VirtualOperator {
         this.world = world;
         this.supervisor = supervisor;
         this.admin = admin;
-        this.random = world.chance("operator");
+        this.random = world.random("operator");
     }
 
     /** Executes the steps in order, then runs {@code done}. */

@@ -5,13 +5,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is asked of a run besides its seed. All but the sink changes what a seed does.
+ * Options of a simulated run. All except {@code lines} change the behavior of a seed.
  *
- * @param brokers 0 to let the seed decide
- * @param faultsMs simulated time with faults
+ * @param brokers number of brokers, or 0 to derive it from the seed
+ * @param faultsMs simulated duration of the fault phase
  * @param operatorFaults number of operator faults; if positive, brokers also crash during bootstrap
- * @param plan of faults, null for the one that the seed makes
- * @param lines given every event in readable form; null for none
+ * @param plan the fault plan, or null to generate it from the seed
+ * @param lines receives every event as text; may be null
  */
 public record VirtualOptions(
         int brokers,

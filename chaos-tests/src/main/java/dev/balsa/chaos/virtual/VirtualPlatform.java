@@ -20,14 +20,14 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** What a simulated broker runs on. Its loop and its journal do their work in turns that the machine gives them. */
+/** The platform of a simulated broker. The machine steps its event loop and journal. */
 final class VirtualPlatform implements BrokerPlatform {
     private static final String DERIVED_STATE = "balsa-state-";
     private static final String SEGMENT_READS = "balsa-cold-read-";
     private static final long HANDOVER_US = 15;
     private static final long READ_MAX_US = 600;
 
-    /** Small, so that a run goes round in the journal and begins segments. */
+    /** Small, so that a run recycles journal files and rolls segments. */
     private static final int JOURNAL_FILE_BYTES = 2 << 20;
 
     private static final int JOURNAL_FILES = 3;
@@ -42,17 +42,17 @@ final class VirtualPlatform implements BrokerPlatform {
     private final VirtualNetwork network;
     private final VirtualProcess process;
     private final StateStores state;
-    private final Randomness chance;
+    private final Randomness random;
     private @Nullable MultiRaftHost loops;
     private @Nullable LogDirectories logs;
 
     VirtualPlatform(
-            VirtualWorld world, VirtualNetwork network, VirtualProcess process, StateStores state, Randomness chance) {
+            VirtualWorld world, VirtualNetwork network, VirtualProcess process, StateStores state, Randomness random) {
         this.world = world;
         this.network = network;
         this.process = process;
         this.state = state;
-        this.chance = chance;
+        this.random = random;
     }
 
     @Nullable
@@ -60,7 +60,7 @@ final class VirtualPlatform implements BrokerPlatform {
         return loops;
     }
 
-    /** Empty until they are open. */
+    /** Returns the log stores; empty until they are opened. */
     List<JournaledLogStore> stores() {
         LogDirectories open = logs;
         return open == null ? List.of() : open.stores();
@@ -77,7 +77,7 @@ final class VirtualPlatform implements BrokerPlatform {
             return new InlineExecutor();
         }
         LongSupplier delayUs =
-                name.equals(SEGMENT_READS) ? () -> chance.between(HANDOVER_US, READ_MAX_US) : () -> HANDOVER_US;
+                name.equals(SEGMENT_READS) ? () -> random.between(HANDOVER_US, READ_MAX_US) : () -> HANDOVER_US;
         return new VirtualExecutor(process, delayUs);
     }
 

@@ -5,31 +5,31 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A process of a simulated machine: everything that it does is an event. While it is frozen its events wait, and when it is dead they are
- * gone.
+ * A simulated process, whose work consists of events. Events are deferred while it is frozen and dropped once it is
+ * dead.
  */
 final class VirtualProcess {
-    /** What a process does between two events of others. */
-    interface Body {
-        /** One event; whatever it throws is the end of the run, unless the body takes it for a death. */
+    /** Runs the events of a process. */
+    interface EventRunner {
+        /** Runs one event. An exception fails the run, unless the implementation treats it as a process crash. */
         void run(Runnable event);
     }
 
     private final EventQueue queue;
     private final int host;
-    private final Body body;
-    private List<Runnable> held = new ArrayList<>();
+    private final EventRunner runner;
+    private List<Runnable> deferred = new ArrayList<>();
     private boolean isFrozen;
     private boolean isDead;
 
-    /** @param host number of the machine that it runs on */
-    VirtualProcess(EventQueue queue, int host, Body body) {
+    /** @param host the number of the process's machine */
+    VirtualProcess(EventQueue queue, int host, EventRunner runner) {
         this.queue = queue;
         this.host = host;
-        this.body = body;
+        this.runner = runner;
     }
 
-    /** A process that has nothing to do after its events. */
+    /** Creates a process that runs its events directly, with no follow-up work. */
     static VirtualProcess plain(EventQueue queue, int host) {
         return new VirtualProcess(queue, host, Runnable::run);
     }
@@ -58,9 +58,9 @@ final class VirtualProcess {
             return;
         }
         if (isFrozen) {
-            held.add(event);
+            deferred.add(event);
         } else {
-            body.run(event);
+            runner.run(event);
         }
     }
 
@@ -70,13 +70,13 @@ final class VirtualProcess {
 
     void thaw() {
         isFrozen = false;
-        List<Runnable> waiting = held;
-        held = new ArrayList<>();
+        List<Runnable> waiting = deferred;
+        deferred = new ArrayList<>();
         waiting.forEach(event -> in(0, event));
     }
 
     void die() {
         isDead = true;
-        held = new ArrayList<>();
+        deferred = new ArrayList<>();
     }
 }

@@ -1,6 +1,6 @@
 package dev.balsa.chaos.virtual;
 
-import dev.balsa.chaos.check.Judgement;
+import dev.balsa.chaos.check.CheckResult;
 import dev.balsa.chaos.history.History;
 import java.util.List;
 import java.util.Locale;
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param events steps of the simulation
  * @param traceHash equal for two runs of one seed with one set of options, in whichever JVM
- * @param judgement covers the history up to the end of the run, or up to {@code violation}
+ * @param checkResult covers the history up to the end of the run, or up to {@code violation}
  * @param violation what ended the run, null if it came to its end
  * @param tail the last events, oldest first
  */
@@ -24,34 +24,34 @@ public record VirtualResult(
         long simulatedMs,
         long traceHash,
         History history,
-        Judgement judgement,
+        CheckResult checkResult,
         @Nullable Throwable violation,
         List<String> tail) {
-    /** Whether the run was a test and nothing was found. */
+    /** Whether the run was valid and had no anomalies. */
     public boolean passed() {
-        return violation == null && judgement.outcome() == Judgement.Outcome.PASSED;
+        return violation == null && checkResult.outcome() == CheckResult.Outcome.PASSED;
     }
 
-    /** What was wrong; empty if nothing was. */
+    /** Describes the failure; empty if the run passed. */
     public String finding() {
         return Stream.concat(
-                        judgement.found().stream()
+                        checkResult.found().stream()
                                 .map(verdict -> verdict.anomaly().text() + ": "
-                                        + verdict.examples().getFirst().what()),
-                        violation == null ? judgement.voidReasons().stream() : Stream.of(violation.toString()))
+                                        + verdict.examples().getFirst().description()),
+                        violation == null ? checkResult.voidReasons().stream() : Stream.of(violation.toString()))
                 .collect(Collectors.joining("; "));
     }
 
     @Override
     public String toString() {
 
-        String figures = String.format(
+        String statistics = String.format(
                 Locale.ROOT,
                 "%d records sent, %d acknowledged, %d returned, %d faults, ",
-                judgement.figures().recordsSent(),
-                judgement.figures().recordsAcknowledged(),
-                judgement.figures().recordsReturned(),
-                judgement.figures().faultCount());
+                checkResult.statistics().recordsSent(),
+                checkResult.statistics().recordsAcknowledged(),
+                checkResult.statistics().recordsReturned(),
+                checkResult.statistics().faultCount());
         return String.format(
                 Locale.ROOT,
                 "seed %d: %d brokers, %.1f s simulated, %d events, %shash %016x, %s",
@@ -59,7 +59,7 @@ public record VirtualResult(
                 brokers,
                 simulatedMs / 1e3,
                 events,
-                figures,
+                statistics,
                 traceHash,
                 passed() ? "passed" : finding());
     }

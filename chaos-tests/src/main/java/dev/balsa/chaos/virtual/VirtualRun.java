@@ -1,7 +1,7 @@
 package dev.balsa.chaos.virtual;
 
-import dev.balsa.chaos.check.Judge;
-import dev.balsa.chaos.check.Judgement;
+import dev.balsa.chaos.check.CheckResult;
+import dev.balsa.chaos.check.HistoryChecker;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.history.HistoryEvent.Phase;
 import dev.balsa.chaos.history.HistoryHeader;
@@ -25,8 +25,8 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 
 /**
- * One run of one seed: brokers that form a cluster, clients, a time with faults, a healed one in which everything has to go on, and a final
- * read. All of it happens on the calling thread, in virtual time.
+ * Simulates one seed: cluster formation, a workload under faults, a healed phase that must make progress, and a final
+ * read. Runs on the calling thread in virtual time.
  */
 public final class VirtualRun {
     private static final String TOPIC = "orders";
@@ -36,7 +36,7 @@ public final class VirtualRun {
     private static final long SETUP_MS = 30_000;
     private static final long QUIET_MS = 1_000;
     private static final long HEALED_MS = 4_000;
-    /** The longest that a call takes, and what its answer needs. */
+    /** The call timeout plus time for the response to arrive. */
     private static final long LAST_CALLS_MS = VirtualClient.TIMEOUT_MS + 1_000;
 
     private static final long FINAL_READ_MS = 30_000;
@@ -58,9 +58,9 @@ public final class VirtualRun {
     private final List<VirtualMachine> machines = new ArrayList<>();
     private final Plan plan;
     private final VirtualHistory history;
-    private final VirtualSite site;
-    private final VirtualCrew crew;
-    private final Watcher watcher;
+    private final VirtualClientContext context;
+    private final VirtualWorkload workload;
+    private final LeaderWatcher watcher;
     private final VirtualAdmin admin;
     private final VirtualInjector injector;
 
@@ -71,24 +71,24 @@ public final class VirtualRun {
         network = new VirtualNetwork(world);
         int brokers = options.brokers() > 0
                 ? options.brokers()
-                : (world.chance("size").chance(0.8) ? 3 : 5);
+                : (world.random("size").chance(0.8) ? 3 : 5);
         plan = plan(seed, options);
         history = new VirtualHistory(world, header(brokers, options));
         for (int id = 1; id <= brokers; id++) {
-            machines.add(new VirtualMachine(world, network, id, brokers, this::ended));
+            machines.add(new VirtualMachine(world, network, id, brokers, this::onBrokerExit));
         }
-        site = new VirtualSite(
+        context = new VirtualClientContext(
                 world,
                 network,
                 history,
                 machines.stream().map(VirtualMachine::id).toList(),
                 partitions(),
-                new VirtualSite.Numbers(),
+                new VirtualClientContext.Numbers(),
                 options.operatorFaults() > 0 ? OPERATOR_SLOWDOWN : 1);
-        crew = new VirtualCrew(site);
-        watcher = new Watcher(site, crew.takeNumber());
-        admin = new VirtualAdmin(site, machines);
-        injector = new VirtualInjector(world, network, history, machines, watcher, crew, admin);
+        workload = new VirtualWorkload(context);
+        watcher = new LeaderWatcher(context, workload.takeNumber());
+        admin = new VirtualAdmin(context, machines);
+        injector = new VirtualInjector(world, network, history, machines, watcher, workload, admin);
     }
 
     static long us(long ms) {
@@ -101,7 +101,7 @@ public final class VirtualRun {
                 .toList();
     }
 
-    /** The faults that this seed has with these options. */
+    /** Returns the fault plan for this seed and options. */
     public static Plan plan(long seed, VirtualOptions options) {
         Plan given = options.plan();
         if (given != null) {
@@ -132,8 +132,8 @@ public final class VirtualRun {
                 "1970-01-01T00:00:00Z",
                 false,
                 options.operatorFaults() > 0
-                        ? new HistoryHeader.Floor(MIN_OPERATOR_OPERATIONS, 1)
-                        : HistoryHeader.Floor.DEFAULT,
+                        ? new HistoryHeader.MinimumActivity(MIN_OPERATOR_OPERATIONS, 1)
+                        : HistoryHeader.MinimumActivity.DEFAULT,
                 HistoryHeader.Limits.DEFAULT);
     }
 
@@ -150,7 +150,7 @@ public final class VirtualRun {
      */
     static long bootstrap(long seed, VirtualOptions options) {
         VirtualRun run = new VirtualRun(seed, options);
-        run.form();
+        run.formCluster();
         return run.machines.stream()
                 .mapToLong(VirtualMachine::startupOperations)
                 .max()
@@ -161,15 +161,15 @@ public final class VirtualRun {
 
         Throwable violation = null;
         try {
-            form();
-            play();
+            formCluster();
+            runPhases();
         } catch (InvariantViolation e) {
             violation = e;
         }
-        Judgement judgement;
+        CheckResult checkResult;
         try {
             // An aborted run is checked too: a stuck cluster must not hide a safety violation.
-            judgement = Judge.judge(history);
+            checkResult = HistoryChecker.check(history);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -180,41 +180,41 @@ public final class VirtualRun {
                 queue.nowUs() / 1_000,
                 trace.hash(),
                 history,
-                judgement,
+                checkResult,
                 violation,
                 trace.tail());
     }
 
     /** Starts the brokers on empty disks and creates the topic. */
-    private void form() {
+    private void formCluster() {
         injector.bootstrap(plan);
-        TopicMaker maker = new TopicMaker(site, crew.takeNumber(), TOPIC, PARTITIONS, REPLICAS);
-        maker.start();
-        await("the topic is made", SETUP_MS, maker::isMade);
+        TopicCreator creator = new TopicCreator(context, workload.takeNumber(), TOPIC, PARTITIONS, REPLICAS);
+        creator.start();
+        await("the topic is created", SETUP_MS, creator::isCreated);
         await("the crashes during bootstrap are over", SETUP_MS, injector::isIdle);
         admin.start();
         awaitHealthy();
     }
 
-    private void play() {
+    private void runPhases() {
         phase(Phase.QUIET);
         watcher.start();
-        crew.start();
-        pass(QUIET_MS);
+        workload.start();
+        advance(QUIET_MS);
         phase(Phase.FAULTS);
         injector.schedule(plan);
-        passUntil(injector::isFinished);
+        advanceUntil(injector::isFinished);
         phase(Phase.HEALED);
         awaitHealthy();
-        pass(HEALED_MS);
+        advance(HEALED_MS);
         admin.stop();
         watcher.stop();
-        crew.stop();
-        pass(LAST_CALLS_MS);
+        workload.stop();
+        advance(LAST_CALLS_MS);
         phase(Phase.FINAL_READ);
         List<FinalReader> readers = new ArrayList<>();
-        for (TopicPartition partition : site.partitions()) {
-            readers.add(new FinalReader(site, crew.takeNumber(), partition));
+        for (TopicPartition partition : context.partitions()) {
+            readers.add(new FinalReader(context, workload.takeNumber(), partition));
         }
         readers.forEach(FinalReader::start);
         await(
@@ -231,13 +231,13 @@ public final class VirtualRun {
     private void awaitHealthy() {
         AtomicBoolean isHealthy = new AtomicBoolean();
         admin.whenHealthy(false, () -> isHealthy.set(true));
-        passUntil(isHealthy::get);
+        advanceUntil(isHealthy::get);
     }
 
     /** Waits for a condition that has a timeout of its own. */
-    private void passUntil(BooleanSupplier holds) {
-        while (!holds.getAsBoolean()) {
-            pass(STEP_MS);
+    private void advanceUntil(BooleanSupplier condition) {
+        while (!condition.getAsBoolean()) {
+            advance(STEP_MS);
         }
     }
 
@@ -245,21 +245,21 @@ public final class VirtualRun {
         history.event(new HistoryEvent.PhaseBegan(phase));
     }
 
-    private void pass(long ms) {
+    private void advance(long ms) {
         queue.runUntil(queue.nowUs() + us(ms));
     }
 
-    private void await(String what, long limitMs, BooleanSupplier holds) {
+    private void await(String what, long limitMs, BooleanSupplier condition) {
         long untilUs = queue.nowUs() + us(limitMs);
-        while (!holds.getAsBoolean()) {
+        while (!condition.getAsBoolean()) {
             if (queue.nowUs() >= untilUs) {
-                throw new InvariantViolation("liveness", "not within " + limitMs + " ms: " + what);
+                throw new InvariantViolation("liveness", "Timed out after " + limitMs + " ms waiting until " + what);
             }
-            pass(STEP_MS);
+            advance(STEP_MS);
         }
     }
 
-    private void ended(VirtualMachine machine, String reason) {
+    private void onBrokerExit(VirtualMachine machine, String reason) {
         history.event(new HistoryEvent.Note(reason, machine.id()));
         history.event(new HistoryEvent.BrokerExited(machine.id(), 1, false));
     }

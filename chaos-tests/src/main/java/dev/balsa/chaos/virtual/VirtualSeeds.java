@@ -1,6 +1,6 @@
 package dev.balsa.chaos.virtual;
 
-import dev.balsa.chaos.check.Judgement;
+import dev.balsa.chaos.check.CheckResult;
 import java.util.ArrayDeque;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -9,12 +9,12 @@ import java.util.concurrent.Future;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Many seeds, one after the other or several at a time. What comes of a seed does not depend on the number of threads. */
+/** Runs many seeds, optionally in parallel. Results do not depend on the number of threads. */
 public final class VirtualSeeds {
     /**
-     * @param failed seeds in which something was found, or that were no test
-     * @param reportedLosses see {@link Judgement#reportedLosses}
-     * @param firstFailure null if there is none
+     * @param failed number of seeds that had an anomaly or were void
+     * @param reportedLosses see {@link CheckResult#reportedLosses}
+     * @param firstFailure null if all seeds passed
      */
     public record Summary(
             int seeds,
@@ -26,14 +26,14 @@ public final class VirtualSeeds {
             long simulatedMs,
             @Nullable VirtualResult firstFailure) {
         Summary with(VirtualResult result) {
-            Judgement judged = result.judgement();
+            CheckResult checked = result.checkResult();
             return new Summary(
                     seeds + 1,
                     failed + (result.passed() ? 0 : 1),
-                    acknowledged + judged.figures().recordsAcknowledged(),
-                    returned + judged.figures().recordsReturned(),
-                    faults + judged.figures().faultCount(),
-                    reportedLosses + judged.reportedLosses(),
+                    acknowledged + checked.statistics().recordsAcknowledged(),
+                    returned + checked.statistics().recordsReturned(),
+                    faults + checked.statistics().faultCount(),
+                    reportedLosses + checked.reportedLosses(),
                     simulatedMs + result.simulatedMs(),
                     firstFailure == null && !result.passed() ? result : firstFailure);
         }
@@ -44,23 +44,24 @@ public final class VirtualSeeds {
     /**
      * Runs seeds {@code from, from + 1, ...}.
      *
-     * @param threads how many run at once
-     * @param told every result in the order of the seeds, on the calling thread
+     * @param threads number of seeds to run in parallel
+     * @param onResult receives each result in seed order, on the calling thread
      */
-    public static Summary run(long from, int seeds, int threads, VirtualOptions options, Consumer<VirtualResult> told)
+    public static Summary run(
+            long from, int seeds, int threads, VirtualOptions options, Consumer<VirtualResult> onResult)
             throws InterruptedException {
         Summary summary = new Summary(0, 0, 0, 0, 0, 0, 0, null);
         ExecutorService workers = Executors.newFixedThreadPool(threads);
         try {
-            ArrayDeque<Future<VirtualResult>> underWay = new ArrayDeque<>();
+            ArrayDeque<Future<VirtualResult>> running = new ArrayDeque<>();
             int started = 0;
-            while (started < seeds || !underWay.isEmpty()) {
-                while (started < seeds && underWay.size() < 2 * threads) {
+            while (started < seeds || !running.isEmpty()) {
+                while (started < seeds && running.size() < 2 * threads) {
                     long seed = from + started++;
-                    underWay.add(workers.submit(() -> VirtualRun.run(seed, options)));
+                    running.add(workers.submit(() -> VirtualRun.run(seed, options)));
                 }
-                VirtualResult result = resultOf(underWay.remove());
-                told.accept(result);
+                VirtualResult result = resultOf(running.remove());
+                onResult.accept(result);
                 summary = summary.with(result);
             }
         } finally {

@@ -18,7 +18,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A listener of a simulated process. Its handlers run as events of the process. */
+/** A simulated gRPC server. Its handlers run as events of its process. */
 final class VirtualServer extends Server {
     private final VirtualNetwork network;
     private final VirtualProcess process;
@@ -48,7 +48,7 @@ final class VirtualServer extends Server {
         return endpoint;
     }
 
-    /** Null if there is no such method. */
+    /** Returns the method's definition, or null if it is not registered. */
     @Nullable
     ServerMethodDefinition<?, ?> method(String fullName) {
         return methods.get(fullName);
@@ -68,7 +68,7 @@ final class VirtualServer extends Server {
     @Override
     public Server shutdown() {
         isShutdown = true;
-        network.silence(this);
+        network.stopListening(this);
         connections.forEach(connection -> connection.closeBy(process));
         return this;
     }
@@ -95,10 +95,10 @@ final class VirtualServer extends Server {
 
     @Override
     public void awaitTermination() {
-        throw new UnsupportedOperationException("nobody waits here");
+        throw new UnsupportedOperationException("blocking is not supported in simulation");
     }
 
-    /** What a broker builds its listeners with. Executors, limits and security of sockets mean nothing here. */
+    /** Builds a simulated server. Executors, limits and transport security do not apply. */
     static final class Builder extends ServerBuilder<Builder> {
         private final VirtualServer server;
 
@@ -131,7 +131,7 @@ final class VirtualServer extends Server {
 
         @Override
         public Builder intercept(ServerInterceptor interceptor) {
-            throw new UnsupportedOperationException("nothing intercepts calls here");
+            throw new UnsupportedOperationException("interceptors are not supported in simulation");
         }
 
         @Override
@@ -141,7 +141,7 @@ final class VirtualServer extends Server {
 
         @Override
         public Builder useTransportSecurity(File chain, File key) {
-            throw new UnsupportedOperationException("no sockets, no security");
+            throw new UnsupportedOperationException("TLS is not supported in simulation");
         }
 
         @Override

@@ -18,7 +18,7 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The server's end of a stream. */
+/** The server side of a simulated gRPC call. */
 final class VirtualServerCall<Q, S> extends ServerCall<Q, S> implements VirtualConnection.End {
     private final VirtualNetwork network;
     private final VirtualProcess process;
@@ -49,7 +49,7 @@ final class VirtualServerCall<Q, S> extends ServerCall<Q, S> implements VirtualC
         this.connection = connection;
         this.other = other;
         this.caller = caller;
-        this.inbox = new Inbox(process, this::received);
+        this.inbox = new Inbox(process, this::deliver);
         this.outbox = new Outbox(process, () -> inContext(() -> listener().onReady()));
         this.context = timeoutMs == 0
                 ? Context.ROOT.withCancellation()
@@ -61,7 +61,7 @@ final class VirtualServerCall<Q, S> extends ServerCall<Q, S> implements VirtualC
                         new VirtualExecutor(process, () -> 0));
     }
 
-    /** @param timeoutMs what the client allows, 0 for any time */
+    /** @param timeoutMs the client's timeout, or 0 for none */
     static <Q, S> VirtualServerCall<Q, S> open(
             VirtualNetwork network,
             VirtualServer server,
@@ -83,7 +83,7 @@ final class VirtualServerCall<Q, S> extends ServerCall<Q, S> implements VirtualC
         }
     }
 
-    /** The call has reached this process. */
+    /** Starts the handler when the call reaches this process. */
     void begin() {
         if (isCancelled) {
             return;
@@ -93,28 +93,28 @@ final class VirtualServerCall<Q, S> extends ServerCall<Q, S> implements VirtualC
         process.in(0, () -> inContext(() -> listener().onReady()));
     }
 
-    void arrived(byte[] message) {
+    void onArrived(byte[] message) {
         if (!isCancelled) {
-            network.note(process.host(), method.getFullMethodName(), message);
+            network.traceMessage(process.host(), method.getFullMethodName(), message);
             inbox.arrived(message);
         }
     }
 
-    private void received(byte[] message) {
-        other.taken(message.length);
+    private void deliver(byte[] message) {
+        other.onConsumed(message.length);
         inContext(() -> listener().onMessage(method.parseRequest(new ByteArrayInputStream(message))));
     }
 
-    void halfClosed() {
+    void onHalfClosed() {
         inbox.end(() -> inContext(() -> listener().onHalfClose()));
     }
 
-    void taken(int bytes) {
-        outbox.taken(bytes);
+    void onConsumed(int bytes) {
+        outbox.onConsumed(bytes);
     }
 
     @Override
-    public void lost(Status status) {
+    public void onDisconnect(Status status) {
         if (isCancelled || isClosed) {
             return;
         }
@@ -126,7 +126,7 @@ final class VirtualServerCall<Q, S> extends ServerCall<Q, S> implements VirtualC
         context.cancel(status.asRuntimeException());
     }
 
-    // ---- of the handler -----------------------------------------------------------------------------------------
+    // ---- called by the handler ----
 
     @Override
     public void request(int messages) {
@@ -135,7 +135,7 @@ final class VirtualServerCall<Q, S> extends ServerCall<Q, S> implements VirtualC
 
     @Override
     public void sendHeaders(Metadata headers) {
-        connection.toClient(() -> other.headers(headers));
+        connection.toClient(() -> other.onHeaders(headers));
     }
 
     @Override
@@ -149,8 +149,8 @@ final class VirtualServerCall<Q, S> extends ServerCall<Q, S> implements VirtualC
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        outbox.sent(bytes.length);
-        connection.toClient(() -> other.arrived(bytes));
+        outbox.onSent(bytes.length);
+        connection.toClient(() -> other.onArrived(bytes));
     }
 
     @Override
@@ -160,7 +160,7 @@ final class VirtualServerCall<Q, S> extends ServerCall<Q, S> implements VirtualC
         }
         isClosed = true;
         connection.removeServerEnd(this);
-        connection.toClient(() -> other.closed(status, trailers));
+        connection.toClient(() -> other.onClosed(status, trailers));
         inbox.abort(() -> context.run(() -> listener().onComplete()));
         process.in(0, () -> context.cancel(null));
     }

@@ -22,7 +22,7 @@ final class VirtualSupervisor {
     VirtualSupervisor(VirtualWorld world, List<VirtualMachine> machines) {
         this.world = world;
         this.machines = machines;
-        this.random = world.chance("supervisor");
+        this.random = world.random("supervisor");
     }
 
     VirtualMachine machine(int broker) {

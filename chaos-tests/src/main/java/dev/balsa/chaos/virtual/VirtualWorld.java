@@ -7,9 +7,9 @@ import io.grpc.Deadline;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What everything of one run shares: its time, its record, and where its chance comes from.
+ * The clock, trace and random seed shared by all parts of a run.
  *
- * @param ticker the time of deadlines
+ * @param ticker virtual time source for gRPC deadlines
  */
 record VirtualWorld(long seed, EventQueue queue, Trace trace, Deadline.Ticker ticker) {
     static VirtualWorld of(long seed, EventQueue queue, Trace trace) {
@@ -25,8 +25,8 @@ record VirtualWorld(long seed, EventQueue queue, Trace trace, Deadline.Ticker ti
         return TimeUnit.MICROSECONDS.toNanos(queue.nowUs());
     }
 
-    /** The stream of chance of one purpose. */
-    Randomness chance(String purpose) {
+    /** Returns an independent random stream for the given purpose. */
+    Randomness random(String purpose) {
         return Randomness.stream(seed, purpose);
     }
 }

@@ -1,7 +1,7 @@
 /**
- * Whole clusters in one thread: the real brokers with their real logs, on simulated disks, networks and clocks, driven by a seed, with
- * clients and faults in the words of the other harness, and judged by the same checkers. No run may read a clock, start a thread
- * or wait.
+ * Deterministic simulation of whole clusters on one thread: real brokers and logs on simulated disks, networks and
+ * clocks, driven by a seed. It shares fault plans, histories and checkers with the process-based harness. A run must
+ * not read a real clock, start a thread or block.
  */
 @NullMarked
 package dev.balsa.chaos.virtual;

@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** Times without an acknowledgement. Safe for several threads. */
+/** Records intervals without acknowledgements. Thread-safe. */
 final class AckGaps {
     private static final long SHORTEST_NANOS = TimeUnit.MILLISECONDS.toNanos(30);
 

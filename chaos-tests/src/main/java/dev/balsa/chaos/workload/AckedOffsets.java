@@ -2,7 +2,7 @@ package dev.balsa.chaos.workload;
 
 import java.util.Arrays;
 
-/** Where the numbered records of one key were acknowledged: eight bytes a record, so that a test may run for long. */
+/** The acknowledged offsets of one key's numbered records. Uses eight bytes per record, to allow long tests. */
 final class AckedOffsets {
     private static final long NONE = -1;
 
@@ -25,7 +25,7 @@ final class AckedOffsets {
         return count;
     }
 
-    /** By number; -1 for those that were not acknowledged. */
+    /** Returns the offsets by record number, with -1 for unacknowledged records. */
     synchronized long[] snapshot() {
         return offsets.clone();
     }

@@ -1,11 +1,11 @@
 package dev.balsa.chaos.workload;
 
-/** Which records of a load were acknowledged, and where. */
+/** The acknowledged records of a workload and their offsets. */
 public interface Acknowledgements {
     int keys();
 
     int partitionOf(int key);
 
-    /** Offsets of a key's records by their number; -1 for those that were not acknowledged. */
+    /** Returns a key's offsets by record number, with -1 for unacknowledged records. */
     long[] acknowledgedOffsets(int key);
 }

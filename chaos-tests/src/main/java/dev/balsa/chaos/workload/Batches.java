@@ -1,6 +1,6 @@
 package dev.balsa.chaos.workload;
 
-import dev.balsa.chaos.history.Answer;
+import dev.balsa.chaos.history.Response;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.consumer.BalsaConsumer;
 import dev.balsa.client.consumer.ConsumerRecord;
@@ -9,13 +9,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 
-/** What a poll returned, in the words of a history. */
+/** Converts poll results to their history representation. */
 final class Batches {
     private Batches() {}
 
-    /** To be called before the consumer does anything else. */
-    static Answer.Polled of(BalsaConsumer<byte[], byte[]> consumer, ConsumerRecords<byte[], byte[]> records) {
-        List<Answer.Batch> batches = new ArrayList<>();
+    /** Must be called directly after the poll, before any other use of the consumer. */
+    static Response.Polled of(BalsaConsumer<byte[], byte[]> consumer, ConsumerRecords<byte[], byte[]> records) {
+        List<Response.Batch> batches = new ArrayList<>();
         for (TopicPartition partition : records.partitions()) {
             List<ConsumerRecord<byte[], byte[]>> read = records.records(partition);
             long[] offsets = new long[read.size()];
@@ -23,16 +23,16 @@ final class Batches {
             for (int i = 0; i < offsets.length; i++) {
                 byte[] value = read.get(i).value();
                 offsets[i] = read.get(i).offset();
-                values[i] = value == null ? Answer.Batch.FOREIGN : RecordValue.decode(value);
+                values[i] = value == null ? Response.Batch.FOREIGN : RecordValue.decode(value);
             }
-            batches.add(new Answer.Batch(partition.toString(), highWatermark(consumer, partition), offsets, values));
+            batches.add(new Response.Batch(partition.toString(), highWatermark(consumer, partition), offsets, values));
         }
-        return new Answer.Polled(List.copyOf(batches));
+        return new Response.Polled(List.copyOf(batches));
     }
 
-    /** As the broker told it last. */
+    /** Returns the high watermark last reported by the broker. */
     private static long highWatermark(BalsaConsumer<byte[], byte[]> consumer, TopicPartition partition) {
         OptionalLong lag = consumer.currentLag(partition);
-        return lag.isPresent() ? consumer.position(partition) + lag.getAsLong() : Answer.NONE;
+        return lag.isPresent() ? consumer.position(partition) + lag.getAsLong() : Response.NONE;
     }
 }

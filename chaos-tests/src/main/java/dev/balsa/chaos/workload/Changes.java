@@ -1,24 +1,25 @@
 package dev.balsa.chaos.workload;
 
-import dev.balsa.chaos.history.Answer;
 import dev.balsa.chaos.history.Request;
+import dev.balsa.chaos.history.Response;
 
-/** What became of a call that changes something, in the history. */
+/** Records the outcome of a mutating call in the history. */
 final class Changes {
     private Changes() {}
 
-    /** Returns whether it certainly happened. */
-    static boolean record(Site site, int process, long operation, Request request, RawCalls.Outcome<?> outcome) {
+    /** Returns whether the change definitely took effect. */
+    static boolean record(
+            WorkloadContext context, int process, long operation, Request request, RawCalls.Outcome<?> outcome) {
         return switch (outcome) {
             case RawCalls.Outcome.Done<?> _ -> {
-                site.history().succeeded(process, operation, request, new Answer.Done());
+                context.history().succeeded(process, operation, request, new Response.Done());
                 yield true;
             }
-            case RawCalls.Outcome.Failed<?>(Refusal refusal) -> {
-                if (refusal.isDefinite()) {
-                    site.history().refused(process, operation, request, refusal.reason());
+            case RawCalls.Outcome.Failed<?>(FailedCall failure) -> {
+                if (failure.isDefinite()) {
+                    context.history().rejected(process, operation, request, failure.reason());
                 } else {
-                    site.history().unknown(process, operation, request, refusal.reason());
+                    context.history().unknown(process, operation, request, failure.reason());
                 }
                 yield false;
             }

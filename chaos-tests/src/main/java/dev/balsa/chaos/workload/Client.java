@@ -1,19 +1,19 @@
 package dev.balsa.chaos.workload;
 
 /**
- * One client of the workload, used by one thread. Everything it does stands in the history under its number; who takes its place after a
- * crash has another number.
+ * A workload client, confined to one thread. Its operations are recorded in the history under its process number; its
+ * replacement after a crash gets a new number.
  */
 interface Client extends AutoCloseable {
-    /** One operation, or a few that belong together. Returns after bounded time, whatever the cluster does. */
+    /** Runs one operation, or a few related ones. Returns in bounded time even if the cluster is down. */
     void act();
 
-    /** Whether it can do nothing more that its number promises: somebody with another number has to take its place. */
-    default boolean isOver() {
+    /** Whether the client can no longer uphold its per-process guarantees and must be replaced. */
+    default boolean needsReplacement() {
         return false;
     }
 
-    /** Ends without a word to the cluster, as far as a client can that lives in the harness. */
+    /** Stops without notifying the cluster, as far as an in-process client can. */
     void crash();
 
     @Override

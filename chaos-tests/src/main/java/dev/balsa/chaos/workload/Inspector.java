@@ -1,8 +1,8 @@
 package dev.balsa.chaos.workload;
 
-import dev.balsa.chaos.history.Answer;
 import dev.balsa.chaos.history.HistoryWriter;
 import dev.balsa.chaos.history.Request;
+import dev.balsa.chaos.history.Response;
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.admin.BalsaAdmin;
@@ -14,7 +14,7 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** Asks, in turn, who owns what in a group, what it has committed, and where partitions end. */
+/** Cycles through queries for a group's assignment, its committed offsets, and partition end offsets. */
 final class Inspector implements Client {
     private final int process;
     private final HistoryWriter history;
@@ -35,34 +35,34 @@ final class Inspector implements Client {
     public void act() {
         int what = turn++;
         switch (what % 3) {
-            case 0 -> ask(new Request.Owners(group), this::owners);
-            case 1 -> ask(new Request.Committed(group), this::committed);
+            case 0 -> query(new Request.Owners(group), this::owners);
+            case 1 -> query(new Request.Committed(group), this::committed);
             default -> {
                 TopicPartition partition = partitions.get(what / 3 % partitions.size());
-                ask(
+                query(
                         new Request.End(partition.toString()),
-                        () -> new Answer.EndOffset(admin.listOffset(partition, new OffsetSpec.Latest())));
+                        () -> new Response.EndOffset(admin.listOffset(partition, new OffsetSpec.Latest())));
             }
         }
     }
 
-    private void ask(Request request, Supplier<Answer> question) {
+    private void query(Request request, Supplier<Response> call) {
         long operation = history.invoked(process, request);
         try {
-            history.succeeded(process, operation, request, question.get());
+            history.succeeded(process, operation, request, call.get());
         } catch (BalsaException e) {
-            // Questions change nothing.
-            history.refused(process, operation, request, e.reason());
+            // Reads have no side effects, so the failure is definite.
+            history.rejected(process, operation, request, e.reason());
         }
     }
 
-    private Answer owners() {
-        return new Answer.Owned(admin.groups().describe(group, false).members().stream()
+    private Response owners() {
+        return new Response.Owned(admin.groups().describe(group, false).members().stream()
                 .map(member -> new Request.Ownership(member.memberId(), owned(member)))
                 .toList());
     }
 
-    /** Until a member has confirmed that it gave a partition up, it owns it. */
+    /** A member owns a partition until it acknowledges the revocation. */
     private static List<String> owned(GroupDescription.Member member) {
         return Stream.concat(member.assigned().stream(), member.revoking().stream())
                 .map(TopicPartition::toString)
@@ -71,10 +71,10 @@ final class Inspector implements Client {
                 .toList();
     }
 
-    private Answer committed() {
+    private Response committed() {
         Map<String, Long> offsets = new TreeMap<>();
         admin.groups().committed(group).forEach((partition, offset) -> offsets.put(partition.toString(), offset));
-        return new Answer.Offsets(offsets);
+        return new Response.Offsets(offsets);
     }
 
     @Override

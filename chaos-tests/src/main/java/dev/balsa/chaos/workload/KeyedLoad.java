@@ -18,8 +18,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One producer that sends numbered records for a fixed set of keys at a steady pace, answered or not, and remembers where each
- * was acknowledged. A record's value is {@code key:number:padding}, so that nothing it returns can be mistaken for another one.
+ * An open-loop producer that sends numbered records for a fixed set of keys at a constant rate and records their
+ * acknowledged offsets. Values have the form {@code key:number:padding}, so every record is unique.
  */
 public final class KeyedLoad implements Acknowledgements, AutoCloseable {
     private static final String PADDING = "x".repeat(200);
@@ -72,12 +72,12 @@ public final class KeyedLoad implements Acknowledgements, AutoCloseable {
     }
 
     private void run() {
-        long beganNanos = System.nanoTime();
+        long startNanos = System.nanoTime();
         for (int number = 0; !stopping.get() && failures.isEmpty(); number++) {
             for (int key = 0; key < keys; key++) {
                 send(key, number);
             }
-            long dueNanos = beganNanos + sent.get() * (TimeUnit.SECONDS.toNanos(1) / recordsPerSecond);
+            long dueNanos = startNanos + sent.get() * (TimeUnit.SECONDS.toNanos(1) / recordsPerSecond);
             LockSupport.parkNanos(dueNanos - System.nanoTime());
         }
         producer.flush();
@@ -87,7 +87,7 @@ public final class KeyedLoad implements Acknowledgements, AutoCloseable {
         int partition = partitionOf(key);
         pending.get(partition).incrementAndGet();
         sent.incrementAndGet();
-        // The callback is told of every outcome.
+        // The callback receives every outcome.
         var _ = producer.send(
                 new ProducerRecord<>(topic, partition, Integer.toString(key), value(key, number)),
                 (metadata, failure) -> completed(key, number, metadata, failure));
@@ -106,12 +106,12 @@ public final class KeyedLoad implements Acknowledgements, AutoCloseable {
         pending.get(partitionOf(key)).decrementAndGet();
     }
 
-    /** Records of this partition that were sent and are not answered yet. */
+    /** Returns the number of records in flight to this partition. */
     public int pending(int partition) {
         return pending.get(partition).get();
     }
 
-    /** When nothing of this partition was acknowledged for longer than a moment: pairs of the acknowledgements around. */
+    /** Returns the partition's intervals without acknowledgements, as pairs of {@link System#nanoTime} values. */
     public List<long[]> gaps(int partition) {
         return gaps.get(partition).all();
     }
@@ -120,7 +120,7 @@ public final class KeyedLoad implements Acknowledgements, AutoCloseable {
         return acknowledgedCount.get();
     }
 
-    /** Stops sending and waits for every answer. */
+    /** Stops sending and waits for all responses. */
     public void finish() throws InterruptedException {
         stopping.set(true);
         Thread sending = thread;
@@ -133,7 +133,7 @@ public final class KeyedLoad implements Acknowledgements, AutoCloseable {
         return sent.get();
     }
 
-    /** What failed; empty if the producer ended with success. */
+    /** Returns the send failures. */
     public List<BalsaException> failures() {
         return List.copyOf(failures);
     }
@@ -153,7 +153,7 @@ public final class KeyedLoad implements Acknowledgements, AutoCloseable {
         return acknowledged.get(key).snapshot();
     }
 
-    /** What is acknowledged by now, kept while the load goes on. */
+    /** Returns a snapshot of the acknowledgements so far. */
     public Acknowledgements acknowledgedSoFar() {
         List<long[]> offsets =
                 IntStream.range(0, keys).mapToObj(this::acknowledgedOffsets).toList();
@@ -175,7 +175,7 @@ public final class KeyedLoad implements Acknowledgements, AutoCloseable {
         };
     }
 
-    /** What the record with this number holds. */
+    /** Returns the value of the record with this key and number. */
     public static String value(int key, int number) {
         return key + ":" + number + ":" + PADDING;
     }

@@ -19,9 +19,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
-/** Everything that clients do to a cluster at the same time. In the end everything is read once more. */
+/** Runs the concurrent clients of the selected workloads, and the final read of all partitions. */
 public final class Load implements AutoCloseable {
-    /** One sender for each partition answers for how long it is unavailable. */
+    /** One such sender per partition measures its unavailability. */
     private static final Sender.Style STEADY = new Sender.Style(AckLevel.ALL, true, 1);
 
     private static final List<Sender.Style> OTHERS = List.of(
@@ -34,24 +34,24 @@ public final class Load implements AutoCloseable {
     private static final int REGISTER_CLIENTS = 4;
     private static final int STORMS = 2;
     private static final int READS_PER_SECOND = 20;
-    private static final int QUESTIONS_PER_SECOND = 5;
+    private static final int QUERIES_PER_SECOND = 5;
     private static final int MOVES_PER_SECOND = 3;
-    private static final Duration END_PATIENCE = Duration.ofSeconds(10);
-    private static final String PREPARE_PATIENCE_MS = "30000";
+    private static final Duration END_OFFSET_TIMEOUT = Duration.ofSeconds(10);
+    private static final String SETUP_TIMEOUT_MS = "30000";
 
-    private final Site site;
+    private final WorkloadContext context;
     private final Set<LoadKind> kinds;
-    /** End first, so that the others read what they have sent. */
-    private final List<Seat> senders = new ArrayList<>();
+    /** Stopped first, so that the other clients can read their records. */
+    private final List<ClientRunner> senders = new ArrayList<>();
 
-    private final List<Seat> others = new ArrayList<>();
-    /** Those of whom a crash is worth something: who sends, or owns something. */
-    private final List<Seat> victims = new ArrayList<>();
+    private final List<ClientRunner> others = new ArrayList<>();
+    /** Clients worth crashing: producers and partition owners. */
+    private final List<ClientRunner> crashTargets = new ArrayList<>();
 
     /**
-     * @param topic exists, with this many partitions
-     * @param sendsPerSecond of each sender
-     * @param group of the members
+     * @param topic an existing topic with {@code partitionCount} partitions
+     * @param sendsPerSecond rate of each sender
+     * @param group the consumer group id
      */
     public Load(
             Set<LoadKind> kinds,
@@ -62,7 +62,7 @@ public final class Load implements AutoCloseable {
             int sendsPerSecond,
             String group) {
         this.kinds = Set.copyOf(kinds);
-        this.site = new Site(
+        this.context = new WorkloadContext(
                 bootstrap,
                 history,
                 topic,
@@ -83,128 +83,129 @@ public final class Load implements AutoCloseable {
         switch (kind) {
             case MIXED -> mixed(sendsPerSecond);
             case RAW -> {
-                sender(kind, sendsPerSecond, process -> new RawSender(process, site, AckLevel.ALL));
-                sender(kind, sendsPerSecond, process -> new RawSender(process, site, AckLevel.LEADER));
-                other(kind, 2 * READS_PER_SECOND, process -> new RawReader(process, site));
-                other(kind, QUESTIONS_PER_SECOND, process -> new RawCommitter(process, site));
+                sender(kind, sendsPerSecond, process -> new RawSender(process, context, AckLevel.ALL));
+                sender(kind, sendsPerSecond, process -> new RawSender(process, context, AckLevel.LEADER));
+                other(kind, 2 * READS_PER_SECOND, process -> new RawReader(process, context));
+                other(kind, QUERIES_PER_SECOND, process -> new RawCommitter(process, context));
             }
             case STORM -> {
                 for (int i = 0; i < STORMS; i++) {
-                    sender(kind, sendsPerSecond, process -> new StormSender(process, site));
+                    sender(kind, sendsPerSecond, process -> new StormSender(process, context));
                 }
             }
             case MEMBERS -> {
-                String group = site.group() + "-plain";
+                String group = context.group() + "-plain";
                 for (int i = 0; i < MEMBERS; i++) {
-                    victims.add(other(kind, READS_PER_SECOND, process -> new RawMember(process, site, group)));
+                    crashTargets.add(other(kind, READS_PER_SECOND, process -> new RawMember(process, context, group)));
                 }
-                other(kind, QUESTIONS_PER_SECOND, process -> inspector(process, group));
+                other(kind, QUERIES_PER_SECOND, process -> inspector(process, group));
             }
             case REGISTER -> {
                 for (int i = 0; i < REGISTER_CLIENTS; i++) {
-                    other(kind, 2 * QUESTIONS_PER_SECOND, process -> new RegisterClient(process, site));
+                    other(kind, 2 * QUERIES_PER_SECOND, process -> new RegisterClient(process, context));
                 }
             }
-            case ADMIN -> other(kind, QUESTIONS_PER_SECOND, process -> new TopicChurn(process, site));
-            case MOVES -> other(kind, MOVES_PER_SECOND, process -> new Mover(process, site));
+            case ADMIN -> other(kind, QUERIES_PER_SECOND, process -> new TopicChurn(process, context));
+            case MOVES -> other(kind, MOVES_PER_SECOND, process -> new Reassigner(process, context));
         }
     }
 
     private void mixed(int sendsPerSecond) {
-        for (TopicPartition partition : site.partitions()) {
+        for (TopicPartition partition : context.partitions()) {
             sender(LoadKind.MIXED, sendsPerSecond, process -> sender(process, List.of(partition), STEADY));
         }
         for (Sender.Style style : OTHERS) {
-            sender(LoadKind.MIXED, sendsPerSecond, process -> sender(process, site.partitions(), style));
+            sender(LoadKind.MIXED, sendsPerSecond, process -> sender(process, context.partitions(), style));
         }
         for (int i = 0; i < READERS; i++) {
             other(
                     LoadKind.MIXED,
                     READS_PER_SECOND,
-                    process -> new Reader(process, site.history(), site.bootstrap(), site.partitions()));
+                    process -> new Reader(process, context.history(), context.bootstrap(), context.partitions()));
         }
         for (int i = 0; i < MEMBERS; i++) {
             other(
                     LoadKind.MIXED,
                     READS_PER_SECOND,
-                    process -> new Member(process, site.history(), site.bootstrap(), site.group(), site.topic()));
+                    process -> new Member(
+                            process, context.history(), context.bootstrap(), context.group(), context.topic()));
         }
-        other(LoadKind.MIXED, QUESTIONS_PER_SECOND, process -> inspector(process, site.group()));
+        other(LoadKind.MIXED, QUERIES_PER_SECOND, process -> inspector(process, context.group()));
     }
 
     private Sender sender(int process, List<TopicPartition> targets, Sender.Style style) {
-        return new Sender(process, site.history(), site.bootstrap(), targets, style, site.values());
+        return new Sender(process, context.history(), context.bootstrap(), targets, style, context.values());
     }
 
     private Inspector inspector(int process, String group) {
-        return new Inspector(process, site.history(), site.admin(), group, site.partitions());
+        return new Inspector(process, context.history(), context.admin(), group, context.partitions());
     }
 
     private void sender(LoadKind kind, int perSecond, IntFunction<Client> factory) {
-        Seat seat = new Seat(kind, site, perSecond, factory);
-        senders.add(seat);
-        victims.add(seat);
+        ClientRunner runner = new ClientRunner(kind, context, perSecond, factory);
+        senders.add(runner);
+        crashTargets.add(runner);
     }
 
-    private Seat other(LoadKind kind, int perSecond, IntFunction<Client> factory) {
-        Seat seat = new Seat(kind, site, perSecond, factory);
-        others.add(seat);
-        return seat;
+    private ClientRunner other(LoadKind kind, int perSecond, IntFunction<Client> factory) {
+        ClientRunner runner = new ClientRunner(kind, context, perSecond, factory);
+        others.add(runner);
+        return runner;
     }
 
-    /** To be called while the cluster is well. */
+    /** Starts all clients. The cluster must be healthy. */
     public void start() {
         if (kinds.contains(LoadKind.REGISTER)) {
             try (BalsaAdmin admin = new BalsaAdmin(
-                    Map.of("bootstrap.servers", site.bootstrap(), "default.api.timeout.ms", PREPARE_PATIENCE_MS))) {
-                admin.createTopic(new NewTopic(site.registerTopic(), 1, 0));
+                    Map.of("bootstrap.servers", context.bootstrap(), "default.api.timeout.ms", SETUP_TIMEOUT_MS))) {
+                admin.createTopic(new NewTopic(context.registerTopic(), 1, 0));
             }
         }
-        senders.forEach(Seat::start);
-        others.forEach(Seat::start);
+        senders.forEach(ClientRunner::start);
+        others.forEach(ClientRunner::start);
     }
 
-    /** Crashes a client: a producer, or a member of a group, which vanishes without leaving it. Another one takes its place. */
+    /** Crashes and replaces a producer or a group member. A crashed member does not leave its group. */
     public void crash(int pick) {
-        List<Seat> candidates = victims.isEmpty() ? others : victims;
+        List<ClientRunner> candidates = crashTargets.isEmpty() ? others : crashTargets;
         candidates.get(pick % candidates.size()).crash();
     }
 
     /**
-     * Ends every client in order; what is under way is answered first.
+     * Stops all clients gracefully, waiting for in-flight requests.
      *
-     * @throws IllegalStateException if a client had ended before, which is a bug of the harness
+     * @throws IllegalStateException if a client failed earlier, which is a harness bug
      */
     public void stop() {
-        senders.forEach(Seat::stop);
-        senders.forEach(Seat::join);
-        others.forEach(Seat::stop);
-        others.forEach(Seat::join);
+        senders.forEach(ClientRunner::stop);
+        senders.forEach(ClientRunner::join);
+        others.forEach(ClientRunner::stop);
+        others.forEach(ClientRunner::join);
     }
 
     /**
-     * A fresh reader for each partition reads it from its beginning to its end.
+     * Reads each partition from beginning to end with a new consumer.
      *
-     * @throws IOException if the end is not reached in time: the run proves nothing then
+     * @throws IOException on a timeout, which makes the run void
      */
-    public void readAll(long patienceMs) throws IOException {
-        for (TopicPartition partition : site.partitions()) {
-            readAll(partition, System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(patienceMs));
+    public void readAll(long timeoutMs) throws IOException {
+        for (TopicPartition partition : context.partitions()) {
+            readAll(partition, System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs));
         }
     }
 
     private void readAll(TopicPartition partition, long deadlineNanos) throws IOException {
-        try (Reader reader =
-                new Reader(site.processes().getAndIncrement(), site.history(), site.bootstrap(), List.of(partition))) {
-            long end = reader.endOffset(partition, END_PATIENCE);
+        try (Reader reader = new Reader(
+                context.processes().getAndIncrement(), context.history(), context.bootstrap(), List.of(partition))) {
+            long end = reader.endOffset(partition, END_OFFSET_TIMEOUT);
             while (reader.position(partition) < end) {
                 if (System.nanoTime() - deadlineNanos > 0) {
-                    throw new IOException("the final read of " + partition + " is at " + reader.position(partition)
-                            + " of " + end + " when its time is up");
+                    throw new IOException("the final read of " + partition + " reached only offset "
+                            + reader.position(partition) + " of " + end + " before timing out");
                 }
                 reader.act();
             }
-            site.history().event(new HistoryEvent.Drained(partition.toString(), end));
+            context.history().event(new HistoryEvent.Drained(partition.toString(), end));
         } catch (BalsaException e) {
             throw new IOException("the final read of " + partition + " failed: " + e.getMessage(), e);
         }

@@ -7,15 +7,16 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 
-/** What clients can be made to do, any of them together. */
+/** The available workloads, which can run in any combination. */
 public enum LoadKind {
-    MIXED("producers of every acks, readers, a consumer group and somebody who asks, with the client library"),
-    RAW("producers, readers and commits by plain calls, without the client library"),
-    STORM("idempotent batches, each sent to every broker at once, again and again"),
-    MEMBERS("members of a group by plain calls; who of them crashes vanishes without leaving"),
-    REGISTER("options of a topic as registers that have to be linearizable"),
-    ADMIN("topics made, extended, altered and deleted, and asked for after every step"),
-    MOVES("leaderships handed on and replicas moved under load");
+    MIXED("producers at every acks level, consumers, a consumer group and admin queries, using the "
+            + "client library"),
+    RAW("produce, fetch and commit requests over raw gRPC, without the client library"),
+    STORM("idempotent batches, each sent repeatedly to all brokers in parallel"),
+    MEMBERS("group members over raw gRPC, which crash without leaving the group"),
+    REGISTER("topic configs, checked as linearizable registers"),
+    ADMIN("topics created, expanded, altered and deleted, and described after each step"),
+    MOVES("leadership transfers and partition reassignments under load");
 
     private final String description;
 
@@ -23,22 +24,22 @@ public enum LoadKind {
         this.description = description;
     }
 
-    /** As on command lines and in histories. */
+    /** Returns the name used on the command line and in histories. */
     public String text() {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /** In a line. */
+    /** Returns a one-line description. */
     public String description() {
         return description;
     }
 
-    /** Of the groups whose coordinators take part in these loads. */
+    /** Returns the consumer groups whose coordinators these workloads use. */
     public static List<String> groups(Set<LoadKind> kinds, String group) {
         return kinds.contains(MIXED) ? List.of(group) : List.of();
     }
 
-    /** All: they are made to be run together. */
+    /** Returns all workloads. */
     public static Set<LoadKind> all() {
         return EnumSet.allOf(LoadKind.class);
     }

@@ -1,9 +1,9 @@
 package dev.balsa.chaos.workload;
 
-import dev.balsa.chaos.history.Answer;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.history.HistoryWriter;
 import dev.balsa.chaos.history.Request;
+import dev.balsa.chaos.history.Response;
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.consumer.BalsaConsumer;
@@ -17,7 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** A member of a consumer group that commits what it has read before it reads on. */
+/** A consumer group member that commits each poll's records before polling again. */
 final class Member implements Client {
     private static final Duration POLL = Duration.ofMillis(200);
     private static final Duration COMMIT = Duration.ofSeconds(3);
@@ -65,17 +65,17 @@ final class Member implements Client {
 
         @Override
         public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
-            gaveUp(partitions, false);
+            recordRelease(partitions, false);
         }
 
         @Override
         public void onPartitionsLost(Collection<TopicPartition> partitions) {
-            gaveUp(partitions, true);
+            recordRelease(partitions, true);
         }
 
-        private void gaveUp(Collection<TopicPartition> partitions, boolean isLost) {
+        private void recordRelease(Collection<TopicPartition> partitions, boolean isLost) {
             if (!partitions.isEmpty()) {
-                history.event(new HistoryEvent.GaveUp(process, group, member(), names(partitions), isLost));
+                history.event(new HistoryEvent.Revoked(process, group, member(), names(partitions), isLost));
             }
         }
     }
@@ -92,12 +92,12 @@ final class Member implements Client {
     public void act() {
         Request poll = new Request.Poll(group);
         long operation = history.invoked(process, poll);
-        Answer.Polled read;
+        Response.Polled read;
         try {
             read = Batches.of(consumer, consumer.poll(POLL));
         } catch (BalsaException e) {
             history.unknown(process, operation, poll, e.reason());
-            startAgain(e);
+            reopenIfFatal(e);
             return;
         }
         history.succeeded(process, operation, poll, read);
@@ -106,10 +106,10 @@ final class Member implements Client {
         }
     }
 
-    private void commit(Answer.Polled read) {
+    private void commit(Response.Polled read) {
         Map<String, Long> names = new HashMap<>();
         Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
-        for (Answer.Batch batch : read.batches()) {
+        for (Response.Batch batch : read.batches()) {
             long next = batch.offsets()[batch.offsets().length - 1] + 1;
             int dash = batch.partition().lastIndexOf('-');
             names.put(batch.partition(), next);
@@ -121,16 +121,16 @@ final class Member implements Client {
         long operation = history.invoked(process, commit);
         try {
             consumer.commitSync(offsets, COMMIT);
-            history.succeeded(process, operation, commit, new Answer.Done());
+            history.succeeded(process, operation, commit, new Response.Done());
         } catch (CommitFailedException e) {
-            history.refused(process, operation, commit, e.reason());
+            history.rejected(process, operation, commit, e.reason());
         } catch (BalsaException e) {
             history.unknown(process, operation, commit, e.reason());
-            startAgain(e);
+            reopenIfFatal(e);
         }
     }
 
-    private void startAgain(BalsaException problem) {
+    private void reopenIfFatal(BalsaException problem) {
         if (!problem.isRetriable()) {
             consumer.close(Duration.ZERO);
             consumer = open();

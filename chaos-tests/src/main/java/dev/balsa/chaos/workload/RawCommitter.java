@@ -1,67 +1,68 @@
 package dev.balsa.chaos.workload;
 
-import dev.balsa.chaos.history.Answer;
 import dev.balsa.chaos.history.Request;
+import dev.balsa.chaos.history.Response;
 import dev.balsa.client.TopicPartition;
 import java.util.Map;
 
 /**
- * Commits for a group without members, and asks what it has committed. A commit without a member has no number, so that one whose
- * outcome is unknown may still arrive behind a later one; from then on the group is another one.
+ * Commits and fetches offsets for a group without members. Such commits have no sequence number, so one with an unknown
+ * outcome may be applied after a later one; the client then switches to a new group.
  */
 final class RawCommitter implements Client {
     private final int process;
-    private final Site site;
+    private final WorkloadContext context;
     private final RawCalls calls;
     private int groups;
     private long next = 1;
     private int turn;
 
-    RawCommitter(int process, Site site) {
+    RawCommitter(int process, WorkloadContext context) {
         this.process = process;
-        this.site = site;
-        this.calls = new RawCalls(site.bootstrap(), process);
+        this.context = context;
+        this.calls = new RawCalls(context.bootstrap(), process);
     }
 
     private String group() {
-        return site.group() + "-raw-" + process + "-" + groups;
+        return context.group() + "-raw-" + process + "-" + groups;
     }
 
     @Override
     public void act() {
         TopicPartition partition =
-                site.partitions().get(turn % site.partitions().size());
+                context.partitions().get(turn % context.partitions().size());
         if (turn++ % 2 == 0) {
             commit(partition);
         } else {
-            ask();
+            fetchOffsets();
         }
     }
 
     private void commit(TopicPartition partition) {
         long offset = next++;
         Request request = new Request.Commit(group(), "", Map.of(partition.toString(), offset), false);
-        long operation = site.history().invoked(process, request);
-        Refusal refusal = RawOffsets.commit(calls, RawOffsets.Committing.alone(group(), partition, offset));
-        if (refusal == null) {
-            site.history().succeeded(process, operation, request, new Answer.Done());
-        } else if (refusal.isDefinite()) {
-            site.history().refused(process, operation, request, refusal.reason());
+        long operation = context.history().invoked(process, request);
+        FailedCall failure =
+                RawOffsets.commit(calls, RawOffsets.CommitAttempt.withoutMember(group(), partition, offset));
+        if (failure == null) {
+            context.history().succeeded(process, operation, request, new Response.Done());
+        } else if (failure.isDefinite()) {
+            context.history().rejected(process, operation, request, failure.reason());
         } else {
-            site.history().unknown(process, operation, request, refusal.reason());
+            context.history().unknown(process, operation, request, failure.reason());
             groups++;
         }
     }
 
-    private void ask() {
+    private void fetchOffsets() {
         Request request = new Request.Committed(group());
-        long operation = site.history().invoked(process, request);
+        long operation = context.history().invoked(process, request);
         switch (RawOffsets.committed(calls, group())) {
             case RawCalls.Outcome.Done<Map<TopicPartition, Long>>(Map<TopicPartition, Long> offsets) ->
-                site.history().succeeded(process, operation, request, RawOffsets.answer(offsets));
-            case RawCalls.Outcome.Failed<Map<TopicPartition, Long>>(Refusal refusal) ->
-                // Questions change nothing.
-                site.history().refused(process, operation, request, refusal.reason());
+                context.history().succeeded(process, operation, request, RawOffsets.toHistory(offsets));
+            case RawCalls.Outcome.Failed<Map<TopicPartition, Long>>(FailedCall failure) ->
+                // Reads have no side effects, so the failure is definite.
+                context.history().rejected(process, operation, request, failure.reason());
         }
     }
 

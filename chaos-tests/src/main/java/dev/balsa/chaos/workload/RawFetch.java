@@ -8,7 +8,7 @@ import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.FetchedPartition;
 import java.util.concurrent.TimeUnit;
 
-/** One fetch of one partition. */
+/** Sends a single-partition fetch request. */
 final class RawFetch {
     private static final int MAX_WAIT_MS = 20;
     private static final int MAX_BYTES = 64 << 10;
@@ -28,16 +28,16 @@ final class RawFetch {
                 .withDeadlineAfter(DEADLINE_MS, TimeUnit.MILLISECONDS)
                 .fetch(request));
         return switch (outcome) {
-            case RawCalls.Outcome.Failed<FetchResponse>(Refusal refusal) -> new RawCalls.Outcome.Failed<>(refusal);
-            case RawCalls.Outcome.Done<FetchResponse>(FetchResponse answer) ->
-                outcome(calls, answer.getPartitions(0), offset);
+            case RawCalls.Outcome.Failed<FetchResponse>(FailedCall failure) -> new RawCalls.Outcome.Failed<>(failure);
+            case RawCalls.Outcome.Done<FetchResponse>(FetchResponse response) ->
+                outcome(calls, response.getPartitions(0), offset);
         };
     }
 
     private static RawCalls.Outcome<RawRead> outcome(RawCalls calls, FetchedPartition fetched, long offset) {
         if (fetched.hasError()) {
-            calls.goElsewhere();
-            return new RawCalls.Outcome.Failed<>(Refusal.of(fetched.getError()));
+            calls.switchBroker();
+            return new RawCalls.Outcome.Failed<>(FailedCall.of(fetched.getError()));
         }
         return new RawCalls.Outcome.Done<>(RawRead.of(fetched.getData(), offset));
     }

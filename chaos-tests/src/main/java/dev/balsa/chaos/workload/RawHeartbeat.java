@@ -14,10 +14,10 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One heartbeat of a member.
+ * A group member's heartbeat request.
  *
- * @param epoch 0 to join
- * @param owned what it reads now, all of one topic
+ * @param epoch the member epoch, or 0 to join
+ * @param owned the partitions the member is reading, all of one topic
  */
 record RawHeartbeat(
         String group, String memberId, long epoch, String topic, int sessionMs, Collection<TopicPartition> owned) {
@@ -25,10 +25,10 @@ record RawHeartbeat(
     private static final int REBALANCE_MS = 10_000;
     private static final long DEADLINE_MS = 2_000;
 
-    /** @param assigned the whole assignment */
-    record Answer(long epoch, List<TopicPartition> assigned) {}
+    /** @param assigned the member's full assignment */
+    record Assignment(long epoch, List<TopicPartition> assigned) {}
 
-    RawCalls.Outcome<Answer> send(RawCalls calls) {
+    RawCalls.Outcome<Assignment> send(RawCalls calls) {
         GroupHeartbeatRequest.Builder request = GroupHeartbeatRequest.newBuilder()
                 .setGroup(group)
                 .setMemberId(memberId)
@@ -55,22 +55,22 @@ record RawHeartbeat(
                         .withDeadlineAfter(DEADLINE_MS, TimeUnit.MILLISECONDS)
                         .groupHeartbeat(request.build()));
         return switch (outcome) {
-            case RawCalls.Outcome.Failed<GroupHeartbeatResponse>(Refusal refusal) ->
-                new RawCalls.Outcome.Failed<>(refusal);
-            case RawCalls.Outcome.Done<GroupHeartbeatResponse>(GroupHeartbeatResponse answer) ->
-                new RawCalls.Outcome.Done<>(new Answer(answer.getMemberEpoch(), assigned(answer)));
+            case RawCalls.Outcome.Failed<GroupHeartbeatResponse>(FailedCall failure) ->
+                new RawCalls.Outcome.Failed<>(failure);
+            case RawCalls.Outcome.Done<GroupHeartbeatResponse>(GroupHeartbeatResponse response) ->
+                new RawCalls.Outcome.Done<>(new Assignment(response.getMemberEpoch(), assigned(response)));
         };
     }
 
-    private static List<TopicPartition> assigned(GroupHeartbeatResponse answer) {
+    private static List<TopicPartition> assigned(GroupHeartbeatResponse response) {
         List<TopicPartition> assigned = new ArrayList<>();
-        for (GroupPartitions topic : answer.getAssignment().getTopicsList()) {
+        for (GroupPartitions topic : response.getAssignment().getTopicsList()) {
             topic.getPartitionsList().forEach(number -> assigned.add(new TopicPartition(topic.getTopic(), number)));
         }
         return List.copyOf(assigned);
     }
 
-    /** One try; a member that nobody hears is removed when its session is over. */
+    /** Leaves the group without retrying. If the request is lost, the session timeout removes the member. */
     static void leave(RawCalls calls, String group, String memberId, long epoch) {
         if (epoch > 0) {
             var _ = calls.call(channel -> GroupServiceGrpc.newBlockingStub(channel)

@@ -1,8 +1,8 @@
 package dev.balsa.chaos.workload;
 
-import dev.balsa.chaos.history.Answer;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.history.Request;
+import dev.balsa.chaos.history.Response;
 import dev.balsa.client.TopicPartition;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -14,51 +14,51 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A member of a consumer group that follows the five steps of the protocol by single calls. When it crashes its connections are gone and
- * it has said nothing: the coordinator has to notice by itself. Now and then it leaves and joins again, so that partitions move; and it
- * commits for partitions that it has given up, as a process does that was frozen before its commit left: that has to be refused.
+ * A consumer group member that implements the group protocol with raw calls. A crash only drops its connections, so the
+ * coordinator must detect it. The member periodically leaves and rejoins to force rebalances. Like a zombie consumer,
+ * it also commits for partitions it no longer owns, which the coordinator must reject.
  */
 final class RawMember implements Client {
     static final int SESSION_MS = 6_000;
-    private static final int MAX_LATE = 8;
+    private static final int MAX_STALE_COMMITS = 8;
     private static final long STAY_NANOS = TimeUnit.SECONDS.toNanos(6);
-    /** Not all at once, and the first soon. */
-    private static final int TURNS = 3;
+    /** Staggers the members' first departures, starting early in the run. */
+    private static final int STAGGER_SLOTS = 3;
 
-    private static final long TURN_NANOS = TimeUnit.SECONDS.toNanos(2);
+    private static final long STAGGER_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    /** More often than it has to, so that partitions have moved before the next fault. */
+    /** Shorter than required, so that a rebalance completes before the next fault. */
     private static final long HEARTBEAT_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
-    /** Often enough for all that is late to have its turn between somebody else's claim and the next move. */
-    private static final long LATE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+    /** Short enough to send every stale commit between two rebalances. */
+    private static final long STALE_COMMIT_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     private final int process;
-    private final Site site;
+    private final WorkloadContext context;
     private final String group;
     private final RawCalls calls;
-    /** Where it goes on in each partition that is its own. */
+    /** The fetch position of each owned partition. */
     private final Map<TopicPartition, Long> positions = new TreeMap<>();
-    /** What it has given up; the newest first, then what was committed least lately. */
-    private final ArrayDeque<RawOffsets.Committing> late = new ArrayDeque<>();
+    /** Commits for partitions no longer owned: the newest first, then the least recently sent. */
+    private final ArrayDeque<RawOffsets.CommitAttempt> staleCommits = new ArrayDeque<>();
 
     private final String memberId = UUID.randomUUID().toString();
-    /** What the coordinator has given it last, whether it reads it yet or not. */
+    /** The latest assignment, including partitions not yet being read. */
     private List<TopicPartition> assigned = List.of();
 
     private long epoch;
     private long sequence;
     private long nextHeartbeatNanos = System.nanoTime();
-    private long nextLateNanos = System.nanoTime();
-    private long heardNanos;
+    private long nextStaleCommitNanos = System.nanoTime();
+    private long lastHeartbeatNanos;
     private long leavesNanos;
     private int turn;
 
-    RawMember(int process, Site site, String group) {
+    RawMember(int process, WorkloadContext context, String group) {
         this.process = process;
-        this.site = site;
+        this.context = context;
         this.group = group;
-        this.calls = new RawCalls(site.bootstrap(), process);
-        this.leavesNanos = System.nanoTime() + (1 + process % TURNS) * TURN_NANOS;
+        this.calls = new RawCalls(context.bootstrap(), process);
+        this.leavesNanos = System.nanoTime() + (1 + process % STAGGER_SLOTS) * STAGGER_NANOS;
     }
 
     private String member() {
@@ -70,17 +70,17 @@ final class RawMember implements Client {
         if (System.nanoTime() - nextHeartbeatNanos >= 0) {
             heartbeat();
         }
-        if (System.nanoTime() - nextLateNanos >= 0) {
-            nextLateNanos = System.nanoTime() + LATE_NANOS;
-            commitLate();
+        if (System.nanoTime() - nextStaleCommitNanos >= 0) {
+            nextStaleCommitNanos = System.nanoTime() + STALE_COMMIT_INTERVAL_NANOS;
+            sendStaleCommit();
         }
         if (System.nanoTime() - leavesNanos >= 0) {
-            gaveUp(List.copyOf(positions.keySet()), epoch, false);
+            release(List.copyOf(positions.keySet()), epoch, false);
             RawHeartbeat.leave(calls, group, memberId, epoch);
-            joinAgain();
+            rejoin();
             leavesNanos = System.nanoTime() + STAY_NANOS;
         }
-        // Read in the order of their numbers, so that none is left out for long.
+        // Round-robin, so that no partition starves.
         List<TopicPartition> own = List.copyOf(positions.keySet());
         if (!own.isEmpty()) {
             poll(own.get(turn++ % own.size()));
@@ -89,47 +89,47 @@ final class RawMember implements Client {
 
     private void heartbeat() {
         long sentNanos = System.nanoTime();
-        RawHeartbeat beat = new RawHeartbeat(group, memberId, epoch, site.topic(), SESSION_MS, positions.keySet());
+        RawHeartbeat beat = new RawHeartbeat(group, memberId, epoch, context.topic(), SESSION_MS, positions.keySet());
         switch (beat.send(calls)) {
-            case RawCalls.Outcome.Done<RawHeartbeat.Answer>(RawHeartbeat.Answer answer) -> {
-                heardNanos = sentNanos;
+            case RawCalls.Outcome.Done<RawHeartbeat.Assignment>(RawHeartbeat.Assignment response) -> {
+                lastHeartbeatNanos = sentNanos;
                 nextHeartbeatNanos = sentNanos + HEARTBEAT_NANOS;
-                if (answer.epoch() != epoch) {
+                if (response.epoch() != epoch) {
                     long epochBefore = epoch;
-                    epoch = answer.epoch();
-                    assigned = answer.assigned();
-                    List<TopicPartition> over = new ArrayList<>(positions.keySet());
-                    over.removeAll(assigned);
-                    gaveUp(over, epochBefore, false);
-                    // Confirms what was given up.
+                    epoch = response.epoch();
+                    assigned = response.assigned();
+                    List<TopicPartition> revoked = new ArrayList<>(positions.keySet());
+                    revoked.removeAll(assigned);
+                    release(revoked, epochBefore, false);
+                    // Heartbeat immediately to acknowledge the revocation.
                     nextHeartbeatNanos = sentNanos;
                 }
-                take();
+                startAssignedPartitions();
             }
-            case RawCalls.Outcome.Failed<RawHeartbeat.Answer>(Refusal refusal) -> {
-                boolean isRemoved = refusal.reason().equals("UNKNOWN_MEMBER")
-                        || refusal.reason().equals("FENCED_MEMBER_EPOCH");
-                boolean isSilentForLong =
-                        epoch > 0 && System.nanoTime() - heardNanos > TimeUnit.MILLISECONDS.toNanos(SESSION_MS);
-                if (isRemoved || isSilentForLong) {
-                    joinAgain();
+            case RawCalls.Outcome.Failed<RawHeartbeat.Assignment>(FailedCall failure) -> {
+                boolean isRemoved = failure.reason().equals("UNKNOWN_MEMBER")
+                        || failure.reason().equals("FENCED_MEMBER_EPOCH");
+                boolean isSessionExpired =
+                        epoch > 0 && System.nanoTime() - lastHeartbeatNanos > TimeUnit.MILLISECONDS.toNanos(SESSION_MS);
+                if (isRemoved || isSessionExpired) {
+                    rejoin();
                 }
             }
         }
     }
 
     /**
-     * Under the same id: what is still under way from before has an epoch that has to be refused, and nobody waits for the end of a session.
-     * Its commits are numbered on, since nobody knows whether the coordinator has heard that it left.
+     * Rejoins with the same member id, which avoids waiting for a session timeout; earlier in-flight requests must be
+     * fenced by their epoch. The commit sequence continues, since the coordinator may not have seen the member leave.
      */
-    private void joinAgain() {
-        gaveUp(List.copyOf(positions.keySet()), epoch, true);
+    private void rejoin() {
+        release(List.copyOf(positions.keySet()), epoch, true);
         assigned = List.of();
         epoch = 0;
     }
 
-    /** Without knowing where to begin it has nothing to read, and asks again with the next heartbeat. */
-    private void take() {
+    /** Fetches the committed offsets of newly assigned partitions. A failure is retried after the next heartbeat. */
+    private void startAssignedPartitions() {
         List<TopicPartition> gained = assigned.stream()
                 .filter(partition -> !positions.containsKey(partition))
                 .toList();
@@ -138,20 +138,20 @@ final class RawMember implements Client {
                         instanceof
                         RawCalls.Outcome.Done<Map<TopicPartition, Long>>(Map<TopicPartition, Long> committed)) {
             gained.forEach(partition -> positions.put(partition, committed.getOrDefault(partition, 0L)));
-            site.history().event(new HistoryEvent.Gained(process, group, member(), Answer.NONE, names(gained)));
+            context.history().event(new HistoryEvent.Gained(process, group, member(), Response.NONE, names(gained)));
         }
     }
 
-    /** @param lastEpoch in which it had them */
-    private void gaveUp(List<TopicPartition> partitions, long lastEpoch, boolean isLost) {
+    /** @param lastEpoch the last epoch in which the member owned the partitions */
+    private void release(List<TopicPartition> partitions, long lastEpoch, boolean isLost) {
         if (!partitions.isEmpty()) {
-            partitions.forEach(partition -> late.addFirst(new RawOffsets.Committing(
+            partitions.forEach(partition -> staleCommits.addFirst(new RawOffsets.CommitAttempt(
                     group, memberId, lastEpoch, sequence, partition, positions.getOrDefault(partition, 0L))));
-            while (late.size() > MAX_LATE) {
-                late.removeLast();
+            while (staleCommits.size() > MAX_STALE_COMMITS) {
+                staleCommits.removeLast();
             }
             partitions.forEach(positions::remove);
-            site.history().event(new HistoryEvent.GaveUp(process, group, member(), names(partitions), isLost));
+            context.history().event(new HistoryEvent.Revoked(process, group, member(), names(partitions), isLost));
         }
     }
 
@@ -161,51 +161,51 @@ final class RawMember implements Client {
 
     private void poll(TopicPartition partition) {
         Request request = new Request.Poll(group);
-        long operation = site.history().invoked(process, request);
+        long operation = context.history().invoked(process, request);
         switch (RawFetch.fetch(calls, partition, positions.getOrDefault(partition, 0L))) {
             case RawCalls.Outcome.Done<RawRead>(RawRead read) -> {
-                boolean isNews = read.nextOffset() > positions.getOrDefault(partition, 0L);
+                boolean hasRecords = read.nextOffset() > positions.getOrDefault(partition, 0L);
                 positions.put(partition, read.nextOffset());
-                site.history()
-                        .succeeded(process, operation, request, new Answer.Polled(List.of(read.batch(partition))));
-                if (isNews) {
+                context.history()
+                        .succeeded(process, operation, request, new Response.Polled(List.of(read.batch(partition))));
+                if (hasRecords) {
                     commit(partition, read.nextOffset());
                 }
             }
-            case RawCalls.Outcome.Failed<RawRead>(Refusal refusal) ->
-                site.history().unknown(process, operation, request, refusal.reason());
+            case RawCalls.Outcome.Failed<RawRead>(FailedCall failure) ->
+                context.history().unknown(process, operation, request, failure.reason());
         }
     }
 
-    /** One commit for what is somebody else's by now, in turn; what has come back to it meanwhile is left alone. */
-    private void commitLate() {
-        RawOffsets.Committing commit = late.poll();
+    /** Sends the next stale commit, unless its partition has been assigned to this member again. */
+    private void sendStaleCommit() {
+        RawOffsets.CommitAttempt commit = staleCommits.poll();
         if (commit != null && !assigned.contains(commit.partition())) {
-            late.addLast(commit);
+            staleCommits.addLast(commit);
             commit(commit);
         }
     }
 
     private void commit(TopicPartition partition, long offset) {
-        commit(new RawOffsets.Committing(group, memberId, epoch, ++sequence, partition, offset));
+        commit(new RawOffsets.CommitAttempt(group, memberId, epoch, ++sequence, partition, offset));
     }
 
-    private void commit(RawOffsets.Committing commit) {
+    private void commit(RawOffsets.CommitAttempt commit) {
         Map<String, Long> names = new HashMap<>();
         names.put(commit.partition().toString(), commit.offset());
         Request request = new Request.Commit(group, member(), names, false);
-        long operation = site.history().invoked(process, request);
-        Refusal refusal = RawOffsets.commit(calls, commit);
-        if (refusal == null) {
-            site.history().succeeded(process, operation, request, new Answer.Done());
-        } else if (refusal.isDefinite()) {
-            site.history().refused(process, operation, request, refusal.reason());
+        long operation = context.history().invoked(process, request);
+        FailedCall failure = RawOffsets.commit(calls, commit);
+        if (failure == null) {
+            context.history().succeeded(process, operation, request, new Response.Done());
+        } else if (failure.isDefinite()) {
+            context.history().rejected(process, operation, request, failure.reason());
         } else {
-            site.history().unknown(process, operation, request, refusal.reason());
+            context.history().unknown(process, operation, request, failure.reason());
         }
     }
 
-    /** Vanishes. */
+    /** Disconnects without leaving the group. */
     @Override
     public void crash() {
         calls.close();

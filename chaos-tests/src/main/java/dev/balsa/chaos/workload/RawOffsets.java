@@ -1,6 +1,6 @@
 package dev.balsa.chaos.workload;
 
-import dev.balsa.chaos.history.Answer;
+import dev.balsa.chaos.history.Response;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.proto.v1.CommitOffsetsRequest;
 import dev.balsa.proto.v1.CommitOffsetsResponse;
@@ -15,58 +15,59 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Committed offsets, by single calls. */
+/** Commits and fetches offsets with raw calls. */
 final class RawOffsets {
     private static final long DEADLINE_MS = 3_000;
 
     /**
-     * @param member empty for a group without members; epoch and sequence are 0 then
-     * @param sequence higher with every commit of the member
+     * @param member empty for a group without members, in which case epoch and sequence are 0
+     * @param sequence increases with each of the member's commits
      */
-    record Committing(String group, String member, long epoch, long sequence, TopicPartition partition, long offset) {
-        static Committing alone(String group, TopicPartition partition, long offset) {
-            return new Committing(group, "", 0, 0, partition, offset);
+    record CommitAttempt(
+            String group, String member, long epoch, long sequence, TopicPartition partition, long offset) {
+        static CommitAttempt withoutMember(String group, TopicPartition partition, long offset) {
+            return new CommitAttempt(group, "", 0, 0, partition, offset);
         }
     }
 
     private RawOffsets() {}
 
-    /** Null if it is committed. */
-    static @Nullable Refusal commit(RawCalls calls, Committing committing) {
+    /** Returns the failure, or null on success. */
+    static @Nullable FailedCall commit(RawCalls calls, CommitAttempt attempt) {
         CommitOffsetsRequest request = CommitOffsetsRequest.newBuilder()
-                .setGroup(committing.group())
-                .setMemberId(committing.member())
-                .setMemberEpoch(committing.epoch())
-                .setCommitSequence(committing.sequence())
+                .setGroup(attempt.group())
+                .setMemberId(attempt.member())
+                .setMemberEpoch(attempt.epoch())
+                .setCommitSequence(attempt.sequence())
                 .addOffsets(OffsetCommit.newBuilder()
-                        .setTarget(RawProduce.wire(committing.partition()))
-                        .setOffset(committing.offset()))
+                        .setTarget(RawProduce.wire(attempt.partition()))
+                        .setOffset(attempt.offset()))
                 .build();
         RawCalls.Outcome<CommitOffsetsResponse> outcome =
                 calls.call(channel -> OffsetServiceGrpc.newBlockingStub(channel)
                         .withDeadlineAfter(DEADLINE_MS, TimeUnit.MILLISECONDS)
                         .commitOffsets(request));
         return switch (outcome) {
-            case RawCalls.Outcome.Done<CommitOffsetsResponse>(CommitOffsetsResponse answer) ->
-                answer.getOffsets(0).hasError()
-                        ? Refusal.of(answer.getOffsets(0).getError())
+            case RawCalls.Outcome.Done<CommitOffsetsResponse>(CommitOffsetsResponse response) ->
+                response.getOffsets(0).hasError()
+                        ? FailedCall.of(response.getOffsets(0).getError())
                         : null;
-            case RawCalls.Outcome.Failed<CommitOffsetsResponse>(Refusal refusal) -> refusal;
+            case RawCalls.Outcome.Failed<CommitOffsetsResponse>(FailedCall failure) -> failure;
         };
     }
 
-    /** All of a group; partitions without one are left out. */
+    /** Returns all committed offsets of a group. */
     static RawCalls.Outcome<Map<TopicPartition, Long>> committed(RawCalls calls, String group) {
         RawCalls.Outcome<FetchOffsetsResponse> outcome = calls.call(channel -> OffsetServiceGrpc.newBlockingStub(
                         channel)
                 .withDeadlineAfter(DEADLINE_MS, TimeUnit.MILLISECONDS)
                 .fetchOffsets(FetchOffsetsRequest.newBuilder().setGroup(group).build()));
         return switch (outcome) {
-            case RawCalls.Outcome.Failed<FetchOffsetsResponse>(Refusal refusal) ->
-                new RawCalls.Outcome.Failed<>(refusal);
-            case RawCalls.Outcome.Done<FetchOffsetsResponse>(FetchOffsetsResponse answer) -> {
+            case RawCalls.Outcome.Failed<FetchOffsetsResponse>(FailedCall failure) ->
+                new RawCalls.Outcome.Failed<>(failure);
+            case RawCalls.Outcome.Done<FetchOffsetsResponse>(FetchOffsetsResponse response) -> {
                 Map<TopicPartition, Long> offsets = new HashMap<>();
-                for (FetchedOffset fetched : answer.getOffsetsList()) {
+                for (FetchedOffset fetched : response.getOffsetsList()) {
                     if (fetched.hasOffset()) {
                         offsets.put(
                                 new TopicPartition(
@@ -80,9 +81,9 @@ final class RawOffsets {
         };
     }
 
-    static Answer.Offsets answer(Map<TopicPartition, Long> offsets) {
+    static Response.Offsets toHistory(Map<TopicPartition, Long> offsets) {
         Map<String, Long> names = new TreeMap<>();
         offsets.forEach((partition, offset) -> names.put(partition.toString(), offset));
-        return new Answer.Offsets(names);
+        return new Response.Offsets(names);
     }
 }

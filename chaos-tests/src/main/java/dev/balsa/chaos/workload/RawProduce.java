@@ -1,12 +1,12 @@
 package dev.balsa.chaos.workload;
 
 import dev.balsa.chaos.history.AckLevel;
-import dev.balsa.chaos.history.Answer;
+import dev.balsa.chaos.history.Response;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.proto.v1.Appended;
 import java.util.stream.LongStream;
 
-/** Words of histories and of the wire for each other. */
+/** Converts between history types and protobuf messages. */
 public final class RawProduce {
     private RawProduce() {}
 
@@ -25,17 +25,17 @@ public final class RawProduce {
         };
     }
 
-    public static Answer.Sent sent(Appended appended) {
+    public static Response.Sent sent(Appended appended) {
         AckLevel reached = switch (appended.getReached()) {
             case ACK_LEVEL_QUORUM -> AckLevel.ALL;
             case ACK_LEVEL_LEADER -> AckLevel.LEADER;
-            // A level that is not told is none: the judge holds whoever asked for more against it.
+            // An unreported level counts as none, so the checker flags it if the request asked for more.
             case ACK_LEVEL_NONE, ACK_LEVEL_UNSPECIFIED, UNRECOGNIZED -> AckLevel.NONE;
         };
         long[] offsets = appended.getBaseOffset() < 0
                 ? new long[0]
                 : LongStream.rangeClosed(appended.getBaseOffset(), appended.getLastOffset())
                         .toArray();
-        return new Answer.Sent(reached, appended.getLeaderEpoch(), offsets);
+        return new Response.Sent(reached, appended.getLeaderEpoch(), offsets);
     }
 }

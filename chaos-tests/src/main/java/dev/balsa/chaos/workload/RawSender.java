@@ -15,31 +15,32 @@ import dev.balsa.proto.v1.RecordList;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 
-/** Sends plain records by single calls to any broker, as a client does that was written in an afternoon. Never repeats a call. */
+/** A minimal non-idempotent producer that sends raw calls to any broker and never retries. */
 final class RawSender implements Client {
     private static final int BATCH = 2;
     private static final int TIMEOUT_MS = 3_000;
 
     private final int process;
-    private final Site site;
+    private final WorkloadContext context;
     private final AckLevel acks;
     private final RawCalls calls;
     private int turn;
 
-    RawSender(int process, Site site, AckLevel acks) {
+    RawSender(int process, WorkloadContext context, AckLevel acks) {
         this.process = process;
-        this.site = site;
+        this.context = context;
         this.acks = acks;
-        this.calls = new RawCalls(site.bootstrap(), process);
+        this.calls = new RawCalls(context.bootstrap(), process);
         this.turn = process;
     }
 
     @Override
     public void act() {
         TopicPartition partition =
-                site.partitions().get(turn++ % site.partitions().size());
-        long[] numbers =
-                LongStream.generate(site.values()::getAndIncrement).limit(BATCH).toArray();
+                context.partitions().get(turn++ % context.partitions().size());
+        long[] numbers = LongStream.generate(context.values()::getAndIncrement)
+                .limit(BATCH)
+                .toArray();
         RecordList.Builder records = RecordList.newBuilder();
         for (long number : numbers) {
             records.addRecords(Record.newBuilder().setValue(ByteString.copyFrom(RecordValue.encode(number))));
@@ -52,32 +53,32 @@ final class RawSender implements Client {
                         .setRecords(records))
                 .build();
         Request.Send request = new Request.Send(partition.toString(), acks, false, numbers);
-        long operation = site.history().invoked(process, request);
+        long operation = context.history().invoked(process, request);
         RawCalls.Outcome<ProduceResponse> outcome = calls.call(channel -> ProduceServiceGrpc.newBlockingStub(channel)
                 .withDeadlineAfter(2L * TIMEOUT_MS, TimeUnit.MILLISECONDS)
                 .produce(produce));
         switch (outcome) {
-            case RawCalls.Outcome.Done<ProduceResponse>(ProduceResponse answer) ->
-                answered(operation, request, answer.getResults(0));
-            case RawCalls.Outcome.Failed<ProduceResponse>(Refusal refusal) -> failed(operation, request, refusal);
+            case RawCalls.Outcome.Done<ProduceResponse>(ProduceResponse response) ->
+                onResponse(operation, request, response.getResults(0));
+            case RawCalls.Outcome.Failed<ProduceResponse>(FailedCall failure) -> onFailure(operation, request, failure);
         }
     }
 
-    private void answered(long operation, Request.Send request, PartitionWriteResult result) {
+    private void onResponse(long operation, Request.Send request, PartitionWriteResult result) {
         if (result.hasAppended()) {
             Appended appended = result.getAppended();
-            site.history().succeeded(process, operation, request, RawProduce.sent(appended));
+            context.history().succeeded(process, operation, request, RawProduce.sent(appended));
         } else {
-            calls.goElsewhere();
-            failed(operation, request, Refusal.of(result.getError()));
+            calls.switchBroker();
+            onFailure(operation, request, FailedCall.of(result.getError()));
         }
     }
 
-    private void failed(long operation, Request.Send request, Refusal refusal) {
-        if (refusal.isDefinite()) {
-            site.history().refused(process, operation, request, refusal.reason());
+    private void onFailure(long operation, Request.Send request, FailedCall failure) {
+        if (failure.isDefinite()) {
+            context.history().rejected(process, operation, request, failure.reason());
         } else {
-            site.history().unknown(process, operation, request, refusal.reason());
+            context.history().unknown(process, operation, request, failure.reason());
         }
     }
 

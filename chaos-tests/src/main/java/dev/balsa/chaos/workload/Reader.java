@@ -1,9 +1,9 @@
 package dev.balsa.chaos.workload;
 
-import dev.balsa.chaos.history.Answer;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.history.HistoryWriter;
 import dev.balsa.chaos.history.Request;
+import dev.balsa.chaos.history.Response;
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.consumer.BalsaConsumer;
@@ -12,7 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
-/** Reads fixed partitions from their beginning on, without a group. */
+/** Reads manually assigned partitions from the beginning, without a group. */
 final class Reader implements Client {
     private static final Duration POLL = Duration.ofMillis(100);
 
@@ -44,15 +44,15 @@ final class Reader implements Client {
         }
     }
 
-    /** Where it goes on. */
+    /** Returns the offset to fetch next. */
     long position(TopicPartition partition) {
         return consumer.position(partition);
     }
 
-    /** @throws BalsaException if nobody who leads answers in this time */
+    /** @throws BalsaException if no leader responds within the timeout */
     long endOffset(TopicPartition partition, Duration timeout) {
         Long end = consumer.endOffsets(List.of(partition), timeout).get(partition);
-        return end == null ? Answer.NONE : end;
+        return end == null ? Response.NONE : end;
     }
 
     @Override

@@ -1,10 +1,13 @@
 package dev.balsa.chaos.workload;
 
-import dev.balsa.chaos.history.Answer;
+import dev.balsa.chaos.history.Response;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
-/** The bytes of a record: its number, and padding that follows from the number, so that no damaged record passes for another one. */
+/**
+ * Encodes a record value as its number plus padding derived from it, so that a corrupt record cannot be mistaken for
+ * another.
+ */
 public final class RecordValue {
     private static final int PADDING_WORDS = 24;
 
@@ -15,7 +18,7 @@ public final class RecordValue {
         bytes.putLong(number);
         long word = number;
         for (int i = 0; i < PADDING_WORDS; i++) {
-            // SplitMix64, so that the padding does not compress to nothing.
+            // SplitMix64 makes the padding incompressible.
             word += 0x9E3779B97F4A7C15L;
             long mixed = (word ^ word >>> 30) * 0xBF58476D1CE4E5B9L;
             bytes.putLong(mixed ^ mixed >>> 27);
@@ -23,12 +26,12 @@ public final class RecordValue {
         return bytes.array();
     }
 
-    /** Returns {@link Answer.Batch#FOREIGN} for bytes that nobody here has sent. */
+    /** Returns the record's number, or {@link Response.Batch#FOREIGN} if the workload did not produce these bytes. */
     public static long decode(byte[] bytes) {
         if (bytes.length < Long.BYTES) {
-            return Answer.Batch.FOREIGN;
+            return Response.Batch.FOREIGN;
         }
         long number = ByteBuffer.wrap(bytes).getLong();
-        return Arrays.equals(bytes, encode(number)) ? number : Answer.Batch.FOREIGN;
+        return Arrays.equals(bytes, encode(number)) ? number : Response.Batch.FOREIGN;
     }
 }

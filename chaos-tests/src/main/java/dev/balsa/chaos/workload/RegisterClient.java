@@ -1,25 +1,27 @@
 package dev.balsa.chaos.workload;
 
-import dev.balsa.chaos.history.Answer;
 import dev.balsa.chaos.history.Request;
+import dev.balsa.chaos.history.Response;
 import dev.balsa.proto.v1.GetTopicResponse;
 import java.util.List;
 
-/** Sets and reads options of one topic, as several of its kind do at the same time: each option is a register that holds a number. */
+/**
+ * Writes and reads the configs of one topic, concurrently with other such clients. Each config is a numeric register.
+ */
 final class RegisterClient implements Client {
     private static final List<String> OPTIONS = List.of("retention.ms", "retention.bytes", "segment.ms");
-    /** So that no option has a value that would set the cluster to work. */
+    /** Large enough that no value triggers retention or a segment roll. */
     private static final long BASE = 1_000_000_000_000L;
 
     private final int process;
-    private final Site site;
+    private final WorkloadContext context;
     private final TopicCalls calls;
     private int turn;
 
-    RegisterClient(int process, Site site) {
+    RegisterClient(int process, WorkloadContext context) {
         this.process = process;
-        this.site = site;
-        this.calls = new TopicCalls(site.bootstrap(), process);
+        this.context = context;
+        this.calls = new TopicCalls(context.bootstrap(), process);
         this.turn = process;
     }
 
@@ -35,32 +37,32 @@ final class RegisterClient implements Client {
     }
 
     private String register(String option) {
-        return site.registerTopic() + "/" + option;
+        return context.registerTopic() + "/" + option;
     }
 
     private void write(String option) {
-        long value = BASE + site.values().getAndIncrement();
+        long value = BASE + context.values().getAndIncrement();
         Request request = new Request.Write(register(option), value);
-        long operation = site.history().invoked(process, request);
-        Changes.record(site, process, operation, request, calls.alter(site.registerTopic(), option, value));
+        long operation = context.history().invoked(process, request);
+        Changes.record(context, process, operation, request, calls.alter(context.registerTopic(), option, value));
     }
 
     private void read(String option) {
         Request request = new Request.Read(register(option));
-        long operation = site.history().invoked(process, request);
-        switch (calls.describe(site.registerTopic())) {
+        long operation = context.history().invoked(process, request);
+        switch (calls.describe(context.registerTopic())) {
             case RawCalls.Outcome.Done<GetTopicResponse>(GetTopicResponse topic) -> {
                 String text = topic.getConfigsMap().get(option);
-                site.history()
+                context.history()
                         .succeeded(
                                 process,
                                 operation,
                                 request,
-                                new Answer.Value(text == null ? null : Long.valueOf(text)));
+                                new Response.Value(text == null ? null : Long.valueOf(text)));
             }
-            case RawCalls.Outcome.Failed<GetTopicResponse>(Refusal refusal) ->
-                // Questions change nothing.
-                site.history().refused(process, operation, request, refusal.reason());
+            case RawCalls.Outcome.Failed<GetTopicResponse>(FailedCall failure) ->
+                // Reads have no side effects, so the failure is definite.
+                context.history().rejected(process, operation, request, failure.reason());
         }
     }
 

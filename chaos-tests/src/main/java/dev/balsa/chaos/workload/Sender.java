@@ -1,9 +1,9 @@
 package dev.balsa.chaos.workload;
 
 import dev.balsa.chaos.history.AckLevel;
-import dev.balsa.chaos.history.Answer;
 import dev.balsa.chaos.history.HistoryWriter;
 import dev.balsa.chaos.history.Request;
+import dev.balsa.chaos.history.Response;
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.producer.Acks;
@@ -20,12 +20,12 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Sends records to one partition after the other, and waits for the answer of each. */
+/** Sends records to partitions round-robin, waiting for each response. */
 final class Sender implements Client {
     /** Long enough for every retry that could succeed while one fault lasts. */
     private static final String DELIVERY_TIMEOUT_MS = "10000";
 
-    /** What this producer is asked to do. */
+    /** The producer's settings. */
     record Style(AckLevel acks, boolean isIdempotent, int batch) {}
 
     private final int process;
@@ -35,9 +35,9 @@ final class Sender implements Client {
     private final AtomicLong values;
     private final BalsaProducer<byte[], byte[]> producer;
     private int turn;
-    private boolean isOver;
+    private boolean hasFatalError;
 
-    /** @param values numbers that no other record of the run has */
+    /** @param values source of record numbers that are unique within the run */
     Sender(
             int process,
             HistoryWriter history,
@@ -105,16 +105,16 @@ final class Sender implements Client {
             }
         }
         outcome.record(operation, request);
-        // A new producer has another id, and nobody promises an order between what the two write.
-        isOver = outcome.isFatal;
+        // A new producer has a new id, and there is no ordering guarantee across producers.
+        hasFatalError = outcome.isFatal;
     }
 
     @Override
-    public boolean isOver() {
-        return isOver;
+    public boolean needsReplacement() {
+        return hasFatalError;
     }
 
-    /** Of the records of one call, which may have fared differently. */
+    /** Combines the outcomes of one operation's records, which may differ. */
     private final class Outcome {
         private String error = "";
         private final List<RecordMetadata> written = new ArrayList<>();
@@ -133,19 +133,19 @@ final class Sender implements Client {
 
         void record(long operation, Request.Send request) {
             if (error.isEmpty()) {
-                history.succeeded(process, operation, request, answer());
+                history.succeeded(process, operation, request, result());
             } else if (isAnyUnknown || !written.isEmpty()) {
                 history.unknown(process, operation, request, error);
             } else {
-                history.refused(process, operation, request, error);
+                history.rejected(process, operation, request, error);
             }
         }
 
-        /** What holds for every record of the call: the least that was reached, and the earliest leader. */
-        private Answer.Sent answer() {
+        /** Returns the guarantee common to all records: the lowest ack level and the earliest leader term. */
+        private Response.Sent result() {
             if (style.acks == AckLevel.NONE) {
-                // Nobody knows where they are.
-                return new Answer.Sent(AckLevel.NONE, Answer.NONE, new long[0]);
+                // With acks=0 the offsets are unknown.
+                return new Response.Sent(AckLevel.NONE, Response.NONE, new long[0]);
             }
             AckLevel least = AckLevel.ALL;
             long earliestTerm = Long.MAX_VALUE;
@@ -154,7 +154,7 @@ final class Sender implements Client {
                 least = reached.compareTo(least) < 0 ? reached : least;
                 earliestTerm = Math.min(earliestTerm, record.leaderEpoch());
             }
-            return new Answer.Sent(
+            return new Response.Sent(
                     least,
                     earliestTerm,
                     written.stream().mapToLong(RecordMetadata::offset).toArray());

@@ -28,71 +28,72 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An idempotent producer that never waits before it repeats: every batch goes to all brokers at the same time, again and again until one
- * has acknowledged it, so that copies of it arrive beside, behind and long after each other. All of them together are one record in the
- * log. Keeps to one partition, as its sequence does. What it gives up ends an epoch: copies that come later must not get into the log behind
- * what follows.
+ * An idempotent producer that creates a retry storm: it repeatedly sends each batch to all brokers until one
+ * acknowledges it, so duplicates arrive both concurrently and much later. The batch must appear in the log once.
+ * Sequences are per partition, so it writes to only one. Abandoning a batch bumps the epoch, so that delayed copies
+ * cannot be appended after later batches.
  */
 final class StormSender implements Client {
     private static final int BATCH = 3;
     private static final int TIMEOUT_MS = 2_000;
-    /** Before the next round of copies; those of earlier rounds may still be under way. */
+    /** Interval between rounds. Copies from earlier rounds may still be in flight. */
     private static final long ROUND_MS = 150;
 
     private static final int MAX_ROUNDS = 40;
 
     private final int process;
-    private final Site site;
+    private final WorkloadContext context;
     private final TopicPartition partition;
     private final RawCalls calls;
     private @Nullable InitProducerResponse producer;
     private int epoch;
     private int sequence;
 
-    StormSender(int process, Site site) {
+    StormSender(int process, WorkloadContext context) {
         this.process = process;
-        this.site = site;
-        this.partition = site.partitions().get(process % site.partitions().size());
-        this.calls = new RawCalls(site.bootstrap(), process);
+        this.context = context;
+        this.partition = context.partitions().get(process % context.partitions().size());
+        this.calls = new RawCalls(context.bootstrap(), process);
     }
 
     @Override
     public void act() {
         InitProducerResponse known = producer;
         if (known == null) {
-            begin();
+            initProducer();
             return;
         }
-        long[] numbers =
-                LongStream.generate(site.values()::getAndIncrement).limit(BATCH).toArray();
+        long[] numbers = LongStream.generate(context.values()::getAndIncrement)
+                .limit(BATCH)
+                .toArray();
         Request.Send request = new Request.Send(partition.toString(), AckLevel.ALL, true, numbers);
         ProduceRequest produce = request(known, numbers);
-        long operation = site.history().invoked(process, request);
+        long operation = context.history().invoked(process, request);
         Storm storm = new Storm();
         storm.run(produce);
         Appended appended = storm.appended;
         if (appended != null) {
-            site.history().succeeded(process, operation, request, RawProduce.sent(appended));
+            context.history().succeeded(process, operation, request, RawProduce.sent(appended));
             sequence = ProducerStamp.sequenceAfter(sequence, BATCH);
             return;
         }
         if (storm.isAllDefinite) {
-            site.history().refused(process, operation, request, storm.error);
+            context.history().rejected(process, operation, request, storm.error);
         } else {
-            site.history().unknown(process, operation, request, storm.error);
+            context.history().unknown(process, operation, request, storm.error);
         }
         epoch++;
         sequence = 0;
     }
 
-    private void begin() {
+    private void initProducer() {
         RawCalls.Outcome<InitProducerResponse> outcome =
                 calls.call(channel -> ProduceServiceGrpc.newBlockingStub(channel)
                         .withDeadlineAfter(TIMEOUT_MS, TimeUnit.MILLISECONDS)
                         .initProducer(InitProducerRequest.getDefaultInstance()));
-        if (outcome instanceof RawCalls.Outcome.Done<InitProducerResponse>(InitProducerResponse answer)) {
-            producer = answer;
-            epoch = answer.getProducerEpoch();
+        if (outcome instanceof RawCalls.Outcome.Done<InitProducerResponse>(InitProducerResponse response)) {
+            producer = response;
+            epoch = response.getProducerEpoch();
         }
     }
 
@@ -115,65 +116,65 @@ final class StormSender implements Client {
     private final class Storm {
         private @Nullable Appended appended;
         private boolean isAllDefinite = true;
-        private String error = "no answer";
+        private String error = "no response";
 
         void run(ProduceRequest produce) {
-            BlockingQueue<Future<ProduceResponse>> answers = new LinkedBlockingQueue<>();
-            int open = 0;
+            BlockingQueue<Future<ProduceResponse>> responses = new LinkedBlockingQueue<>();
+            int inFlight = 0;
             for (int round = 0; round < MAX_ROUNDS && appended == null; round++) {
                 for (Channel channel : calls.all()) {
                     ListenableFuture<ProduceResponse> copy = ProduceServiceGrpc.newFutureStub(channel)
                             .withDeadlineAfter(TIMEOUT_MS, TimeUnit.MILLISECONDS)
                             .produce(produce);
-                    copy.addListener(() -> answers.add(copy), Runnable::run);
-                    open++;
+                    copy.addListener(() -> responses.add(copy), Runnable::run);
+                    inFlight++;
                 }
-                open -= listen(answers, System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(ROUND_MS));
+                inFlight -= awaitResponses(responses, System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(ROUND_MS));
             }
-            // What nobody has answered yet may still be written.
-            isAllDefinite &= open == 0;
+            // A request still in flight may yet be written.
+            isAllDefinite &= inFlight == 0;
         }
 
-        /** Returns how many answers came. */
-        private int listen(BlockingQueue<Future<ProduceResponse>> answers, long untilNanos) {
-            int heard = 0;
+        /** Returns the number of responses received. */
+        private int awaitResponses(BlockingQueue<Future<ProduceResponse>> responses, long untilNanos) {
+            int received = 0;
             try {
                 while (appended == null) {
-                    Future<ProduceResponse> next = answers.poll(untilNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+                    Future<ProduceResponse> next = responses.poll(untilNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
                     if (next == null) {
-                        return heard;
+                        return received;
                     }
-                    heard++;
-                    answered(next);
+                    received++;
+                    onResponse(next);
                 }
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
-            return heard;
+            return received;
         }
 
-        private void answered(Future<ProduceResponse> answer) throws InterruptedException {
+        private void onResponse(Future<ProduceResponse> response) throws InterruptedException {
             try {
-                answered(answer.get().getResults(0));
+                onResponse(response.get().getResults(0));
             } catch (ExecutionException e) {
-                failed(
+                onFailure(
                         e.getCause() instanceof StatusRuntimeException status
-                                ? Refusal.of(status)
-                                : new Refusal(String.valueOf(e.getCause()), false));
+                                ? FailedCall.of(status)
+                                : new FailedCall(String.valueOf(e.getCause()), false));
             }
         }
 
-        private void answered(PartitionWriteResult result) {
+        private void onResponse(PartitionWriteResult result) {
             if (result.hasAppended()) {
                 appended = result.getAppended();
             } else {
-                failed(Refusal.of(result.getError()));
+                onFailure(FailedCall.of(result.getError()));
             }
         }
 
-        private void failed(Refusal refusal) {
-            error = refusal.reason();
-            isAllDefinite &= refusal.isDefinite();
+        private void onFailure(FailedCall failure) {
+            error = failure.reason();
+            isAllDefinite &= failure.isDefinite();
         }
     }
 

@@ -11,8 +11,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
- * Calls about topics, each at another broker than the one before and none repeated: a change that a client library repeats may take
- * effect twice, with that of somebody else in between, and is no single operation any more.
+ * Sends topic requests, each to a different broker and without retries. A retried change could take effect twice,
+ * around another client's change, and would no longer be a single operation.
  */
 final class TopicCalls implements AutoCloseable {
     static final String UNKNOWN_TOPIC = "UNKNOWN_TOPIC";
@@ -26,7 +26,7 @@ final class TopicCalls implements AutoCloseable {
     }
 
     private <T> RawCalls.Outcome<T> call(Function<TopicServiceGrpc.TopicServiceBlockingStub, T> call) {
-        calls.goElsewhere();
+        calls.switchBroker();
         return calls.call(channel -> call.apply(
                 TopicServiceGrpc.newBlockingStub(channel).withDeadlineAfter(DEADLINE_MS, TimeUnit.MILLISECONDS)));
     }

@@ -1,34 +1,34 @@
 package dev.balsa.chaos.workload;
 
-import dev.balsa.chaos.history.Answer;
 import dev.balsa.chaos.history.Request;
+import dev.balsa.chaos.history.Response;
 import dev.balsa.proto.v1.GetTopicResponse;
 
 /**
- * Makes a topic, adds partitions, sets an option, deletes it, and begins anew with the next, asking after every step what is there. The
- * number of partitions is a register: a topic that was made and is not there is as wrong as one that was deleted and is.
+ * Repeatedly creates a topic, adds partitions, alters its config and deletes it, describing it after each step. The
+ * partition count is checked as a linearizable register, which detects both lost and resurrected topics.
  */
 final class TopicChurn implements Client {
     private static final int MAX_PARTITIONS = 3;
-    /** Of a topic that was deleted. One that never was has none. */
+    /** Register value of a deleted topic. A topic that never existed has no value. */
     private static final long DELETED = 0;
 
     private final int process;
-    private final Site site;
+    private final WorkloadContext context;
     private final TopicCalls calls;
     private int topics;
     private int step;
-    private boolean isKnownToHaveBeen;
+    private boolean isKnownToHaveExisted;
     private boolean isDeleting;
 
-    TopicChurn(int process, Site site) {
+    TopicChurn(int process, WorkloadContext context) {
         this.process = process;
-        this.site = site;
-        this.calls = new TopicCalls(site.bootstrap(), process);
+        this.context = context;
+        this.calls = new TopicCalls(context.bootstrap(), process);
     }
 
     private String topic() {
-        return site.topic() + "-churn-" + process + "-" + topics;
+        return context.topic() + "-churn-" + process + "-" + topics;
     }
 
     private String register() {
@@ -49,10 +49,10 @@ final class TopicChurn implements Client {
             case 9 -> {
                 topics++;
                 step = 0;
-                isKnownToHaveBeen = false;
+                isKnownToHaveExisted = false;
                 isDeleting = false;
             }
-            default -> ask();
+            default -> describe();
         }
     }
 
@@ -62,36 +62,36 @@ final class TopicChurn implements Client {
 
     private void change(long partitions, Change change) {
         Request request = new Request.Write(register(), partitions);
-        long operation = site.history().invoked(process, request);
-        isKnownToHaveBeen |= Changes.record(site, process, operation, request, change.at(calls));
+        long operation = context.history().invoked(process, request);
+        isKnownToHaveExisted |= Changes.record(context, process, operation, request, change.at(calls));
     }
 
     private void alter() {
         Request request = new Request.Admin("set retention.ms of " + topic());
-        long operation = site.history().invoked(process, request);
-        Changes.record(site, process, operation, request, calls.alter(topic(), "retention.ms", 3_600_000));
+        long operation = context.history().invoked(process, request);
+        Changes.record(context, process, operation, request, calls.alter(topic(), "retention.ms", 3_600_000));
     }
 
-    private void ask() {
+    private void describe() {
         Request request = new Request.Read(register());
-        long operation = site.history().invoked(process, request);
+        long operation = context.history().invoked(process, request);
         switch (calls.describe(topic())) {
             case RawCalls.Outcome.Done<GetTopicResponse>(GetTopicResponse found) -> {
-                isKnownToHaveBeen = true;
+                isKnownToHaveExisted = true;
                 long partitions = found.getTopic().getPartitionsCount();
-                site.history().succeeded(process, operation, request, new Answer.Value(partitions));
+                context.history().succeeded(process, operation, request, new Response.Value(partitions));
             }
-            case RawCalls.Outcome.Failed<GetTopicResponse>(Refusal refusal) -> notFound(operation, request, refusal);
+            case RawCalls.Outcome.Failed<GetTopicResponse>(FailedCall failure) -> notFound(operation, request, failure);
         }
     }
 
-    private void notFound(long operation, Request request, Refusal refusal) {
-        // While nobody knows whether it ever was there, not being there may mean two things.
-        boolean isTelling = !isDeleting || isKnownToHaveBeen;
-        if (refusal.reason().equals(TopicCalls.UNKNOWN_TOPIC) && isTelling) {
-            site.history().succeeded(process, operation, request, new Answer.Value(isDeleting ? DELETED : null));
+    private void notFound(long operation, Request request, FailedCall failure) {
+        // Unless the topic is known to have existed, it may be either deleted or never created.
+        boolean isConclusive = !isDeleting || isKnownToHaveExisted;
+        if (failure.reason().equals(TopicCalls.UNKNOWN_TOPIC) && isConclusive) {
+            context.history().succeeded(process, operation, request, new Response.Value(isDeleting ? DELETED : null));
         } else {
-            site.history().refused(process, operation, request, refusal.reason());
+            context.history().rejected(process, operation, request, failure.reason());
         }
     }
 

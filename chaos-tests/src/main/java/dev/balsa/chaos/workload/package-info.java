@@ -1,5 +1,6 @@
 /**
- * What clients do to a cluster while it is being broken. It records what was sent and acknowledged and judges nothing.
+ * Client workloads that run during fault injection. They record requests and responses, and leave checking to the
+ * checkers.
  */
 @NullMarked
 package dev.balsa.chaos.workload;

@@ -1,7 +1,7 @@
 /*
- * Preloaded into a broker: makes its disk and its wall clock misbehave on command. The commands are in a page of memory that the
- * harness shares (BALSA_FAULT_PAGE names its file); only files below BALSA_FAULT_ROOT are touched. Without a command every call
- * costs one load more than before.
+ * LD_PRELOAD library that injects disk and wall-clock faults into a broker. The harness sets the active faults in a
+ * shared memory page, backed by the file BALSA_FAULT_PAGE. Only files under BALSA_FAULT_ROOT are affected. With no
+ * active fault, each call costs one extra memory load.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -18,13 +18,13 @@
 #include <time.h>
 #include <unistd.h>
 
-/* The layout that FaultPage.java writes: 64-bit words in the byte order of the machine. */
+/* Must match FaultPage.java: 64-bit words in native byte order. */
 struct faults {
   int64_t sync_fails;
   int64_t sync_lies;
   int64_t sync_delay_us;
   int64_t io_fails;
-  /* The wall clock shows shown_ns at the true time true_ns and goes on from there at so many percent; 0 percent: it is right. */
+  /* The wall clock reads shown_ns at real time true_ns, and advances at clock_percent of the real rate. 0 disables this. */
   int64_t clock_percent;
   int64_t true_ns;
   int64_t shown_ns;
@@ -58,8 +58,8 @@ static int is_below_root(int fd) {
 
 #define REAL(type, name) ((type)dlsym(RTLD_NEXT, name))
 
-/* Returns 1 if the caller has to go on to the real call, else what it returns is in *result. */
-static int sync_goes_on(int fd, int *result) {
+/* Returns 1 if the real sync must run; otherwise stores its simulated return value in *result. */
+static int should_sync(int fd, int *result) {
   int64_t delay_us = page->sync_delay_us;
   if (!delay_us && !page->sync_fails && !page->sync_lies) return 1;
   if (!is_below_root(fd)) return 1;
@@ -86,12 +86,12 @@ typedef int (*sync_call)(int);
 
 int fsync(int fd) {
   int result;
-  return sync_goes_on(fd, &result) ? REAL(sync_call, "fsync")(fd) : result;
+  return should_sync(fd, &result) ? REAL(sync_call, "fsync")(fd) : result;
 }
 
 int fdatasync(int fd) {
   int result;
-  return sync_goes_on(fd, &result) ? REAL(sync_call, "fdatasync")(fd) : result;
+  return should_sync(fd, &result) ? REAL(sync_call, "fdatasync")(fd) : result;
 }
 
 #define FAILING(result, name, parameters, arguments)                        \

@@ -1,11 +1,13 @@
 /*
- * A cable that delays, duplicates and reorders frames: bad-cable WIRE TAP. Takes every frame that comes in at the network device WIRE to
- * the new device TAP, and back. Kernels without netem have nothing else for this.
+ * Usage: bad-cable WIRE TAP
  *
- * Commands on standard input, one a line, valid from then on for frames of both directions:
+ * Relays frames between the network device WIRE and a new device TAP, delaying, duplicating and reordering them.
+ * Replaces netem on kernels that lack it.
+ *
+ * Each line on standard input sets the impairment for both directions:
  *   DELAY_US JITTER_US DUPLICATE_PERCENT REORDER_PERCENT
- * A delay keeps the order of frames. A reordered frame is held back for some milliseconds more, and those behind it overtake. Says
- * "ready" when TAP is there; ends, and takes TAP with it, when standard input does.
+ * Delay preserves order. A reordered frame is held for a few more milliseconds, so later frames overtake it.
+ * Prints "ready" once TAP exists. Exits at the end of standard input, which removes TAP.
  */
 #define _GNU_SOURCE
 #include <arpa/inet.h>
@@ -26,7 +28,7 @@
 #include <unistd.h>
 
 #define MAX_FRAME (65536 + 512)
-/* What a router would hold: more is dropped, as there. */
+/* Queue limits. Excess frames are dropped, as in a router. */
 #define MAX_FRAMES 8192
 #define MAX_BYTES (64u << 20)
 #define HOLD_MIN_NS 2000000
@@ -59,8 +61,8 @@ static int64_t now_ns(void) {
   return now.tv_sec * 1000000000LL + now.tv_nsec;
 }
 
-/* xorshift64* (Marsaglia; Vigna): which frames are hit need not be the same in two runs, but they have to differ within one. */
-static uint64_t dice(uint64_t sides) {
+/* xorshift64* (Marsaglia; Vigna). The choice of frames need not be reproducible across runs. */
+static uint64_t random_below(uint64_t sides) {
   seed ^= seed >> 12;
   seed ^= seed << 25;
   seed ^= seed >> 27;
@@ -114,19 +116,19 @@ static struct frame pop(void) {
   }
 }
 
-static int is_hit(int percent) { return percent > 0 && dice(100) < (uint64_t)percent; }
+static int is_hit(int percent) { return percent > 0 && random_below(100) < (uint64_t)percent; }
 
-/* Reads what there is, but not for ever: frames that are due have to leave. */
-static void take(int from, int to, int direction) {
+/* Reads a bounded number of frames, so that due frames are not starved. */
+static void receive_frames(int from, int to, int direction) {
   static unsigned char bytes[MAX_FRAME];
   for (int i = 0; i < 64; i++) {
     ssize_t size = read(from, bytes, sizeof bytes);
     if (size <= 0) {
       return;
     }
-    int64_t due_ns = now_ns() + delay_ns + (jitter_ns > 0 ? (int64_t)dice(jitter_ns) : 0);
+    int64_t due_ns = now_ns() + delay_ns + (jitter_ns > 0 ? (int64_t)random_below(jitter_ns) : 0);
     if (is_hit(reorder_percent)) {
-      due_ns += HOLD_MIN_NS + dice(HOLD_MAX_NS - HOLD_MIN_NS);
+      due_ns += HOLD_MIN_NS + random_below(HOLD_MAX_NS - HOLD_MIN_NS);
     } else {
       if (due_ns < last_due_ns[direction]) {
         due_ns = last_due_ns[direction];
@@ -140,17 +142,17 @@ static void take(int from, int to, int direction) {
   }
 }
 
-static void give(void) {
+static void send_due_frames(void) {
   while (count > 0 && heap[0].due_ns <= now_ns()) {
     struct frame frame = pop();
-    /* A frame that a device does not take is lost: that is what networks do. */
+    /* A failed write drops the frame, as a real network would. */
     ssize_t written = write(frame.to, frame.bytes, frame.size);
     (void)written;
     free(frame.bytes);
   }
 }
 
-/* Frames come with the header that says what is still to be done to them, checksums and cutting into packets, and take it along. */
+/* Frames keep their virtio-net header, which describes pending checksum and segmentation offloads. */
 static int open_wire(const char *name) {
   int on = 1, buffer = 32 << 20;
   int wire = socket(AF_PACKET, SOCK_RAW | SOCK_NONBLOCK, 0);
@@ -178,7 +180,7 @@ static int open_tap(const char *name) {
   return tap;
 }
 
-static void obey(void) {
+static void read_commands(void) {
   static char line[128];
   static size_t length;
   ssize_t size = read(0, line + length, sizeof line - 1 - length);
@@ -224,14 +226,14 @@ int main(int arguments, char **names) {
       die("poll");
     }
     if (sources[0].revents != 0) {
-      obey();
+      read_commands();
     }
     if ((sources[2].revents & POLLERR) != 0) {
-      /* Somebody has deleted TAP. */
+      /* TAP was deleted. */
       return 0;
     }
-    take(wire, tap, 0);
-    take(tap, wire, 1);
-    give();
+    receive_frames(wire, tap, 0);
+    receive_frames(tap, wire, 1);
+    send_due_frames();
   }
 }

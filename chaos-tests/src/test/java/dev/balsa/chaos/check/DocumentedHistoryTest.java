@@ -12,7 +12,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What docs/history-format.md and docs/chaos.md say is so. */
+/** Keeps docs/history-format.md and docs/chaos.md consistent with the code. */
 class DocumentedHistoryTest {
     private static final Path DOCS = Path.of("../docs");
 
@@ -20,7 +20,7 @@ class DocumentedHistoryTest {
     Path directory;
 
     @Test
-    void theExampleIsAHistoryAndProvesWhatItSays() throws IOException {
+    void exampleShowsTheDocumentedAnomalies() throws IOException {
         List<String> blocks = Arrays.stream(
                         Files.readString(DOCS.resolve("history-format.md")).split("```", -1))
                 .filter(block -> block.startsWith("\n{\"format\":"))
@@ -32,15 +32,15 @@ class DocumentedHistoryTest {
         assertEquals(42, HistoryFile.open(header).header().seed());
         Path whole = directory.resolve("whole");
         Files.writeString(whole, blocks.getLast());
-        Judgement judgement = Judge.judge(HistoryFile.open(whole));
+        CheckResult checkResult = HistoryChecker.check(HistoryFile.open(whole));
         assertEquals(
                 List.of(Anomaly.LOST_WRITE, Anomaly.INTERNAL_POLL_SKIP),
-                judgement.found().stream().map(Verdict.Found::anomaly).toList());
-        assertEquals(List.of(), judgement.voidReasons());
+                checkResult.found().stream().map(Verdict.Found::anomaly).toList());
+        assertEquals(List.of(), checkResult.voidReasons());
     }
 
     @Test
-    void everyAnomalyIsExplained() throws IOException {
+    void everyAnomalyIsDocumented() throws IOException {
         String page = Files.readString(DOCS.resolve("chaos.md"));
         for (Anomaly anomaly : Anomaly.values()) {
             assertTrue(page.contains("`" + anomaly.text() + "`"), anomaly.text());

@@ -23,8 +23,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Histories small enough to be judged by hand. Their headers say what has to be found: {@code expect} names the anomalies, all of
- * them, with the lines that prove the first occurrence; {@code void} says that the run proves nothing otherwise.
+ * Checks small handwritten histories. In each header, {@code expect} lists every anomaly with the lines that prove its
+ * first occurrence, and {@code void} marks an inconclusive run.
  */
 class HandMadeHistoriesTest {
     private static final Path ROOT = Path.of("src/test/resources/histories");
@@ -39,57 +39,58 @@ class HandMadeHistoriesTest {
 
     @ParameterizedTest
     @MethodSource("files")
-    void isJudgedAsExpected(Path file) throws IOException {
+    void findsExpectedAnomalies(Path file) throws IOException {
         JsonObject header = header(file);
-        Judgement judgement = Judge.judge(HistoryFile.open(file));
+        CheckResult checkResult = HistoryChecker.check(HistoryFile.open(file));
         Map<String, List<Long>> found = new TreeMap<>();
-        for (Verdict.Found verdict : judgement.found()) {
+        for (Verdict.Found verdict : checkResult.found()) {
             found.put(verdict.anomaly().text(), verdict.examples().getFirst().lines());
         }
         assertEquals(expected(header), found, () -> header.get("about").getAsString());
-        Judgement.Outcome outcome = !found.isEmpty()
-                ? Judgement.Outcome.FAILED
-                : header.has("void") ? Judgement.Outcome.VOID : judgement.outcome();
-        assertEquals(outcome, judgement.outcome(), () -> judgement.voidReasons().toString());
+        CheckResult.Outcome outcome = !found.isEmpty()
+                ? CheckResult.Outcome.FAILED
+                : header.has("void") ? CheckResult.Outcome.VOID : checkResult.outcome();
+        assertEquals(
+                outcome, checkResult.outcome(), () -> checkResult.voidReasons().toString());
         if (header.has("void")) {
             assertEquals(
                     1,
-                    judgement.voidReasons().size(),
-                    () -> judgement.voidReasons().toString());
+                    checkResult.voidReasons().size(),
+                    () -> checkResult.voidReasons().toString());
         } else if (found.isEmpty()) {
             assertEquals(
-                    Judgement.Outcome.PASSED,
-                    judgement.outcome(),
-                    () -> judgement.voidReasons().toString());
+                    CheckResult.Outcome.PASSED,
+                    checkResult.outcome(),
+                    () -> checkResult.voidReasons().toString());
         }
     }
 
     @Test
-    void everyAnomalyHasGuiltyAndInnocentNeighbours() throws IOException {
-        Set<Anomaly> withGuilty = EnumSet.noneOf(Anomaly.class);
-        Set<Anomaly> withInnocent = EnumSet.noneOf(Anomaly.class);
+    void everyAnomalyHasPositiveAndNegativeExamples() throws IOException {
+        Set<Anomaly> withPositive = EnumSet.noneOf(Anomaly.class);
+        Set<Anomaly> withNegative = EnumSet.noneOf(Anomaly.class);
         for (Path file : files()) {
             Map<String, List<Long>> expected = expected(header(file));
             String folder = String.valueOf(file.getParent().getFileName());
             for (Anomaly anomaly : Anomaly.values()) {
                 if (anomaly.text().equals(folder)) {
-                    (expected.containsKey(folder) ? withGuilty : withInnocent).add(anomaly);
+                    (expected.containsKey(folder) ? withPositive : withNegative).add(anomaly);
                 }
             }
         }
-        assertEquals(EnumSet.allOf(Anomaly.class), withGuilty);
-        assertEquals(EnumSet.allOf(Anomaly.class), withInnocent);
+        assertEquals(EnumSet.allOf(Anomaly.class), withPositive);
+        assertEquals(EnumSet.allOf(Anomaly.class), withNegative);
         assertTrue(files().size() >= 60);
     }
 
-    /** An innocent neighbour of one anomaly must not be silent only because nothing was looked at. */
+    /** A clean history must not pass merely because a checker did not run. */
     @ParameterizedTest
     @MethodSource("files")
     void everyAnomalyHasAVerdict(Path file) throws IOException {
-        List<Anomaly> judged = Judge.judge(HistoryFile.open(file)).verdicts().stream()
+        List<Anomaly> checked = HistoryChecker.check(HistoryFile.open(file)).verdicts().stream()
                 .map(Verdict::anomaly)
                 .toList();
-        assertEquals(List.of(Anomaly.values()), judged);
+        assertEquals(List.of(Anomaly.values()), checked);
     }
 
     private static JsonObject header(Path file) throws IOException {

@@ -36,7 +36,7 @@ class ChaosCommandTest {
     }
 
     @Test
-    void theDirectoryOfARunIsEnough() {
+    void reportAcceptsRunDirectory() {
         assertEquals(
                 0, run("chaos", "sample", directory.resolve("history.jsonl").toString(), "--operations", "5000"));
         assertEquals(0, run("chaos", "report", directory.toString()), out::toString);
@@ -44,21 +44,21 @@ class ChaosCommandTest {
     }
 
     @Test
-    void whatIsBrokenIsSaidAndIsTheExitCode() {
+    void violationIsPrintedAndFails() {
         assertEquals(
                 1, run("chaos", "report", "src/test/resources/report/history.jsonl", "--output", directory.toString()));
         assertTrue(out.toString().contains("lost-write (1 found)"), out::toString);
     }
 
     @Test
-    void aRunThatProvesNothingIsNoSuccess() {
+    void inconclusiveRunFails() {
         String file = "src/test/resources/histories/void/too-little-traffic.jsonl";
         assertEquals(1, run("chaos", "report", file, "--output", directory.toString()));
-        assertTrue(out.toString().contains("2 operations, and 3 are the least that count"), out::toString);
+        assertTrue(out.toString().contains("2 operations, but at least 3 are required"), out::toString);
     }
 
     @Test
-    void somethingElseIsNoHistory() throws IOException {
+    void rejectsInvalidInput() throws IOException {
         Path file = directory.resolve("other");
         Files.writeString(file, "hello\n");
         assertEquals(2, run("chaos", "report", file.toString()));
@@ -68,7 +68,7 @@ class ChaosCommandTest {
     }
 
     @Test
-    void everyCommandExplainsItself() {
+    void everyCommandHasHelp() {
         List<String> paths = paths(ChaosMain.commandLine(), "").toList();
         assertTrue(
                 paths.containsAll(List.of("chaos run", "chaos fault inject", "verify", "topic create")),
@@ -88,7 +88,7 @@ class ChaosCommandTest {
     }
 
     @Test
-    void theCommandIsListedWithTheOthers() {
+    void topLevelHelpListsChaos() {
         assertEquals(0, run("--help"));
         assertTrue(out.toString().contains("chaos  "), out::toString);
         assertTrue(out.toString().contains("simulate  "), out::toString);

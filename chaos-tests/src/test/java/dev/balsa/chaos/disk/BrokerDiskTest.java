@@ -12,7 +12,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A disk that is put back from a copy is as it was, whatever happened to it in the meantime; and what is done to it at the same time. */
+/** Tests restoring a disk from a copy, and overlapping disk faults. */
 @Timeout(60)
 class BrokerDiskTest {
     private static final Path HOME = Path.of("target/chaos/disk-copy").toAbsolutePath();
@@ -23,7 +23,7 @@ class BrokerDiskTest {
     }
 
     @Test
-    void whatWasWrittenAfterTheCopyIsGoneAndWhatWasDeletedIsBack() throws Exception {
+    void restoreRevertsWritesAndDeletions() throws Exception {
         try (BrokerDisk disk = BrokerDisk.volume(HOME, 32L << 20)) {
             Files.createDirectories(disk.data());
             Path kept = disk.data().resolve("kept");
@@ -43,7 +43,7 @@ class BrokerDiskTest {
     }
 
     @Test
-    void aCopyOfADiskWithoutPowerIsWhatTheCutLeft() throws Exception {
+    void copyAfterPowerCutLacksUnsyncedData() throws Exception {
         try (BrokerDisk disk = BrokerDisk.volume(HOME, 32L << 20)) {
             Files.createDirectories(disk.data());
             disk.restorePower();
@@ -59,9 +59,9 @@ class BrokerDiskTest {
         }
     }
 
-    /** Two faults at a time: whichever ends first, there is room in the end. */
+    /** The space must be freed whichever fault is healed first. */
     @Test
-    void aFullDiskWhosePowerIsCutHasRoomAgain() throws Exception {
+    void spaceIsFreedWhenDiskFullOverlapsPowerCut() throws Exception {
         try (BrokerDisk disk = BrokerDisk.volume(HOME, 32L << 20)) {
             Files.createDirectories(disk.data());
             disk.fill();
@@ -69,21 +69,21 @@ class BrokerDiskTest {
             disk.free();
             disk.fill();
             disk.restorePower();
-            assertRoom(disk, "freed without power");
+            assertHasFreeSpace(disk, "freed without power");
             disk.fill();
             disk.free();
             disk.cutPower();
             disk.restorePower();
-            assertRoom(disk, "freed and not synced");
+            assertHasFreeSpace(disk, "freed and not synced");
             disk.fill();
             disk.cutPower();
             disk.restorePower();
             disk.free();
-            assertRoom(disk, "freed later");
+            assertHasFreeSpace(disk, "freed later");
         }
     }
 
-    private static void assertRoom(BrokerDisk disk, String when) throws IOException {
+    private static void assertHasFreeSpace(BrokerDisk disk, String when) throws IOException {
         Files.write(disk.data().resolve("room"), new byte[4 << 20]);
         assertEquals(4 << 20, Files.size(disk.data().resolve("room")), when);
     }

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a process sees of the faults on its page: files below the root fail, others never, and only while the fault lasts. */
+/** Tests that injected faults affect only files under the root directory, and only while active. */
 class FaultyLibcTest {
     private static final int HOUR_MS = 3_600_000;
 
@@ -39,7 +39,7 @@ class FaultyLibcTest {
     }
 
     @Test
-    void syncsFailBelowTheRootWhileTheyShould() throws Exception {
+    void fsyncFailsOnlyUnderRootDuringFault() throws Exception {
         assertEquals(0, sync(root));
         page.failSyncs(true);
         assertNotEquals(0, sync(root));
@@ -49,7 +49,7 @@ class FaultyLibcTest {
     }
 
     @Test
-    void writesFailBelowTheRootWhileTheyShould() throws Exception {
+    void writesFailOnlyUnderRootDuringFault() throws Exception {
         page.failIo(true);
         assertNotEquals(0, write(root));
         assertEquals(0, write(directory));
@@ -60,28 +60,28 @@ class FaultyLibcTest {
     @Test
     void syncsTakeLonger() throws Exception {
         page.slowSyncs(300);
-        long beganNanos = System.nanoTime();
+        long startNanos = System.nanoTime();
         assertEquals(0, sync(root));
-        assertTrue(System.nanoTime() - beganNanos >= 300_000_000L);
+        assertTrue(System.nanoTime() - startNanos >= 300_000_000L);
     }
 
     @Test
     void theWallClockJumpsAndComesBack() throws Exception {
         page.setClock(-HOUR_MS, 100);
         long shownMs = clockMs();
-        assertTrue(Math.abs(System.currentTimeMillis() - HOUR_MS - shownMs) < 60_000, "it shows " + shownMs);
+        assertTrue(Math.abs(System.currentTimeMillis() - HOUR_MS - shownMs) < 60_000, "the clock shows " + shownMs);
         page.resetClock();
         assertTrue(Math.abs(System.currentTimeMillis() - clockMs()) < 60_000);
     }
 
     @Test
-    void theWallClockGoesAtAnotherPace() throws Exception {
+    void wallClockRateChanges() throws Exception {
         long beganMs = System.currentTimeMillis();
-        long beganNanos = System.nanoTime();
+        long startNanos = System.nanoTime();
         page.setClock(0, 100_000);
         long shownMs = clockMs() - beganMs;
-        long trueMicros = (System.nanoTime() - beganNanos) / 1_000 + 1;
-        // A thousand times as fast; and the beginning was cut to a millisecond.
+        long trueMicros = (System.nanoTime() - startNanos) / 1_000 + 1;
+        // The clock runs 1,000 times faster, and the start time was truncated to milliseconds.
         assertTrue(shownMs <= trueMicros + 1 && shownMs >= 1_000, shownMs + " ms went by in " + trueMicros + " us");
     }
 

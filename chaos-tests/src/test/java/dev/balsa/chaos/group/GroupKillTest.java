@@ -21,13 +21,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Member processes share six partitions under load; they join, close, are killed, frozen and come back as static members, are replaced
- * while they are frozen, and the broker that coordinates them is killed: nothing is lost, nothing is read by two members of one generation, nothing that was
- * committed goes back, and nobody is thrown out without a reason.
+ * Member processes consume six partitions under load while they join, close, are killed, paused, restarted and
+ * replaced, and their coordinator is killed. Verifies that no record is lost or read by two members of one generation,
+ * committed offsets never decrease, and no healthy member is evicted.
  *
- * <p>For longer than the build takes, then in random order: {@code mvn -o verify -pl chaos-tests -am -Dtest=GroupKillTest
- * -Dsurefire.failIfNoSpecifiedTests=false -Dbalsa.test.args="-Dbalsa.chaos.group.minutes=10"}. On a machine that is idle when it begins,
- * it also holds the times to their bounds.
+ * <p>For a longer, randomised run: {@code mvn -o verify -pl chaos-tests -am -Dtest=GroupKillTest
+ * -Dsurefire.failIfNoSpecifiedTests=false -Dbalsa.test.args="-Dbalsa.chaos.group.minutes=10"}. On an idle machine this
+ * also enforces the latency bounds.
  */
 @Timeout(3_600)
 class GroupKillTest {
@@ -39,7 +39,7 @@ class GroupKillTest {
     private final SplittableRandom random = new SplittableRandom(SEED);
 
     @Test
-    void nothingIsLostSharedOrSetBack() throws Exception {
+    void groupGuaranteesHoldUnderFaults() throws Exception {
         boolean isIdle = MINUTES > 0 && isMachineIdle();
         Path histories = emptied(HOME.resolve("members"));
         try (ProcessCluster cluster = ProcessCluster.in(HOME, 3, List.of())) {
@@ -59,19 +59,19 @@ class GroupKillTest {
                 eachOnce(run);
                 inRandomOrder(run, untilNanos);
                 GroupHistory history = run.finish();
-                List<GroupFigures.Figure> figures = GroupFigures.of(history);
-                System.out.println("Groups under fire, seed " + SEED + ", "
-                        + history.actions().size() + " deeds, " + run.load().sentCount()
+                List<GroupMetrics.Metric> metrics = GroupMetrics.of(history);
+                System.out.println("Consumer group faults, seed " + SEED + ", "
+                        + history.actions().size() + " actions, " + run.load().sentCount()
                         + " records"
                         + (isIdle ? ", the machine was idle" : "") + System.lineSeparator()
-                        + GroupFigures.table(figures));
-                assertEquals(List.of(), GroupJudge.findings(history), "seed " + SEED + ", histories in " + histories);
+                        + GroupMetrics.table(metrics));
+                assertEquals(List.of(), GroupChecker.findings(history), "seed " + SEED + ", histories in " + histories);
                 assertEquals(List.of(), run.load().failures(), "the producer must end with success");
                 LogContents log = LogContents.read(cluster.bootstrap(), GroupRun.TOPIC, GroupRun.PARTITIONS);
-                assertEquals(List.of(), log.contradictions(run.load()));
-                for (GroupFigures.Figure figure : figures) {
-                    assertTrue(!figure.millis().isEmpty(), "void: no occasion of " + figure.name());
-                    assertTrue(!isIdle || figure.isWithinBounds(), figure::row);
+                assertEquals(List.of(), log.violations(run.load()));
+                for (GroupMetrics.Metric metric : metrics) {
+                    assertTrue(!metric.millis().isEmpty(), "inconclusive: no samples of " + metric.name());
+                    assertTrue(!isIdle || metric.isWithinBounds(), metric::row);
                 }
             }
         }
@@ -81,12 +81,12 @@ class GroupKillTest {
         run.doNothing();
         run.join();
         run.closeOne();
-        run.killAndReturn();
+        run.restartStaticMember();
         run.killCoordinator();
         run.join();
         run.killOne();
-        run.freezeOne();
-        run.replaceFrozen();
+        run.pauseOne();
+        run.replacePaused();
     }
 
     private void inRandomOrder(GroupRun run, long untilNanos) throws IOException, InterruptedException {
@@ -98,10 +98,10 @@ class GroupKillTest {
             switch (random.nextInt(9)) {
                 case 0 -> run.closeOne();
                 case 1 -> run.killOne();
-                case 2 -> run.killAndReturn();
-                case 3 -> run.freezeOne();
+                case 2 -> run.restartStaticMember();
+                case 3 -> run.pauseOne();
                 case 4 -> run.killCoordinator();
-                case 5 -> run.replaceFrozen();
+                case 5 -> run.replacePaused();
                 case 6 -> run.doNothing();
                 default -> {
                     if (run.dynamicMembers() < 7) {
@@ -112,7 +112,7 @@ class GroupKillTest {
         }
     }
 
-    /** Of the processors and in the next seconds: averages remember what has long ended. */
+    /** Samples CPU usage over a few seconds, since the load average lags. */
     private static boolean isMachineIdle() {
         OperatingSystemMXBean machine = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
         double ignored = machine.getCpuLoad();

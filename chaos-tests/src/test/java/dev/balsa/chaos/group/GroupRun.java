@@ -22,7 +22,7 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** A group of member processes that read what a load writes, and everything that is done to them; after each deed all flows again. */
+/** Drives a group of member processes under load. Each action waits until consumption resumes. */
 final class GroupRun implements AutoCloseable {
     static final String TOPIC = "shared";
     static final int PARTITIONS = 6;
@@ -31,16 +31,16 @@ final class GroupRun implements AutoCloseable {
     private static final long SESSION_NANOS = TimeUnit.MILLISECONDS.toNanos(SESSION_MS);
     private static final int KEYS = 24;
     private static final int RECORDS_PER_SECOND = 5_000;
-    private static final int FLOWING_RECORDS = 100;
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
-    /** A broker that comes back takes part in elections and catches up. */
-    private static final long AFTERMATH_NANOS = TimeUnit.SECONDS.toNanos(3);
+    private static final int MIN_PROGRESS_RECORDS = 100;
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    /** Time for a restarted broker to join elections and catch up. */
+    private static final long RECOVERY_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-    /** A process that has just started compiles behind its first work. */
-    private static final long BREATH_NANOS = TimeUnit.SECONDS.toNanos(1);
+    /** Time for a new member's JIT compilation. */
+    private static final long MEMBER_WARMUP_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** New brokers spend half of their time with compiling. */
-    private static final long COMPILING_NANOS = TimeUnit.SECONDS.toNanos(30);
+    /** Time for JIT compilation, which takes half of a new broker's CPU time. */
+    private static final long BROKER_WARMUP_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private final ProcessCluster cluster;
     private final Path directory;
@@ -53,14 +53,14 @@ final class GroupRun implements AutoCloseable {
     private final List<MemberProcess> running = new ArrayList<>();
     private final List<Action> actions = new ArrayList<>();
     private final List<Span> brokerKills = new ArrayList<>();
-    /** Started, and ready to join. */
+    /** A started process that is ready to join. */
     private @Nullable MemberProcess spare;
 
     /**
-     * A run without members.
+     * Creates a run without members.
      *
-     * @param cluster runs
-     * @param isMeasured whether nothing else happens until a deed can be felt no more, brokers that compile included
+     * @param cluster a running cluster
+     * @param isMeasured whether to wait out each action's effects, including JIT warm-up, before the next
      */
     GroupRun(ProcessCluster cluster, Path directory, SplittableRandom random, boolean isMeasured) {
         this.cluster = cluster;
@@ -72,30 +72,30 @@ final class GroupRun implements AutoCloseable {
         this.sampler = new CommittedSampler(cluster.bootstrap(), GROUP, TOPIC, PARTITIONS);
     }
 
-    /** Writes and reads with this many dynamic members and one static one. */
+    /** Starts the producer, this many dynamic members and one static member. */
     void begin(int dynamic) throws IOException {
         for (int i = 0; i < dynamic; i++) {
             start("");
         }
         start("box");
         load.start();
-        awaitFlow();
-        rest(COMPILING_NANOS);
-        ready();
+        awaitProgress();
+        pauseIfMeasured(BROKER_WARMUP_NANOS);
+        prepareSpare();
     }
 
     int dynamicMembers() {
         return (int) running.stream().filter(member -> !member.isStatic()).count();
     }
 
-    /** The control. */
+    /** Records a control period without an action. */
     void doNothing() throws IOException {
-        settle(done(Kind.NOTHING, ""));
+        settle(recordAction(Kind.NOTHING, ""));
     }
 
     void join() throws IOException {
-        MemberProcess ready = ready();
-        Action joining = done(Kind.JOIN, ready.name());
+        MemberProcess ready = prepareSpare();
+        Action joining = recordAction(Kind.JOIN, ready.name());
         start("");
         settle(joining);
     }
@@ -103,7 +103,7 @@ final class GroupRun implements AutoCloseable {
     void closeOne() throws IOException, InterruptedException {
         MemberProcess member = pick(one -> !one.isStatic());
         running.remove(member);
-        Action closing = done(Kind.CLOSE, member.name());
+        Action closing = recordAction(Kind.CLOSE, member.name());
         member.leave();
         settle(closing);
     }
@@ -111,72 +111,72 @@ final class GroupRun implements AutoCloseable {
     void killOne() throws IOException {
         MemberProcess member = pick(one -> !one.isStatic());
         running.remove(member);
-        Action killing = done(Kind.KILL, member.name());
+        Action killing = recordAction(Kind.KILL, member.name());
         member.kill();
         settle(killing);
     }
 
     /** Kills the static member and starts it again. */
-    void killAndReturn() throws IOException {
+    void restartStaticMember() throws IOException {
         MemberProcess member = pick(MemberProcess::isStatic);
         running.remove(member);
-        Action returning = done(Kind.RETURN, member.name());
+        Action returning = recordAction(Kind.RETURN, member.name());
         member.kill();
         start(member.instanceId());
         settle(returning);
     }
 
-    /** Freezes a member for longer than its session, and lets it go on. */
-    void freezeOne() throws IOException {
+    /** Pauses a member beyond its session timeout, then resumes it. */
+    void pauseOne() throws IOException {
         MemberProcess member = pick(one -> !one.isStatic());
         running.remove(member);
-        Action pausing = done(Kind.PAUSE, member.name());
+        Action pausing = recordAction(Kind.PAUSE, member.name());
         member.pause();
         settle(pausing);
         running.add(member);
-        Action resuming = done(Kind.RESUME, member.name());
+        Action resuming = recordAction(Kind.RESUME, member.name());
         member.resume();
         settle(resuming);
     }
 
-    /** Another process takes the place of the static member, which is frozen for longer than its session, wakes and ends. */
-    void replaceFrozen() throws IOException, InterruptedException {
+    /** Pauses the static member beyond its session timeout and replaces it. The original then resumes and exits. */
+    void replacePaused() throws IOException, InterruptedException {
         MemberProcess member = pick(MemberProcess::isStatic);
         running.remove(member);
-        Action replacing = done(Kind.REPLACE, member.name());
+        Action replacing = recordAction(Kind.REPLACE, member.name());
         member.pause();
         start(member.instanceId());
         settle(replacing);
-        pause(replacing.atNanos() + SESSION_NANOS + AFTERMATH_NANOS - System.nanoTime());
-        Action resuming = done(Kind.RESUME, member.name());
+        pause(replacing.atNanos() + SESSION_NANOS + RECOVERY_NANOS - System.nanoTime());
+        Action resuming = recordAction(Kind.RESUME, member.name());
         member.resume();
-        member.awaitEnd();
+        member.awaitExit();
         settle(resuming);
     }
 
     /** Kills the broker that coordinates the group, and starts it again. */
     void killCoordinator() throws IOException {
         int broker = admin.groups().describe(GROUP, false).coordinator();
-        done(Kind.COORDINATOR_KILL, "");
+        recordAction(Kind.COORDINATOR_KILL, "");
         long killedNanos = System.nanoTime();
         cluster.kill(broker);
-        awaitFlow();
+        awaitProgress();
         cluster.up();
-        awaitFlow();
-        rest(COMPILING_NANOS);
-        brokerKills.add(new Span(killedNanos, System.nanoTime() + AFTERMATH_NANOS));
-        pause(AFTERMATH_NANOS);
+        awaitProgress();
+        pauseIfMeasured(BROKER_WARMUP_NANOS);
+        brokerKills.add(new Span(killedNanos, System.nanoTime() + RECOVERY_NANOS));
+        pause(RECOVERY_NANOS);
     }
 
-    /** All flows again, and what was done is over. */
+    /** Waits until consumption resumes and the action's effects have passed. */
     private void settle(Action action) throws IOException {
-        awaitFlow();
-        rest(action.atNanos() + GroupFigures.effectNanos(action.kind(), SESSION_NANOS) - System.nanoTime());
-        ready();
-        rest(BREATH_NANOS);
+        awaitProgress();
+        pauseIfMeasured(action.atNanos() + GroupMetrics.effectNanos(action.kind(), SESSION_NANOS) - System.nanoTime());
+        prepareSpare();
+        pauseIfMeasured(MEMBER_WARMUP_NANOS);
     }
 
-    private void rest(long nanos) {
+    private void pauseIfMeasured(long nanos) {
         if (isMeasured) {
             pause(nanos);
         }
@@ -184,10 +184,10 @@ final class GroupRun implements AutoCloseable {
 
     private static void pause(long nanos) {
         long untilNanos = System.nanoTime() + nanos;
-        await().atMost(PATIENCE).pollInterval(Duration.ofMillis(100)).until(() -> System.nanoTime() - untilNanos > 0);
+        await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(100)).until(() -> System.nanoTime() - untilNanos > 0);
     }
 
-    private MemberProcess ready() throws IOException {
+    private MemberProcess prepareSpare() throws IOException {
         MemberProcess next = spare;
         if (next == null) {
             next = MemberProcess.start(
@@ -198,7 +198,7 @@ final class GroupRun implements AutoCloseable {
     }
 
     private void start(String instanceId) throws IOException {
-        MemberProcess member = ready();
+        MemberProcess member = prepareSpare();
         spare = null;
         all.add(member);
         running.add(member);
@@ -210,23 +210,23 @@ final class GroupRun implements AutoCloseable {
         return candidates.get(random.nextInt(candidates.size()));
     }
 
-    private Action done(Kind kind, String member) {
+    private Action recordAction(Kind kind, String member) {
         Action action = new Action(kind, member, System.nanoTime());
         actions.add(action);
         return action;
     }
 
-    /** The group has the members that run, is settled, and every partition's committed offset moves on. */
-    private void awaitFlow() {
+    /** Waits until the group is stable with all running members and every committed offset advances. */
+    private void awaitProgress() {
         await("group of " + running.size())
-                .atMost(PATIENCE)
+                .atMost(TIMEOUT)
                 .pollInterval(Duration.ofMillis(50))
                 .until(this::isSettled);
         long[] before = sampler.newest().offsets();
-        await("partitions that flow").atMost(PATIENCE).until(() -> {
+        await("progress on all partitions").atMost(TIMEOUT).until(() -> {
             long[] now = sampler.newest().offsets();
             for (int partition = 0; partition < PARTITIONS; partition++) {
-                if (now[partition] < before[partition] + FLOWING_RECORDS) {
+                if (now[partition] < before[partition] + MIN_PROGRESS_RECORDS) {
                     return false;
                 }
             }
@@ -236,23 +236,23 @@ final class GroupRun implements AutoCloseable {
 
     private boolean isSettled() {
         if (!load.failures().isEmpty()) {
-            throw new AssertionError("the load fails", load.failures().getFirst());
+            throw new AssertionError("the producer failed", load.failures().getFirst());
         }
         for (MemberProcess member : running) {
             if (!member.isRunning()) {
-                throw new AssertionError(member.name() + " has ended by itself");
+                throw new AssertionError(member.name() + " exited unexpectedly");
             }
         }
         try {
             GroupDescription group = admin.groups().describe(GROUP, false);
             return group.state().equals("STABLE") && group.members().size() == running.size();
         } catch (BalsaException e) {
-            // Nobody coordinates at the moment, or not yet.
+            // No coordinator is available yet.
             return false;
         }
     }
 
-    /** Stops the load, has everything read, closes all members, and gives what is known. */
+    /** Stops the producer, waits until all records are consumed, closes the members and returns the history. */
     GroupHistory finish() throws IOException, InterruptedException {
         load.finish();
         long[] ends = new long[PARTITIONS];
@@ -260,7 +260,7 @@ final class GroupRun implements AutoCloseable {
                 .lag(GROUP, List.of(TOPIC))
                 .partitions()
                 .forEach(partition -> ends[partition.partition().partition()] = partition.highWatermark());
-        await("everything is read").atMost(PATIENCE).until(() -> {
+        await("everything is read").atMost(TIMEOUT).until(() -> {
             long[] now = sampler.newest().offsets();
             for (int partition = 0; partition < PARTITIONS; partition++) {
                 if (now[partition] < ends[partition]) {
@@ -276,10 +276,11 @@ final class GroupRun implements AutoCloseable {
         for (MemberProcess member : all) {
             histories.add(member.history());
         }
-        return new GroupHistory(histories, sampler.samples(), actions, brokerKills, standstills(), ends, SESSION_NANOS);
+        return new GroupHistory(
+                histories, sampler.samples(), actions, brokerKills, producerStalls(), ends, SESSION_NANOS);
     }
 
-    private List<List<Span>> standstills() {
+    private List<List<Span>> producerStalls() {
         return IntStream.range(0, PARTITIONS)
                 .mapToObj(partition -> load.gaps(partition).stream()
                         .map(gap -> new Span(gap[0], gap[1]))

@@ -1,4 +1,4 @@
-/** Runs of groups, and what convicts them. */
+/** Consumer group fault tests and tests of their checker. */
 @NullMarked
 package dev.balsa.chaos.group;
 

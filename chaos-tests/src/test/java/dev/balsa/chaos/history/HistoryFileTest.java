@@ -24,7 +24,7 @@ class HistoryFileTest {
     Path directory;
 
     @Test
-    void fieldsNobodyKnowsAndEmptyLinesAreSkipped() throws IOException {
+    void skipsUnknownFieldsAndEmptyLines() throws IOException {
         List<HistoryLine> lines = read(
                 "{\"later\":{\"a\":[1,{\"b\":null}]},\"version\":1,\"format\":\"balsa-history\"}",
                 "",
@@ -34,9 +34,9 @@ class HistoryFileTest {
     }
 
     @Test
-    void aHeaderSaysLittleIfItWants() throws IOException {
+    void minimalHeaderUsesDefaults() throws IOException {
         HistoryHeader header = HistoryFile.open(write(HEADER)).header();
-        assertEquals(HistoryHeader.Floor.DEFAULT, header.floor());
+        assertEquals(HistoryHeader.MinimumActivity.DEFAULT, header.minimumActivity());
         assertEquals(HistoryHeader.Limits.DEFAULT, header.limits());
         assertEquals(0, header.seed());
     }
@@ -52,7 +52,7 @@ class HistoryFileTest {
                 "{\"format\":\"balsa-history\"}",
                 "{\"format\":\"balsa-history\",\"version\":1,\"seed\":\"x\"}"
             })
-    void whatHasNoHeaderIsNoHistory(String header) {
+    void rejectsInvalidHeader(String header) {
         assertEquals(
                 1,
                 assertThrows(HistoryFormatException.class, () -> read(header)).line());
@@ -82,28 +82,29 @@ class HistoryFileTest {
                     {"t":1,"type":"ok","op":1,"p":1,"f":"poll","batches":[{"k":"a-0","offsets":[null],"v":[1]}]} | an offset is negative
                     {"t":1,"type":"fault","id":1,"phase":"soon","fault":"kill"}           | phase has to be one of ["begin","heal","failed"], not "soon"
                     {"t":1,"type":"exit","broker":99999999999,"code":1}                   | the field broker is larger""")
-    void brokenLinesAreNamedWithWhatToDo(String line, String why) {
-        HistoryFormatException problem =
+    void reportsMalformedLineWithRemedy(String line, String why) {
+        HistoryFormatException exception =
                 assertThrows(HistoryFormatException.class, () -> read(HEADER, NOTE, line, NOTE));
-        assertEquals(3, problem.line());
-        String message = String.valueOf(problem.getMessage());
+        assertEquals(3, exception.line());
+        String message = String.valueOf(exception.getMessage());
         assertTrue(message.startsWith("line 3: " + why), message);
         assertTrue(message.contains("; "), message);
     }
 
     @Test
-    void aLineThatWasCutOffIsCalledThat() throws IOException {
+    void reportsTruncatedLine() throws IOException {
         Path file = directory.resolve("cut");
         Files.writeString(file, HEADER + "\n" + NOTE + "\n" + NOTE.substring(0, 20));
-        HistoryFormatException problem = assertThrows(
+        HistoryFormatException exception = assertThrows(
                 HistoryFormatException.class, () -> HistoryFile.open(file).forEach(line -> {}));
-        assertTrue(String.valueOf(problem.getMessage()).contains("the file ends within this line"), problem::toString);
+        assertTrue(
+                String.valueOf(exception.getMessage()).contains("the file ends within this line"), exception::toString);
         Files.writeString(file, HEADER + "\n" + NOTE);
         HistoryFile.open(file).forEach(line -> {});
     }
 
     @Test
-    void linesLongerThanAChunkAreWhole() throws IOException {
+    void readsLinesLongerThanBuffer() throws IOException {
         String text = "y".repeat(300_000);
         List<HistoryLine> lines = read(HEADER, "{\"t\":1,\"type\":\"note\",\"text\":\"" + text + "\"}", NOTE);
         assertEquals(new HistoryEvent.Note(text, null), lines.getFirst().event());
@@ -111,7 +112,7 @@ class HistoryFileTest {
     }
 
     @Test
-    void whatIsNotTextIsRefused() throws IOException {
+    void rejectsInvalidUtf8() throws IOException {
         Path file = directory.resolve("binary");
         byte[] bytes = (HEADER + "\n??\n").getBytes(StandardCharsets.UTF_8);
         bytes[bytes.length - 3] = (byte) 0xff;

@@ -29,14 +29,14 @@ class HistoryWriterTest {
             "balsa chaos run x",
             "2026-01-01T00:00:00Z",
             true,
-            new HistoryHeader.Floor(10, 2),
+            new HistoryHeader.MinimumActivity(10, 2),
             new HistoryHeader.Limits(50, 4000));
 
     @TempDir
     Path directory;
 
     @Test
-    void everyEventIsReadAsItWasWritten() throws IOException {
+    void everyEventRoundTrips() throws IOException {
         Path file = directory.resolve("history.jsonl");
         Request.Send send = new Request.Send("a-0", AckLevel.LEADER, true, new long[] {7, 8});
         List<Request> requests = List.of(
@@ -50,26 +50,26 @@ class HistoryWriterTest {
                 new Request.Write("r", 5),
                 new Request.Read("r"),
                 new Request.Admin("create \"x\"\n"));
-        List<Answer> answers = List.of(
-                new Answer.Sent(AckLevel.ALL, 4, new long[] {0, 1}),
-                new Answer.Polled(List.of(
-                        new Answer.Batch("a-0", 9, new long[] {0, 1}, new long[] {7, Answer.Batch.FOREIGN}),
-                        new Answer.Batch("a-1", Answer.NONE, new long[0], new long[0]))),
-                new Answer.Polled(List.of()),
-                new Answer.Done(),
-                new Answer.Offsets(Map.of("a-0", 3L)),
-                new Answer.Owned(List.of(new Request.Ownership("m", List.of("a-0", "a-1")))),
-                new Answer.EndOffset(2),
-                new Answer.Done(),
-                new Answer.Value(null),
-                new Answer.Done());
+        List<Response> responses = List.of(
+                new Response.Sent(AckLevel.ALL, 4, new long[] {0, 1}),
+                new Response.Polled(List.of(
+                        new Response.Batch("a-0", 9, new long[] {0, 1}, new long[] {7, Response.Batch.FOREIGN}),
+                        new Response.Batch("a-1", Response.NONE, new long[0], new long[0]))),
+                new Response.Polled(List.of()),
+                new Response.Done(),
+                new Response.Offsets(Map.of("a-0", 3L)),
+                new Response.Owned(List.of(new Request.Ownership("m", List.of("a-0", "a-1")))),
+                new Response.EndOffset(2),
+                new Response.Done(),
+                new Response.Value(null),
+                new Response.Done());
         List<HistoryEvent> events = List.of(
                 new HistoryEvent.Assigned(1, List.of("a-0")),
                 new HistoryEvent.Sought(1, "a-0", 4),
                 new HistoryEvent.Gained(1, "g", "m", 6, List.of("a-0")),
-                new HistoryEvent.Gained(1, "g", "m", Answer.NONE, List.of()),
-                new HistoryEvent.GaveUp(1, "g", "m", List.of("a-0"), true),
-                new HistoryEvent.GaveUp(1, "g", "m", List.of("a-0"), false),
+                new HistoryEvent.Gained(1, "g", "m", Response.NONE, List.of()),
+                new HistoryEvent.Revoked(1, "g", "m", List.of("a-0"), true),
+                new HistoryEvent.Revoked(1, "g", "m", List.of("a-0"), false),
                 new HistoryEvent.Fault(1, HistoryEvent.FaultPhase.BEGIN, "kill", "all", List.of(1, 2, 3)),
                 new HistoryEvent.Fault(1, HistoryEvent.FaultPhase.HEAL, "kill", "all", List.of(1, 2, 3)),
                 new HistoryEvent.Fault(2, HistoryEvent.FaultPhase.FAILED, "cut", "one(1)", List.of()),
@@ -85,10 +85,10 @@ class HistoryWriterTest {
             for (int i = 0; i < requests.size(); i++) {
                 assertEquals(i + 1, writer.invoked(i, requests.get(i)));
             }
-            for (int i = 0; i < answers.size(); i++) {
-                writer.succeeded(i, i + 1, requests.get(i), answers.get(i));
+            for (int i = 0; i < responses.size(); i++) {
+                writer.succeeded(i, i + 1, requests.get(i), responses.get(i));
             }
-            writer.refused(3, 50, send, "no room");
+            writer.rejected(3, 50, send, "disk full");
             writer.unknown(3, 51, send, "timed out");
             events.forEach(writer::event);
         }
@@ -100,10 +100,10 @@ class HistoryWriterTest {
         for (int i = 0; i < requests.size(); i++) {
             expected.add(new HistoryEvent.Invoked(i, i + 1, requests.get(i)));
         }
-        for (int i = 0; i < answers.size(); i++) {
-            expected.add(new HistoryEvent.Succeeded(i, i + 1, requests.get(i).function(), answers.get(i)));
+        for (int i = 0; i < responses.size(); i++) {
+            expected.add(new HistoryEvent.Succeeded(i, i + 1, requests.get(i).function(), responses.get(i)));
         }
-        expected.add(new HistoryEvent.Refused(3, 50, "send", "no room"));
+        expected.add(new HistoryEvent.Rejected(3, 50, "send", "disk full"));
         expected.add(new HistoryEvent.Unknown(3, 51, "send", "timed out"));
         expected.addAll(events);
         assertEquals(expected.size(), lines.size());
@@ -114,7 +114,7 @@ class HistoryWriterTest {
         }
     }
 
-    /** Arrays have no equality of their own. */
+    /** Compares array components by content, which record equality does not. */
     private static void assertSame(HistoryEvent expected, HistoryEvent actual) {
         if (expected instanceof HistoryEvent.Invoked(int process, long operation, Request.Send sent)
                 && actual instanceof HistoryEvent.Invoked(int process2, long operation2, Request.Send sent2)) {
@@ -124,19 +124,19 @@ class HistoryWriterTest {
             assertEquals(sent.acks(), sent2.acks());
             assertEquals(sent.idempotent(), sent2.idempotent());
             assertArrayEquals(sent.values(), sent2.values());
-        } else if (expected instanceof HistoryEvent.Succeeded(int p, long o, String f, Answer.Sent sent)
-                && actual instanceof HistoryEvent.Succeeded(int p2, long o2, String f2, Answer.Sent sent2)) {
+        } else if (expected instanceof HistoryEvent.Succeeded(int p, long o, String f, Response.Sent sent)
+                && actual instanceof HistoryEvent.Succeeded(int p2, long o2, String f2, Response.Sent sent2)) {
             assertEquals(List.of(p, o, f), List.of(p2, o2, f2));
             assertEquals(sent.reached(), sent2.reached());
             assertEquals(sent.term(), sent2.term());
             assertArrayEquals(sent.offsets(), sent2.offsets());
-        } else if (expected instanceof HistoryEvent.Succeeded(int p, long o, String f, Answer.Polled polled)
-                && actual instanceof HistoryEvent.Succeeded(int p2, long o2, String f2, Answer.Polled polled2)) {
+        } else if (expected instanceof HistoryEvent.Succeeded(int p, long o, String f, Response.Polled polled)
+                && actual instanceof HistoryEvent.Succeeded(int p2, long o2, String f2, Response.Polled polled2)) {
             assertEquals(List.of(p, o, f), List.of(p2, o2, f2));
             assertEquals(polled.batches().size(), polled2.batches().size());
             for (int i = 0; i < polled.batches().size(); i++) {
-                Answer.Batch batch = polled.batches().get(i);
-                Answer.Batch batch2 = polled2.batches().get(i);
+                Response.Batch batch = polled.batches().get(i);
+                Response.Batch batch2 = polled2.batches().get(i);
                 assertEquals(batch.partition(), batch2.partition());
                 assertEquals(batch.highWatermark(), batch2.highWatermark());
                 assertArrayEquals(batch.offsets(), batch2.offsets());
@@ -148,7 +148,7 @@ class HistoryWriterTest {
     }
 
     @Test
-    void manyThreadsLoseNeitherLinesNorTheirOrder() throws Exception {
+    void concurrentWritesAreCompleteAndOrdered() throws Exception {
         int threads = 8;
         int each = 5_000;
         Path file = directory.resolve("history.jsonl");
@@ -176,7 +176,7 @@ class HistoryWriterTest {
                 lastOf.put(process, write.value());
                 assertTrue(open.add(operation));
             } else if (line.event() instanceof HistoryEvent.Succeeded ok) {
-                assertTrue(open.remove(ok.operation()), "answered before it was asked: line " + line.number());
+                assertTrue(open.remove(ok.operation()), "completion precedes invocation: line " + line.number());
             }
         });
         assertEquals(2L * threads * each, count[0]);
@@ -186,12 +186,12 @@ class HistoryWriterTest {
     private static void record(HistoryWriter writer, int process, int count) {
         for (int i = 0; i < count; i++) {
             Request request = new Request.Write("r" + process, i);
-            writer.succeeded(process, writer.invoked(process, request), request, new Answer.Done());
+            writer.succeeded(process, writer.invoked(process, request), request, new Response.Done());
         }
     }
 
     @Test
-    void whoRecordsFasterThanTheFileWaitsInsteadOfFillingTheMemory() throws IOException {
+    void backpressureDropsNoEvents() throws IOException {
         Path file = directory.resolve("history.jsonl");
         Request.Poll poll = new Request.Poll(null);
         long[] many = new long[50_000];
@@ -201,12 +201,12 @@ class HistoryWriterTest {
                         1,
                         writer.invoked(1, poll),
                         poll,
-                        new Answer.Polled(List.of(new Answer.Batch("a-0", 0, many, many))));
+                        new Response.Polled(List.of(new Response.Batch("a-0", 0, many, many))));
             }
         }
         long[] records = {0};
         HistoryFile.open(file).forEach(line -> {
-            if (line.event() instanceof HistoryEvent.Succeeded(int _, long _, String _, Answer.Polled polled)) {
+            if (line.event() instanceof HistoryEvent.Succeeded(int _, long _, String _, Response.Polled polled)) {
                 records[0] += polled.batches().getFirst().offsets().length;
             }
         });
@@ -214,12 +214,12 @@ class HistoryWriterTest {
     }
 
     @Test
-    void aFileThatCannotBeWrittenEndsTheRun() {
+    void failsOnUnwritableFile() {
         assertThrows(IOException.class, () -> HistoryWriter.create(directory, HEADER, System::nanoTime));
     }
 
     @Test
-    void nothingIsRecordedAfterTheEnd() throws IOException {
+    void rejectsEventsAfterClose() throws IOException {
         HistoryWriter writer = HistoryWriter.create(directory.resolve("h"), HEADER, System::nanoTime);
         writer.close();
         assertThrows(IllegalStateException.class, () -> writer.invoked(1, new Request.Poll(null)));

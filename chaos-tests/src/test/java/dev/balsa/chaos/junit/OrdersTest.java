@@ -22,7 +22,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Somebody's application, an order book in one partition, tested as the documentation shows. */
+/** An example application, an order book in one partition, tested as the documentation shows. */
 @BalsaCluster(brokers = 3)
 class OrdersTest {
     private static final int ORDERS = 200;
@@ -60,24 +60,24 @@ class OrdersTest {
     }
 
     @Test
-    void noOrderIsLostWhenTheLeaderEndsItself(TestCluster cluster) throws Exception {
+    void noOrderIsLostWhenTheLeaderExits(TestCluster cluster) throws Exception {
         int leader = cluster.leader("ended", 0);
         place(cluster, "ended", () -> cluster.inject(leader, BrokerFaults.kill(), Duration.ofSeconds(1)));
         assertEquals(expected(), placed(cluster, "ended"));
         Awaitility.await().ignoreExceptions().until(() -> cluster.leader("ended", 0) != leader);
     }
 
-    private interface Break {
-        void now() throws Exception;
+    private interface FaultAction {
+        void inject() throws Exception;
     }
 
-    /** Places the orders, and breaks the cluster in the middle of them. */
-    private static void place(TestCluster cluster, String topic, Break fault) throws Exception {
+    /** Places the orders, injecting the fault halfway through. */
+    private static void place(TestCluster cluster, String topic, FaultAction fault) throws Exception {
         try (BalsaProducer<String, String> producer = new BalsaProducer<>(
                 Map.of("bootstrap.servers", cluster.bootstrap()), new StringSerializer(), new StringSerializer())) {
             for (int i = 0; i < ORDERS; i++) {
                 if (i == ORDERS / 2) {
-                    fault.now();
+                    fault.inject();
                 }
                 producer.send(new ProducerRecord<>(topic, 0, null, "order " + i))
                         .get();

@@ -24,7 +24,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 
-/** Brokers and consumers read into memory that they have used before: nobody may get the records that somebody else asked for. */
+/** Brokers and consumers reuse buffers, so this checks that no consumer receives data from another's fetch. */
 @BalsaCluster(brokers = 1)
 class ReadersTest {
     private static final int PARTITIONS = 4;
@@ -75,7 +75,7 @@ class ReadersTest {
             consumer.seekToBeginning(partitions);
             for (int left = PARTITIONS * RECORDS; left > 0; ) {
                 ConsumerRecords<byte[], byte[]> polled = consumer.poll(Duration.ofSeconds(20));
-                assertFalse(polled.isEmpty(), left + " records did not come");
+                assertFalse(polled.isEmpty(), left + " records were not received");
                 for (ConsumerRecord<byte[], byte[]> record : polled) {
                     assertArrayEquals(value(record.partition(), record.offset()), record.value());
                     left--;

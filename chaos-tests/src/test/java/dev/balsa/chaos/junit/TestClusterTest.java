@@ -14,10 +14,10 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/** What the extension does around tests. */
+/** Tests the healing and cleanup that the extension runs after tests. */
 class TestClusterTest {
     @Test
-    void whatATestBreaksIsMendedAndInTheEndNothingIsLeft() throws Exception {
+    void healsFaultsAndCleansUpOnClose() throws Exception {
         TestCluster cluster = TestCluster.start("mended", 1, List.of());
         Path home = Objects.requireNonNull(Objects.requireNonNull(
                         Objects.requireNonNull(cluster.log(1).getParent()).getParent())
@@ -26,11 +26,11 @@ class TestClusterTest {
             assertTrue(Files.exists(cluster.log(1)));
             cluster.kill(1);
             assertThrows(IOException.class, () -> cluster.kill(1));
-            cluster.mend();
+            cluster.healAll();
             cluster.inject(1, BrokerFaults.pause(), Duration.ofMinutes(5));
-            // It may end of this while it is mended, and is started again then.
+            // This fault may make the broker exit during healing, in which case it is restarted.
             cluster.inject(1, BrokerFaults.failSyncs(), Duration.ofMinutes(5));
-            cluster.mend();
+            cluster.healAll();
             assertThrows(IOException.class, () -> cluster.inject(1, BrokerFaults.pause(), Duration.ZERO));
         }
         assertFalse(Files.exists(home), home::toString);

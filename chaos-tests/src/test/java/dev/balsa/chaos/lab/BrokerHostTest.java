@@ -19,23 +19,23 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What becomes of a process that ends by itself; here it ends with 74 as soon as a file says so. */
+/** Tests the handling of process exits, using a script that exits with code 74 when a file appears. */
 @Timeout(60)
 class BrokerHostTest {
     private static final Path HOME = Path.of("target/chaos/broker-host").toAbsolutePath();
-    private static final Path END = HOME.resolve("end");
-    private static final String UNTIL_TOLD = "import os,sys,time\nend='" + END + "'\n"
+    private static final Path EXIT_FILE = HOME.resolve("end");
+    private static final String SCRIPT = "import os,sys,time\nend='" + EXIT_FILE + "'\n"
             + "while not os.path.exists(end): time.sleep(0.01)\n" + "os.remove(end)\n" + "sys.exit(74)\n";
 
     private final List<Boolean> expected = new CopyOnWriteArrayList<>();
-    private final List<String> wishes = new CopyOnWriteArrayList<>();
+    private final List<String> operatorCalls = new CopyOnWriteArrayList<>();
     private BrokerHost host;
 
     @BeforeEach
-    void startIt() throws IOException {
+    void startHost() throws IOException {
         Requirement.lab(HOME);
         Files.createDirectories(HOME);
-        Files.deleteIfExists(END);
+        Files.deleteIfExists(EXIT_FILE);
         host = new BrokerHost(
                 1,
                 HOME,
@@ -43,18 +43,18 @@ class BrokerHostTest {
                 null,
                 ControlGroup.create("balsa-test-34"),
                 LabSettings.of(HOME, 1, 0).shortLived(),
-                List.of("python3", "-c", UNTIL_TOLD),
+                List.of("python3", "-c", SCRIPT),
                 Map.of(),
                 (broker, exitCode, isExpected) -> expected.add(isExpected));
-        host.operatedBy(new BrokerHost.Operator() {
+        host.setOperator(new BrokerHost.Operator() {
             @Override
-            public void wantsEmptyDisk(BrokerHost host) {
-                wishes.add("empty disk");
+            public void onEmptyDiskNeeded(BrokerHost host) {
+                operatorCalls.add("empty disk");
             }
 
             @Override
-            public void wantsStart(BrokerHost host) throws IOException {
-                wishes.add("start");
+            public void onRestartNeeded(BrokerHost host) throws IOException {
+                operatorCalls.add("start");
                 host.start();
             }
         });
@@ -62,47 +62,47 @@ class BrokerHostTest {
     }
 
     @AfterEach
-    void endIt() throws IOException {
+    void closeHost() throws IOException {
         host.close();
     }
 
-    private void letItEnd() throws IOException {
-        Files.createFile(END);
+    private void triggerExit() throws IOException {
+        Files.createFile(EXIT_FILE);
         await().until(() -> !expected.isEmpty());
     }
 
     @Test
-    void whoEndsAfterItsFaultWasHealedIsStartedAgain() throws IOException {
+    void restartsProcessThatExitsAfterHealing() throws IOException {
         Long first = pid();
         host.expectExit();
         host.start();
-        assertEquals(first, host.pid(), "it still runs");
-        letItEnd();
+        assertEquals(first, host.pid(), "the process is still running");
+        triggerExit();
         await().until(host::isRunning);
         assertEquals(List.of(true), expected);
-        assertEquals(List.of("start"), wishes);
+        assertEquals(List.of("start"), operatorCalls);
     }
 
     @Test
-    void whoEndsBeforeItsFaultIsHealedStaysDownUntilThen() throws IOException {
+    void exitedProcessStaysDownUntilHealed() throws IOException {
         host.expectExit();
-        letItEnd();
-        staysDown();
+        triggerExit();
+        assertStaysDown();
         host.start();
         assertTrue(host.isRunning());
     }
 
     @Test
-    void whoEndsThoughNobodyExpectedItIsReportedAndStaysDown() throws IOException {
+    void unexpectedExitIsReportedWithoutRestart() throws IOException {
         host.start();
-        letItEnd();
+        triggerExit();
         assertEquals(List.of(false), expected);
-        staysDown();
+        assertStaysDown();
     }
 
-    /** Whoever would start it does so on a thread of its own, a moment later. */
-    private void staysDown() {
-        await().during(Duration.ofMillis(300)).until(() -> wishes.isEmpty() && !host.isRunning());
+    /** Waits briefly, because a restart would be asynchronous. */
+    private void assertStaysDown() {
+        await().during(Duration.ofMillis(300)).until(() -> operatorCalls.isEmpty() && !host.isRunning());
     }
 
     private Long pid() {

@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class ControlGroupTest {
     private static final String NAME = "balsa-test-33";
-    /** Takes 200 MiB, says so, and waits to be told to go on; then keeps a core busy. */
-    private static final String HUNGRY =
+    /** Allocates 200 MiB, prints "ready", waits for a line of input, then spins. */
+    private static final String SCRIPT =
             "import sys\nx=bytearray(200<<20)\nfor i in range(0,len(x),4096): x[i]=1\nprint('ready',flush=True)\n"
                     + "sys.stdin.readline()\nwhile True: pass\n";
 
@@ -30,27 +30,27 @@ class ControlGroupTest {
 
     private static Process start(ControlGroup group) throws IOException {
         List<String> command = new ArrayList<>(group.launcher());
-        command.addAll(List.of("python3", "-c", HUNGRY));
+        command.addAll(List.of("python3", "-c", SCRIPT));
         return new ProcessBuilder(command).redirectErrorStream(true).start();
     }
 
     @Test
-    void whoNeedsMoreMemoryThanThereIsIsKilled() throws Exception {
+    void processOverMemoryLimitIsKilled() throws Exception {
         try (ControlGroup group = ControlGroup.create(NAME)) {
             group.limitMemory(64L << 20);
             Process late = start(group);
             assertEquals(137, late.waitFor());
-            group.freeMemory();
+            group.removeMemoryLimit();
             Process running = start(group);
             assertEquals('r', running.getInputStream().read());
             group.limitMemory(64L << 20);
-            assertTrue(running.waitFor(20, TimeUnit.SECONDS), "it keeps 200 MiB where there are 64");
+            assertTrue(running.waitFor(20, TimeUnit.SECONDS), "a process using 200 MiB survived a 64 MiB limit");
             assertEquals(137, running.exitValue());
         }
     }
 
     @Test
-    void processorTimeIsLimitedAndGivenBack() throws Exception {
+    void cpuLimitIsAppliedAndRemoved() throws Exception {
         try (ControlGroup group = ControlGroup.create(NAME)) {
             Process process = start(group);
             try {
@@ -59,18 +59,18 @@ class ControlGroupTest {
                 process.getOutputStream().flush();
                 group.limitCpu(20);
                 await().atMost(30, TimeUnit.SECONDS).until(() -> group.throttledPeriods() > 5);
-                group.freeCpu();
+                group.removeCpuLimit();
                 long throttled = group.throttledPeriods();
-                long workedMs = processorMs(process);
-                await().atMost(30, TimeUnit.SECONDS).until(() -> processorMs(process) > workedMs + 300);
-                assertTrue(group.throttledPeriods() <= throttled + 1, "a limit that was lifted still holds");
+                long workedMs = cpuTimeMs(process);
+                await().atMost(30, TimeUnit.SECONDS).until(() -> cpuTimeMs(process) > workedMs + 300);
+                assertTrue(group.throttledPeriods() <= throttled + 1, "still throttled after the limit was removed");
             } finally {
                 process.destroyForcibly().waitFor();
             }
         }
     }
 
-    private static long processorMs(Process process) {
+    private static long cpuTimeMs(Process process) {
         return process.info().totalCpuDuration().orElse(Duration.ZERO).toMillis();
     }
 }

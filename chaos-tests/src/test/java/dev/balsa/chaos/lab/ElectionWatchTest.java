@@ -18,7 +18,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Every leader that anybody's log names stands in the history, once for each term. */
+/** Every leader named in any server log is recorded in the history, once per term. */
 class ElectionWatchTest {
     private static final String PREFIX = "2026-01-31T12:00:00.000Z INFO  [balsa-loop-0] HostedGroup - ";
 
@@ -51,14 +51,22 @@ class ElectionWatchTest {
     private List<Elected> watched(Script script) throws IOException {
         Path file = directory.resolve("history.jsonl");
         HistoryHeader header = new HistoryHeader(
-                "test", 0, 2, List.of(), "", "", true, HistoryHeader.Floor.DEFAULT, HistoryHeader.Limits.DEFAULT);
+                "test",
+                0,
+                2,
+                List.of(),
+                "",
+                "",
+                true,
+                HistoryHeader.MinimumActivity.DEFAULT,
+                HistoryHeader.Limits.DEFAULT);
         try (HistoryWriter history = HistoryWriter.create(file, header, System::nanoTime);
                 ElectionWatch watch = new ElectionWatch(
                         List.of(new ElectionWatch.Source(1, first), new ElectionWatch.Source(2, second)),
                         history,
                         Map.of(7L, "orders-0"))) {
             script.play(watch);
-            watch.look();
+            watch.poll();
         }
         List<Elected> elected = new ArrayList<>();
         HistoryFile.open(file).forEach(line -> {
@@ -74,18 +82,18 @@ class ElectionWatchTest {
     }
 
     @Test
-    void aLeaderIsRecordedOnceHoweverManyNameIt() throws IOException {
+    void leaderIsRecordedOncePerTerm() throws IOException {
         List<Elected> elected = watched(watch -> {
             append(first, follows(7, 1, 1, 0) + leads(7, 1, 1));
             append(second, follows(7, 2, 1, 1));
-            watch.look();
+            watch.poll();
             append(second, follows(7, 2, 1, 1) + leads(7, 2, 2));
         });
         assertEquals(List.of(new Elected("orders-0", 1, 1), new Elected("orders-0", 2, 2)), elected);
     }
 
     @Test
-    void aLeaderThatDiedBeforeItSpokeIsNamedByItsFollower() throws IOException {
+    void leaderIsFoundInFollowerLog() throws IOException {
         assertEquals(List.of(new Elected("orders-0", 2, 5)), watched(watch -> append(first, follows(7, 1, 5, 2))));
     }
 
@@ -99,20 +107,20 @@ class ElectionWatchTest {
     }
 
     @Test
-    void linesAreReadOnceTheyAreWholeAndHoweverManyThereAre() throws IOException {
+    void handlesPartialLinesAndLargeLogs() throws IOException {
         String line = leads(7, 1, 9);
         List<Elected> elected = watched(watch -> {
             append(first, line.substring(0, 60));
-            watch.look();
+            watch.poll();
             append(first, line.substring(60));
-            watch.look();
+            watch.poll();
             append(first, follows(8, 1, 1, 0).repeat(30_000) + leads(7, 1, 11));
         });
         assertEquals(List.of(new Elected("orders-0", 1, 9), new Elected("orders-0", 1, 11)), elected);
     }
 
     @Test
-    void groupsWithoutANameAndCandidatesAreLeftOut() throws IOException {
+    void ignoresUnknownGroupsAndCandidates() throws IOException {
         assertEquals(
                 List.of(),
                 watched(watch -> append(first, leads(8, 1, 1) + leads(7, 1, 1).replace("LEADER", "CANDIDATE"))));

@@ -1,4 +1,4 @@
-/** Tests of the package of that name. */
+/** Tests of lab clusters. */
 @NullMarked
 package dev.balsa.chaos.lab;
 

@@ -34,26 +34,27 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A broker with 1 GiB of heap and 256 MiB outside of it, and clients that would make it hold many times as much. Whoever behaves
- * goes on meanwhile, what the broker holds stays under a bound, and all of it is given back when they are gone.
+ * Runs a broker with 1 GiB of heap and 256 MiB of direct memory against clients that demand many times as much. A
+ * well-behaved client must make progress, and the broker's memory must stay bounded and be released when the clients
+ * disconnect.
  *
- * <p>{@code -Dbalsa.memory.rounds=10} goes on ten times as long.
+ * <p>{@code -Dbalsa.memory.rounds=10} runs ten times as long.
  */
 @Timeout(600)
 class ClientMemoryTest {
     private static final int KIB = 1 << 10;
     private static final int MIB = 1 << 20;
     private static final int ROUNDS = Integer.getInteger("balsa.memory.rounds", 1);
-    private static final int MANY = 2_000;
+    private static final int CONNECTION_COUNT = 2_000;
 
     private static final long MAX_LIVE_HEAP = 600L * MIB;
     private static final long MAX_DIRECT = 288L * MIB;
     private static final long MAX_RESIDENT = 1_800L * MIB;
-    /** What may stay: buffers and caches that fill up once. */
-    private static final long KEPT_HEAP = 48L * MIB;
+    /** Allowance for buffers and caches that fill up once. */
+    private static final long MAX_RETAINED_HEAP = 48L * MIB;
 
-    /** Twice what a broker has that is short of memory. */
-    private static final Duration MAX_PATIENCE = Duration.ofSeconds(20);
+    /** Twice the time a broker under memory pressure waits before evicting a client. */
+    private static final Duration EVICTION_TIMEOUT = Duration.ofSeconds(20);
 
     private static final String SHORT_OF_MEMORY = "this broker is short of memory";
 
@@ -77,7 +78,7 @@ class ClientMemoryTest {
         fill();
     }
 
-    /** 48 MiB to read. */
+    /** Writes 48 MiB for the consumers to fetch. */
     private static void fill() {
         RawConnection filler = RawConnection.open(loops, broker.port(), true);
         ByteBuf batch = Requests.write("old", 0, MIB - KIB);
@@ -101,16 +102,16 @@ class ClientMemoryTest {
         String own = "steady-" + test.getTestMethod().orElseThrow().getName();
         broker.createTopic(own, 1);
         steady = new SteadyClient(broker.bootstrap(), own);
-        await("somebody writes").until(() -> steady.written() > 100);
+        await("the steady client is producing").until(() -> steady.written() > 100);
     }
 
     @AfterEach
     void end() {
-        hangUp();
+        disconnectAll();
         steady.close();
     }
 
-    /** Answers of produce streams, of fetches and of subscriptions, all of them unread: 120 connections ask for 125 GiB. */
+    /** 120 connections request 125 GiB of produce, fetch and subscribe responses and never read them. */
     @Test
     void clientsThatNeverRead() throws Exception {
         ByteBuf small = Requests.write("flood", 0, 100);
@@ -133,15 +134,15 @@ class ClientMemoryTest {
                 subscriber.call(Requests.SUBSCRIBE, subscribe);
             }
         }
-        behave(Duration.ofSeconds(8L * ROUNDS), () -> ended(SHORT_OF_MEMORY) > 0);
-        assertAllIsGivenBack();
+        assertBoundedMemoryAndProgress(Duration.ofSeconds(8L * ROUNDS), () -> evictedCount(SHORT_OF_MEMORY) > 0);
+        assertMemoryIsReleased();
     }
 
-    /** 2,000 connections that say nothing, or begin calls and stop, or send the first part of messages of 8 MiB: 500 MiB of parts. */
+    /** 2,000 connections stay silent, stall after starting calls, or send partial 8 MiB messages totaling 500 MiB. */
     @Test
     void messagesThatNeverEnd() throws Exception {
-        ByteBuf begun = Requests.begun(8 * MIB, 512 * KIB);
-        for (int i = 0; i < MANY / 4; i++) {
+        ByteBuf partial = Requests.partial(8 * MIB, 512 * KIB);
+        for (int i = 0; i < CONNECTION_COUNT / 4; i++) {
             silent.add(RawConnection.silent(loops, broker.port()));
             open(true);
             RawConnection calls = open(true);
@@ -149,14 +150,14 @@ class ClientMemoryTest {
                 calls.call(Requests.PRODUCE_STREAM);
             }
             RawConnection parts = open(true);
-            parts.call(Requests.PRODUCE_STREAM, begun);
-            parts.call(Requests.FETCH, begun);
+            parts.call(Requests.PRODUCE_STREAM, partial);
+            parts.call(Requests.FETCH, partial);
         }
-        behave(Duration.ofSeconds(8L * ROUNDS), () -> ended(SHORT_OF_MEMORY) > 0);
-        assertAllIsGivenBack();
+        assertBoundedMemoryAndProgress(Duration.ofSeconds(8L * ROUNDS), () -> evictedCount(SHORT_OF_MEMORY) > 0);
+        assertMemoryIsReleased();
     }
 
-    /** 2,000 connections with a batch of 1 MiB each, twice the heap, at a disk that takes 20 ms more for every sync. */
+    /** 2,000 connections send 1 MiB each, twice the heap in total, while each fsync is delayed by 20 ms. */
     @Test
     void producersFasterThanTheDisk() throws Exception {
         slowDown(20);
@@ -165,36 +166,38 @@ class ClientMemoryTest {
             batches.add(Requests.write("flood", partition, MIB - KIB));
         }
         for (int round = 0; round < ROUNDS; round++) {
-            hangUp();
-            for (int i = 0; i < MANY; i++) {
+            disconnectAll();
+            for (int i = 0; i < CONNECTION_COUNT; i++) {
                 open(true).call(Requests.PRODUCE_STREAM, batches.get(i % 8));
             }
-            // Longer than a record may have to wait behind all that has come before it.
-            behave(Duration.ofSeconds(12), () -> true);
-            await("everybody has an answer, or was told to go")
+            // Longer than the maximum queueing time of a record.
+            assertBoundedMemoryAndProgress(Duration.ofSeconds(12), () -> true);
+            await("every client has a response or was evicted")
                     .atMost(Duration.ofSeconds(60))
                     .until(() -> connections.stream()
-                            .allMatch(each ->
-                                    each.receivedBytes() > 0 || each.farewell().contains(SHORT_OF_MEMORY)));
-            // On a machine that has no time for it, this process is a slow client itself.
-            assertTrue(ended(SHORT_OF_MEMORY) < MANY / 2, ended(SHORT_OF_MEMORY) + " were ended");
+                            .allMatch(each -> each.receivedBytes() > 0
+                                    || each.goAwayReason().contains(SHORT_OF_MEMORY)));
+            // On an overloaded machine, this process is itself a slow client.
+            assertTrue(
+                    evictedCount(SHORT_OF_MEMORY) < CONNECTION_COUNT / 2,
+                    evictedCount(SHORT_OF_MEMORY) + " were evicted");
         }
         heal();
-        assertAllIsGivenBack();
+        assertMemoryIsReleased();
     }
 
-    // ---- what holds meanwhile ---------------------------------------------------------------------------------------
+    // ---- invariants ----
 
-    /** The broker's memory is looked at again and again, and somebody who behaves gets on. */
-    private void behave(Duration atLeast, BooleanSupplier untilToo) throws IOException {
-        long begunNanos = System.nanoTime();
+    /** Samples the broker's memory repeatedly, and checks that the steady client makes progress. */
+    private void assertBoundedMemoryAndProgress(Duration atLeast, BooleanSupplier condition) throws IOException {
+        long startNanos = System.nanoTime();
         int writtenBefore = steady.written();
         Peak peak = new Peak();
         Duration time = Duration.ZERO;
-        while (time.compareTo(atLeast) < 0 || !untilToo.getAsBoolean()) {
-            assertTrue(time.compareTo(atLeast.plus(MAX_PATIENCE)) < 0, "nobody was told to go");
-            peak.look();
-            time = Duration.ofNanos(System.nanoTime() - begunNanos);
+        while (time.compareTo(atLeast) < 0 || !condition.getAsBoolean()) {
+            assertTrue(time.compareTo(atLeast.plus(EVICTION_TIMEOUT)) < 0, "no client was evicted");
+            peak.sample();
+            time = Duration.ofNanos(System.nanoTime() - startNanos);
         }
         peak.collect();
         int written = steady.written() - writtenBefore;
@@ -206,13 +209,13 @@ class ClientMemoryTest {
         assertEquals(List.of(), steady.failures());
     }
 
-    /** The most that was seen of each. */
+    /** Peak memory usage. */
     private static final class Peak {
         private long resident;
         private long direct;
         private long liveHeap;
 
-        void look() throws IOException {
+        void sample() throws IOException {
             resident = Math.max(resident, broker.residentBytes());
             direct = Math.max(direct, broker.directBytes());
             check();
@@ -220,11 +223,11 @@ class ClientMemoryTest {
 
         void collect() throws IOException {
             liveHeap = Math.max(liveHeap, broker.liveHeapBytes());
-            look();
+            sample();
         }
 
         private void check() {
-            assertTrue(broker.isAlive(), "the broker has ended");
+            assertTrue(broker.isAlive(), "the broker has exited");
             assertTrue(liveHeap < MAX_LIVE_HEAP && direct < MAX_DIRECT && resident < MAX_RESIDENT, toString());
         }
 
@@ -235,26 +238,26 @@ class ClientMemoryTest {
         }
     }
 
-    private void assertAllIsGivenBack() throws Exception {
-        hangUp();
+    private void assertMemoryIsReleased() throws Exception {
+        disconnectAll();
         steady.finish();
         assertEquals(List.of(), steady.failures());
         assertEquals(0, steady.unread(), "records that were written and not read");
         long[] left = new long[1];
-        await("what they held is given back")
+        await("the clients' memory is released")
                 .atMost(Duration.ofSeconds(30))
                 .pollInterval(Duration.ofSeconds(1))
                 .until(() -> {
                     left[0] = broker.liveHeapBytes() - heapBefore;
-                    return left[0] < KEPT_HEAP;
+                    return left[0] < MAX_RETAINED_HEAP;
                 });
-        assertFalse(broker.log().contains("OutOfMemory"), "it ran out of memory and went on");
-        assertFalse(broker.log().contains("OutOfDirectMemory"), "it ran out of memory and went on");
+        assertFalse(broker.log().contains("OutOfMemory"), "the broker ran out of memory");
+        assertFalse(broker.log().contains("OutOfDirectMemory"), "the broker ran out of memory");
     }
 
-    private long ended(String why) {
+    private long evictedCount(String reason) {
         return connections.stream()
-                .filter(each -> each.farewell().contains(why))
+                .filter(each -> each.goAwayReason().contains(reason))
                 .count();
     }
 
@@ -266,7 +269,7 @@ class ClientMemoryTest {
         return connection;
     }
 
-    private void hangUp() {
+    private void disconnectAll() {
         connections.forEach(RawConnection::close);
         connections.clear();
         silent.forEach(Channel::close);

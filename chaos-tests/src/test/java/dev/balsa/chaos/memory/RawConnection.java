@@ -17,8 +17,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * A client that does with its connection what no library would: sends parts of messages, and does not read. What it sends is shared
- * with all others, so thousands of them fit into one process.
+ * A misbehaving HTTP/2 client that can send partial messages and leave responses unread. Request buffers are shared, so
+ * that thousands of connections fit in one process.
  */
 final class RawConnection {
     private final boolean reads;
@@ -26,7 +26,7 @@ final class RawConnection {
     private final Channel channel;
     private final AtomicInteger nextStream = new AtomicInteger(1);
     private final AtomicLong receivedBytes = new AtomicLong();
-    private volatile String farewell = "";
+    private volatile String goAwayReason = "";
 
     private RawConnection(EventLoops loops, int port, boolean reads) {
         this.reads = reads;
@@ -37,12 +37,12 @@ final class RawConnection {
         this.channel = connect(loops, port, http2);
     }
 
-    /** @param reads whether it ever takes an answer */
+    /** @param reads whether the client consumes responses */
     static RawConnection open(EventLoops loops, int port, boolean reads) {
         return new RawConnection(loops, port, reads);
     }
 
-    /** A connection that never says anything, not even which protocol it speaks. */
+    /** Opens a connection that sends nothing, not even the HTTP/2 preface. */
     static Channel silent(EventLoops loops, int port) {
         return connect(loops, port, new ChannelInboundHandlerAdapter());
     }
@@ -61,20 +61,20 @@ final class RawConnection {
         return channel.isActive();
     }
 
-    /** Bytes of answers that have come. */
+    /** Returns the number of response bytes received. */
     long receivedBytes() {
         return receivedBytes.get();
     }
 
-    /** What the broker said when it ended the connection. */
-    String farewell() {
-        return farewell;
+    /** Returns the debug data of the broker's GOAWAY frame, or an empty string. */
+    String goAwayReason() {
+        return goAwayReason;
     }
 
     /**
-     * Begins a call and sends these bytes of its request, which stay the caller's.
+     * Starts a call and sends these request bytes. The caller keeps ownership of the buffers.
      *
-     * @return the number of its stream
+     * @return the stream id
      */
     int call(String method, ByteBuf... parts) {
         int stream = nextStream.getAndAdd(2);
@@ -98,7 +98,7 @@ final class RawConnection {
     }
 
     void close() {
-        // Past HTTP/2, which would wait for its streams to end.
+        // Bypass the HTTP/2 handler, which would wait for open streams.
         channel.eventLoop().execute(() -> channel.unsafe().closeForcibly());
     }
 
@@ -126,7 +126,7 @@ final class RawConnection {
 
         @Override
         public void onGoAwayRead(ChannelHandlerContext context, int lastStream, long error, ByteBuf reason) {
-            farewell = reason.toString(StandardCharsets.UTF_8);
+            goAwayReason = reason.toString(StandardCharsets.UTF_8);
         }
     }
 }

@@ -20,7 +20,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Random;
 
-/** Requests as they go over the wire, in buffers that many connections send. */
+/** Serialized requests, in buffers shared by many connections. */
 final class Requests {
     static final String PRODUCE = ProduceServiceGrpc.getProduceMethod().getFullMethodName();
     static final String PRODUCE_STREAM =
@@ -32,7 +32,7 @@ final class Requests {
 
     private Requests() {}
 
-    /** One batch with a value of so many bytes that no compression would make smaller. */
+    /** Returns a produce request with one incompressible value of the given size. */
     static ByteBuf write(String topic, int partition, int valueBytes) {
         byte[] value = new byte[valueBytes];
         new Random(valueBytes).nextBytes(value);
@@ -47,7 +47,7 @@ final class Requests {
                 .build());
     }
 
-    /** As much as one call may ask for, from the beginning. */
+    /** Returns a maximum-size fetch from offset 0. */
     static ByteBuf fetch(String topic) {
         return message(FetchRequest.newBuilder()
                 .setMaxBytes(32 << 20)
@@ -65,8 +65,8 @@ final class Requests {
                 .build());
     }
 
-    /** The first bytes of a message that claims to be of another length. */
-    static ByteBuf begun(int claimedBytes, int sentBytes) {
+    /** Returns the start of a message whose length prefix is {@code claimedBytes}. */
+    static ByteBuf partial(int claimedBytes, int sentBytes) {
         ByteBuf buffer = Unpooled.directBuffer(5 + sentBytes);
         buffer.writeByte(0).writeInt(claimedBytes).writeZero(sentBytes);
         return buffer;

@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 
-/** Somebody who behaves: writes a record every few milliseconds and reads it again. */
+/** A well-behaved client that produces a record every few milliseconds and consumes it. */
 final class SteadyClient implements AutoCloseable {
     private static final long PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
     private static final int RECORD_BYTES = 1_000;
@@ -29,7 +29,7 @@ final class SteadyClient implements AutoCloseable {
     private final AtomicInteger read = new AtomicInteger();
     private final ConcurrentLinkedQueue<Long> latenciesNanos = new ConcurrentLinkedQueue<>();
     private final ConcurrentLinkedQueue<Throwable> failures = new ConcurrentLinkedQueue<>();
-    private volatile boolean isOver;
+    private volatile boolean isStopping;
 
     SteadyClient(String bootstrap, String topic) {
         partition = new TopicPartition(topic, 0);
@@ -46,11 +46,11 @@ final class SteadyClient implements AutoCloseable {
     private void write() {
         byte[] value = new byte[RECORD_BYTES];
         long dueNanos = System.nanoTime();
-        while (!isOver) {
-            long begunNanos = dueNanos;
+        while (!isStopping) {
+            long startNanos = dueNanos;
             producer.send(new ProducerRecord<>(partition.topic(), 0, null, value), (metadata, failure) -> {
                 if (failure == null) {
-                    latenciesNanos.add(System.nanoTime() - begunNanos);
+                    latenciesNanos.add(System.nanoTime() - startNanos);
                     written.incrementAndGet();
                 } else {
                     failures.add(failure);
@@ -68,7 +68,7 @@ final class SteadyClient implements AutoCloseable {
     private void read() {
         consumer.assign(List.of(partition));
         try {
-            while (!isOver || (read.get() < sent.get() && failures.isEmpty())) {
+            while (!isStopping || (read.get() < sent.get() && failures.isEmpty())) {
                 read.addAndGet(consumer.poll(Duration.ofMillis(100)).count());
             }
         } catch (RuntimeException e) {
@@ -80,7 +80,7 @@ final class SteadyClient implements AutoCloseable {
         return written.get();
     }
 
-    /** What is still missing of what was written. */
+    /** Returns the number of records written but not yet read. */
     int unread() {
         return written.get() - read.get();
     }
@@ -89,7 +89,7 @@ final class SteadyClient implements AutoCloseable {
         return List.copyOf(failures);
     }
 
-    /** Counted from when a record was due; 0 without any. */
+    /** Returns a latency quantile, measured from the scheduled send time; 0 without samples. */
     long latencyMs(double quantile) {
         List<Long> sorted = latenciesNanos.stream().sorted().toList();
         return sorted.isEmpty()
@@ -98,9 +98,9 @@ final class SteadyClient implements AutoCloseable {
                         sorted.get((int) Math.min(sorted.size() - 1, Math.floor(quantile * sorted.size()))));
     }
 
-    /** Ends when all that was sent is answered and read. */
+    /** Stops sending and waits until all records are acknowledged and read. */
     void finish() throws InterruptedException {
-        isOver = true;
+        isStopping = true;
         writing.join();
         producer.flush();
         reading.join(TimeUnit.SECONDS.toMillis(30));
@@ -108,7 +108,7 @@ final class SteadyClient implements AutoCloseable {
 
     @Override
     public void close() {
-        isOver = true;
+        isStopping = true;
         producer.close(Duration.ofSeconds(5));
         consumer.wakeup();
         try {

@@ -19,11 +19,11 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** A cluster of one broker: a process with the JVM options of the distribution, whose memory can be looked at. */
+/** A single broker process with the distribution's JVM options, whose memory usage can be measured. */
 final class WatchedBroker implements AutoCloseable {
     private static final Path OPTIONS = Path.of("..", "deploy", "src", "dist", "conf", "server.options");
     private static final Pattern HEAP = Pattern.compile("heap\\s+total [^\\n]*used (\\d+)K");
-    private static final Pattern OUTSIDE = Pattern.compile("Other \\(reserved=\\d+KB, committed=(\\d+)KB\\)");
+    private static final Pattern OFF_HEAP = Pattern.compile("Other \\(reserved=\\d+KB, committed=(\\d+)KB\\)");
     private static final Pattern RESIDENT = Pattern.compile("VmRSS:\\s+(\\d+) kB");
 
     private final PortBlock ports;
@@ -36,7 +36,7 @@ final class WatchedBroker implements AutoCloseable {
         this.process = process;
     }
 
-    /** Returns at once; it serves when {@link #createTopic} has returned. */
+    /** Starts the process without waiting. The broker is ready once {@link #createTopic} returns. */
     static WatchedBroker start(Path home, List<String> configs) throws IOException {
         PortBlock ports = PortBlock.reserve();
         Path data = home.resolve("data");
@@ -73,13 +73,13 @@ final class WatchedBroker implements AutoCloseable {
 
     void createTopic(String name, int partitions) throws IOException {
         try (BalsaAdmin admin = new BalsaAdmin(Map.of("bootstrap.servers", bootstrap()))) {
-            // Its controller answers a moment before the broker has registered with it.
+            // The controller starts responding shortly before the broker has registered.
             await("the broker is registered")
                     .atMost(Duration.ofMinutes(1))
                     .until(() -> admin.describeCluster().brokers().stream().anyMatch(BrokerDescription::alive));
             admin.createTopic(new NewTopic(name, partitions, 1));
         } catch (BalsaException e) {
-            throw new IllegalStateException("the broker does not make a topic; it says: " + log(), e);
+            throw new IllegalStateException("Failed to create a topic; server log: " + log(), e);
         }
     }
 
@@ -87,20 +87,20 @@ final class WatchedBroker implements AutoCloseable {
         return process.isAlive();
     }
 
-    /** Everything it has said. */
+    /** Returns the contents of the server log. */
     String log() throws IOException {
         return Files.readString(log, StandardCharsets.ISO_8859_1);
     }
 
-    /** What is left of the heap after a full collection. */
+    /** Returns the heap usage after a full GC. */
     long liveHeapBytes() throws IOException {
         jcmd("GC.run");
         return kibibytes(HEAP, jcmd("GC.heap_info"));
     }
 
-    /** What Java code has allocated outside the heap: the buffers of network and journal. */
+    /** Returns the off-heap memory allocated by Java code: network and journal buffers. */
     long directBytes() throws IOException {
-        return kibibytes(OUTSIDE, jcmd("VM.native_memory", "summary"));
+        return kibibytes(OFF_HEAP, jcmd("VM.native_memory", "summary"));
     }
 
     long residentBytes() throws IOException {

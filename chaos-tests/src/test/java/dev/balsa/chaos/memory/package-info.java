@@ -1,4 +1,4 @@
-/** What clients can make a broker hold: real processes with the heap of the distribution, and clients that do their worst. */
+/** Tests of broker memory bounds, using real processes with the distribution's heap size and hostile clients. */
 @NullMarked
 package dev.balsa.chaos.memory;
 

@@ -11,16 +11,17 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A bug.
+ * A deliberately injected bug.
  *
- * @param sourceFile from the root of the project
- * @param test that convicts it; null if chaos runs do
- * @param finds what chaos runs may convict it of; empty if a test does
- * @param simulatedFaults plan lines with which the whole-cluster simulator detects it; empty if that takes real processes or a test
+ * @param sourceFile path relative to the project root
+ * @param test the test that detects it; null if chaos runs do
+ * @param finds the anomalies that count as detection; empty if a test detects it
+ * @param simulatedFaults plan lines with which the whole-cluster simulator detects it; empty if that takes real
+ *     processes or a test
  */
 record ChaosMutant(
         String name,
-        String meaning,
+        String description,
         String sourceFile,
         List<Edit> edits,
         @Nullable UnitTest test,

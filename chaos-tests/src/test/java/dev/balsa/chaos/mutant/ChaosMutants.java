@@ -14,16 +14,17 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The bugs of {@code src/mutants}, a file each: lines that begin with {@code #} say what it does, {@code finds:} names
- * anomalies of chaos runs, or {@code test:} a module, a test class of it and a method, {@code file:} a source file; {@code -} lines are replaced by the {@code +} lines that follow.
- * Each {@code simulate:} line is a fault of the plan that {@link SimulatedMutantsTest} runs.
+ * Loads the mutants in {@code src/mutants}, one per file. {@code #} lines describe the bug, {@code finds:} lists the
+ * expected anomalies, {@code test:} names a module, test class and method, and {@code file:} the source file. {@code -}
+ * lines are replaced by the following {@code +} lines. Each {@code simulate:} line is a fault in the plan that {@link
+ * SimulatedMutantsTest} runs.
  */
 final class ChaosMutants {
     private static final String SUFFIX = ".mutant";
 
     private ChaosMutants() {}
 
-    /** In the order of their names. The working directory is that of the module. */
+    /** Returns the mutants sorted by name. The working directory must be the module's. */
     static List<ChaosMutant> all() throws IOException {
         List<ChaosMutant> mutants = new ArrayList<>();
         try (Stream<Path> files = Files.list(Path.of("src/mutants"))) {
@@ -35,7 +36,7 @@ final class ChaosMutants {
     }
 
     private static ChaosMutant read(Path file) throws IOException {
-        List<String> meaning = new ArrayList<>();
+        List<String> description = new ArrayList<>();
         List<Edit> edits = new ArrayList<>();
         Set<Anomaly> finds = EnumSet.noneOf(Anomaly.class);
         List<String> simulatedFaults = new ArrayList<>();
@@ -45,7 +46,7 @@ final class ChaosMutants {
         StringBuilder replacement = new StringBuilder();
         for (String line : Files.readAllLines(file)) {
             if (line.startsWith("#")) {
-                meaning.add(line.substring(1).strip());
+                description.add(line.substring(1).strip());
             } else if (line.startsWith("finds:")) {
                 words(line).forEach(word -> finds.add(anomaly(word)));
             } else if (line.startsWith("test:")) {
@@ -73,7 +74,7 @@ final class ChaosMutants {
         String name = String.valueOf(file.getFileName());
         return new ChaosMutant(
                 name.substring(0, name.length() - SUFFIX.length()),
-                String.join(" ", meaning),
+                String.join(" ", description),
                 sourceFile,
                 edits,
                 test,

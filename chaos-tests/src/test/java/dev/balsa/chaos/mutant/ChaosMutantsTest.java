@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Every bug still has its place in the sources, and none is in what is shipped. */
+/** Verifies that every mutant still applies to the sources and that none is shipped. */
 class ChaosMutantsTest {
     @TempDir
     private Path directory;
@@ -34,12 +34,12 @@ class ChaosMutantsTest {
 
     @ParameterizedTest
     @MethodSource("mutants")
-    void isDescribed(ChaosMutant mutant) throws IOException {
+    void isDocumented(ChaosMutant mutant) throws IOException {
         assertTrue(Files.readString(Path.of("../docs/chaos.md")).contains("`" + mutant.name() + "`"));
     }
 
     @Test
-    void nothingOfThemIsShipped() throws IOException {
+    void mutantsAreNotShipped() throws IOException {
         try (Stream<Path> files = Files.walk(Path.of("target/classes"))) {
             assertTrue(files.noneMatch(file -> file.toString().contains("mutant")));
         }

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
-/** Runs of brokers without a bug, which tell what a conviction, and silence, is worth. */
+/** Control runs on unmodified brokers, which test the checkers for false positives and false negatives. */
 enum Controls {
     SAME_FAULTS("control-same-faults", "no bug, the faults of the runs above", false),
     NO_FAULTS("control-no-faults", "no bug, no fault", false),
@@ -21,26 +21,25 @@ enum Controls {
     private static final int CRASHES = 10;
 
     private final String text;
-    private final String meaning;
-    private final boolean isGuilty;
+    private final String description;
+    private final boolean expectsAnomaly;
 
-    Controls(String text, String meaning, boolean isGuilty) {
+    Controls(String text, String description, boolean expectsAnomaly) {
         this.text = text;
-        this.meaning = meaning;
-        this.isGuilty = isGuilty;
+        this.description = description;
+        this.expectsAnomaly = expectsAnomaly;
     }
 
     String text() {
         return text;
     }
 
-    String meaning() {
-        return meaning;
+    String description() {
+        return description;
     }
 
-    /** Whether something has to be found. */
-    boolean isGuilty() {
-        return isGuilty;
+    boolean expectsAnomaly() {
+        return expectsAnomaly;
     }
 
     Plan plan(long seed) {
@@ -58,7 +57,7 @@ enum Controls {
         };
     }
 
-    /** The faults that every bug meets. */
+    /** Returns the plan used for every mutant. */
     static Plan smoke(long seed) {
         return SmokePlan.of(seed, ShortRun.PARTITION_NAMES, List.of(RunOptions.GROUP));
     }

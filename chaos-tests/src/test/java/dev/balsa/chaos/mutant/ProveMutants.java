@@ -18,11 +18,11 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code chaos-tests/mutants --chaos NAME [OPTION...]}: {@code balsa chaos run} with these options against brokers with one bug.
+ * {@code chaos-tests/mutants --chaos NAME [OPTION...]} runs {@code balsa chaos run} against one mutant.
  *
- * <p>{@code chaos-tests/mutants [--runs N] [NAME...]}: so many short runs, each with a seed of its own, against brokers with each bug of the
- * catalogue, and of each control, or of those whose names contain one of these. Prints a Markdown table; ends with an error if a bug was
- * convicted in fewer than nine of ten runs, or if a control was not as it has to be every time.
+ * <p>{@code chaos-tests/mutants [--runs N] [NAME...]} runs N seeds against each mutant and control, optionally filtered
+ * by name substring, and prints a Markdown table. It fails if a mutant is detected in under 90% of runs or a control
+ * ever gives an unexpected result.
  */
 public final class ProveMutants {
     private static final Path HOME = Path.of("target/chaos/mutants").toAbsolutePath();
@@ -31,9 +31,8 @@ public final class ProveMutants {
     private final List<String> names;
     private final int runs;
     private final ShortRun shortRun = new ShortRun(HOME);
-    private final StringBuilder table =
-            new StringBuilder("| brokers | what is wrong | as it has to be | median s | slowest s | found |\n"
-                    + "|---|---|---|---|---|---|\n");
+    private final StringBuilder table = new StringBuilder(
+            "| brokers | description | as expected | median s | slowest s | found " + "|\n|---|---|---|---|---|---|\n");
     private final StringBuilder tests = new StringBuilder();
     private boolean isProven = true;
 
@@ -42,7 +41,7 @@ public final class ProveMutants {
         this.runs = runs;
     }
 
-    /** @throws IllegalStateException if something is not as it has to be */
+    /** @throws IllegalStateException if a mutant survives or a control fails */
     public static void main(String[] arguments) throws Exception {
         List<String> names = new ArrayList<>(List.of(arguments));
         if (names.size() > 1 && names.getFirst().equals("--chaos")) {
@@ -66,7 +65,7 @@ public final class ProveMutants {
                         "--enable-native-access=ALL-UNNAMED",
                         "--sun-misc-unsafe-memory-access=allow",
                         "-cp",
-                        // The brokers of a run get the class path of its JVM.
+                        // Brokers inherit the class path of the harness.
                         compiled(mutant) + File.pathSeparator + System.getProperty("java.class.path"),
                         ChaosMain.class.getName(),
                         "chaos",
@@ -77,7 +76,7 @@ public final class ProveMutants {
                 return;
             }
         }
-        throw new IllegalArgumentException("there is no bug " + name);
+        throw new IllegalArgumentException("unknown mutant " + name);
     }
 
     private static Path compiled(ChaosMutant mutant) throws IOException {
@@ -95,23 +94,29 @@ public final class ProveMutants {
                     isProven &= row(mutant, mutant.test(), classes);
                     continue;
                 }
-                int convicted = row(mutant.name(), mutant.meaning(), Controls::smoke, classes, mutant.finds(), true);
-                isProven &= 10 * convicted >= 9 * runs;
+                int detected = row(mutant.name(), mutant.description(), Controls::smoke, classes, mutant.finds(), true);
+                isProven &= 10 * detected >= 9 * runs;
             }
         }
         for (Controls control : Controls.values()) {
             if (isWanted(control.text())) {
                 Set<Anomaly> anything = EnumSet.allOf(Anomaly.class);
-                isProven &= row(control.text(), control.meaning(), control::plan, null, anything, control.isGuilty())
+                isProven &= row(
+                                control.text(),
+                                control.description(),
+                                control::plan,
+                                null,
+                                anything,
+                                control.expectsAnomaly())
                         == runs;
             }
         }
         if (!tests.isEmpty()) {
-            System.out.println("| bug | what is wrong | convicted by |\n|---|---|---|\n" + tests);
+            System.out.println("| bug | description | detected by |\n|---|---|---|\n" + tests);
         }
         System.out.print(table);
         if (!isProven) {
-            throw new IllegalStateException("not everything is as it has to be");
+            throw new IllegalStateException("a mutant survived or a control failed; see the table");
         }
     }
 
@@ -123,34 +128,34 @@ public final class ProveMutants {
     private boolean row(ChaosMutant mutant, UnitTest test, Path classes) throws Exception {
         UnitTest.Outcome without = test.run(null);
         UnitTest.Outcome with = test.run(classes);
-        boolean isRight = without.tests() > 0
+        boolean isExpected = without.tests() > 0
                 && without.failed().isEmpty()
                 && with.failed().contains(test.method());
-        System.err.println(mutant + ": " + (isRight ? "as it has to be, " : "NOT as it has to be, ") + with
-                + ", without the bug " + without);
+        System.err.println(mutant + ": " + (isExpected ? "as expected, " : "UNEXPECTED, ") + with + ", without the bug "
+                + without);
         String others = with.failed().size() > 1 ? " and " + (with.failed().size() - 1) + " more" : "";
-        tests.append("| `" + mutant + "` | " + mutant.meaning() + " | "
-                + (isRight ? "`" + test.text() + "`" + others : "nothing") + " |\n");
-        return isRight;
+        tests.append("| `" + mutant + "` | " + mutant.description() + " | "
+                + (isExpected ? "`" + test.text() + "`" + others : "nothing") + " |\n");
+        return isExpected;
     }
 
-    /** Returns how many runs were as they have to be. */
+    /** Returns the number of runs with the expected result. */
     private int row(
             String name,
-            String meaning,
+            String description,
             LongFunction<Plan> plans,
             @Nullable Path patch,
             Set<Anomaly> wanted,
-            boolean isGuilty)
+            boolean expectsAnomaly)
             throws Exception {
-        int right = 0;
+        int expectedRuns = 0;
         List<Double> seconds = new ArrayList<>();
         Map<Anomaly, Integer> found = new EnumMap<>(Anomaly.class);
         for (int seed = 1; seed <= runs; seed++) {
             ShortRun.Outcome outcome = shortRun.run(name, plans.apply(seed), patch, wanted);
-            boolean isConvicted = !outcome.wanted().isEmpty();
-            boolean isRight = isGuilty ? isConvicted : !isConvicted && !outcome.isVoid();
-            right += isRight ? 1 : 0;
+            boolean isDetected = !outcome.wanted().isEmpty();
+            boolean isExpected = expectsAnomaly ? isDetected : !isDetected && !outcome.isVoid();
+            expectedRuns += isExpected ? 1 : 0;
             seconds.add(outcome.seconds());
             outcome.wanted().forEach(anomaly -> found.merge(anomaly, 1, Integer::sum));
             System.err.printf(
@@ -158,11 +163,11 @@ public final class ProveMutants {
                     "%s, seed %d: %s after %.1f s, %s, besides %s; %s%n",
                     name,
                     seed,
-                    isRight ? "as it has to be" : "NOT as it has to be",
+                    isExpected ? "as expected" : "UNEXPECTED",
                     outcome.seconds(),
                     texts(outcome.wanted()),
                     texts(outcome.others()),
-                    outcome.figures());
+                    outcome.summary());
         }
         seconds.sort(null);
         List<String> anomalies = new ArrayList<>();
@@ -171,14 +176,14 @@ public final class ProveMutants {
                 Locale.ROOT,
                 "| `%s` | %s | %s %d of %d | %.0f | %.0f | %s |%n",
                 name,
-                meaning,
-                isGuilty ? "convicted" : "silent",
-                right,
+                description,
+                expectsAnomaly ? "detected" : "clean",
+                expectedRuns,
                 runs,
                 seconds.get(seconds.size() / 2),
                 seconds.getLast(),
                 String.join(", ", anomalies)));
-        return right;
+        return expectedRuns;
     }
 
     private static List<String> texts(Set<Anomaly> anomalies) {

@@ -1,14 +1,14 @@
 package dev.balsa.chaos.mutant;
 
 import dev.balsa.chaos.check.Anomaly;
-import dev.balsa.chaos.check.Judge;
-import dev.balsa.chaos.check.Judgement;
+import dev.balsa.chaos.check.CheckResult;
+import dev.balsa.chaos.check.HistoryChecker;
 import dev.balsa.chaos.history.HistoryFile;
 import dev.balsa.chaos.history.HistoryHeader;
 import dev.balsa.chaos.lab.LabSettings;
 import dev.balsa.chaos.plan.Plan;
+import dev.balsa.chaos.run.AnomalyMonitor;
 import dev.balsa.chaos.run.ChaosRun;
-import dev.balsa.chaos.run.ConvictionWatch;
 import dev.balsa.chaos.run.RunOptions;
 import dev.balsa.chaos.workload.LoadKind;
 import java.nio.file.Files;
@@ -20,9 +20,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** One chaos run of less than a minute, with every load there is, that ends at the first conviction. */
+/** A chaos run of under a minute with all workloads, which stops at the first expected anomaly. */
 final class ShortRun {
-    /** From before the first broker is started; what is found later does not count. */
+    /** Time limit for detection, including broker startup. */
     static final long LIMIT_SECONDS = 45;
 
     private static final int BROKERS = 3;
@@ -36,23 +36,23 @@ final class ShortRun {
             .toList();
 
     /**
-     * @param wanted what was found of what was looked for
-     * @param others what else was found, if the run came to its end
-     * @param seconds until it was found, or until the end
-     * @param isVoid whether silence proves nothing
+     * @param wanted the expected anomalies that were found
+     * @param others any other anomalies found
+     * @param seconds time until detection or the end of the run
+     * @param isVoid whether the run was inconclusive
      */
-    record Outcome(Set<Anomaly> wanted, Set<Anomaly> others, double seconds, boolean isVoid, String figures) {}
+    record Outcome(Set<Anomaly> wanted, Set<Anomaly> others, double seconds, boolean isVoid, String summary) {}
 
     private final Path home;
 
-    /** @param home of clusters and histories */
+    /** @param home directory for clusters and histories */
     ShortRun(Path home) {
         this.home = home;
     }
 
     /**
-     * @param patch classes that brokers take before their own
-     * @param wanted what ends the run
+     * @param patch directory prepended to the brokers' class path
+     * @param wanted the anomalies that stop the run
      */
     Outcome run(String name, Plan plan, @Nullable Path patch, Set<Anomaly> wanted) throws Exception {
         Files.createDirectories(home);
@@ -68,32 +68,32 @@ final class ShortRun {
                 PARTITIONS,
                 SENDS_PER_SECOND,
                 QUIET_MS,
-                new HistoryHeader.Floor(1_000, plan.faults().size()));
-        long beganNanos = System.nanoTime();
-        ConvictionWatch watch = new ConvictionWatch(history, wanted);
+                new HistoryHeader.MinimumActivity(1_000, plan.faults().size()));
+        long startNanos = System.nanoTime();
+        AnomalyMonitor watch = new AnomalyMonitor(history, wanted);
         boolean mayTakeLonger = wanted.equals(EnumSet.allOf(Anomaly.class));
         new ChaosRun(
                         options,
-                        () -> watch.getAsBoolean() || (!mayTakeLonger && seconds(beganNanos) > LIMIT_SECONDS),
+                        () -> watch.getAsBoolean() || (!mayTakeLonger && seconds(startNanos) > LIMIT_SECONDS),
                         line -> {})
                 .run(history);
-        watch.look();
-        double seconds = watch.found().isEmpty() ? seconds(beganNanos) : watch.seconds();
-        Judgement judgement = Judge.judge(HistoryFile.open(history));
+        watch.checkNow();
+        double seconds = watch.found().isEmpty() ? seconds(startNanos) : watch.seconds();
+        CheckResult checkResult = HistoryChecker.check(HistoryFile.open(history));
         Set<Anomaly> others = EnumSet.noneOf(Anomaly.class);
-        judgement.found().forEach(verdict -> others.add(verdict.anomaly()));
+        checkResult.found().forEach(verdict -> others.add(verdict.anomaly()));
         others.removeAll(watch.found());
         Set<Anomaly> inTime = seconds <= LIMIT_SECONDS || mayTakeLonger ? watch.found() : EnumSet.noneOf(Anomaly.class);
         return new Outcome(
                 inTime,
                 others,
                 seconds,
-                !judgement.voidReasons().isEmpty(),
-                judgement.figures().operations() + " operations, "
-                        + judgement.figures().faultCount() + " faults " + judgement.voidReasons());
+                !checkResult.voidReasons().isEmpty(),
+                checkResult.statistics().operations() + " operations, "
+                        + checkResult.statistics().faultCount() + " faults " + checkResult.voidReasons());
     }
 
-    private static double seconds(long beganNanos) {
-        return (System.nanoTime() - beganNanos) / (double) TimeUnit.SECONDS.toNanos(1);
+    private static double seconds(long startNanos) {
+        return (System.nanoTime() - startNanos) / (double) TimeUnit.SECONDS.toNanos(1);
     }
 }

@@ -36,7 +36,7 @@ class SimulatedMutantsTest {
                         seed, VirtualOptions.OPERATOR_FAULTS.withBrokers(3).withPlan(plan));
                 System.out.println(result);
                 return Stream.concat(
-                                result.judgement().found().stream()
+                                result.checkResult().found().stream()
                                         .map(found -> found.anomaly().text()),
                                 Stream.ofNullable(result.violation()).map(Throwable::toString))
                         .toList();

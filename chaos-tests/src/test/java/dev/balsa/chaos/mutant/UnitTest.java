@@ -13,20 +13,20 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A test class of another module, run in a JVM of its own, because a bug may take all its memory. Needs that module to be compiled, with
- * its class path in {@code target/classpath}.
+ * A test class of another module, run in a separate JVM because a mutant may exhaust the heap. The module must be
+ * compiled, with its class path in {@code target/classpath}.
  *
- * @param module its directory in the project
- * @param method that has to fail; all of the class are run
+ * @param module the module's directory
+ * @param method the method that must fail; the whole class is run
  */
 record UnitTest(String module, String testClass, String method) {
     /**
-     * @param tests that ran; 0 if the JVM ended before
-     * @param failed names of test methods
+     * @param tests number of tests run; 0 if the JVM exited early
+     * @param failed names of the failed methods
      */
     record Outcome(int tests, SortedSet<String> failed) {}
 
-    /** @param patch classes that the test gets instead of the module's own */
+    /** @param patch directory prepended to the test's class path */
     Outcome run(@Nullable Path patch) throws IOException, InterruptedException {
         Path directory = Path.of("..").resolve(module).toRealPath();
         List<String> classPath = new ArrayList<>();
@@ -60,7 +60,7 @@ record UnitTest(String module, String testClass, String method) {
                 .orElseGet(() -> new Outcome(0, new TreeSet<>()));
     }
 
-    /** As people write it. */
+    /** Returns {@code Class.method}. */
     String text() {
         return testClass.substring(testClass.lastIndexOf('.') + 1) + "." + method;
     }

@@ -1,6 +1,6 @@
 /**
- * Brokers with a bug built in, to see that chaos runs convict them. Their sources are no part of the build: a bug is a replacement in a
- * source file, compiled into a directory that only brokers of such a run have in front of their class path.
+ * Mutation tests that verify that chaos runs detect injected bugs. Each mutant is a source edit compiled outside the
+ * build and prepended to the class path of that run's brokers.
  */
 @NullMarked
 package dev.balsa.chaos.mutant;

@@ -25,13 +25,16 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Datagrams to a process in a broker's namespace and back: late, twice, or in another order, as asked for, and not otherwise. */
+/**
+ * Echoes datagrams off a broker's namespace, and checks that they are delayed, duplicated or reordered only as
+ * configured.
+ */
 @Timeout(60)
 class BadCableTest {
     private static final Path HOME = Path.of("target/chaos/bad-cable").toAbsolutePath();
     private static final int NUMBER = 32;
     private static final int PORT = 9_000;
-    /** As many as a socket keeps, twice and twice again. */
+    /** Few enough to fit in a socket buffer when duplicated in both directions. */
     private static final int DATAGRAMS = 60;
 
     private static final int ROUNDS = 4;
@@ -40,8 +43,8 @@ class BadCableTest {
     private NetworkLab lab;
     private Process echo;
 
-    /** What came back, in its order, and how long the first took. */
-    private record Answers(List<Integer> numbers, double firstMs) {
+    /** The echoed datagram numbers in arrival order, and the latency of the first. */
+    private record Echoes(List<Integer> numbers, double firstMs) {
         int overtaken() {
             int count = 0;
             for (int i = 1; i < numbers.size(); i++) {
@@ -50,7 +53,7 @@ class BadCableTest {
             return count;
         }
 
-        int different() {
+        int distinct() {
             return new HashSet<>(numbers).size();
         }
     }
@@ -86,12 +89,12 @@ class BadCableTest {
         }
     }
 
-    private static Answers ask(int datagrams) throws IOException {
+    private static Echoes ping(int datagrams) throws IOException {
         InetSocketAddress target = new InetSocketAddress(InetAddress.getByName("10.213." + NUMBER + ".1"), PORT);
         try (DatagramSocket socket = new DatagramSocket()) {
             socket.setReceiveBufferSize(4 << 20);
             socket.setSoTimeout(QUIET_MS);
-            long beganNanos = System.nanoTime();
+            long startNanos = System.nanoTime();
             for (int number = 0; number < datagrams; number++) {
                 byte[] bytes = ByteBuffer.allocate(64).putInt(number).array();
                 socket.send(new DatagramPacket(bytes, bytes.length, target));
@@ -103,10 +106,10 @@ class BadCableTest {
                 try {
                     socket.receive(packet);
                 } catch (SocketTimeoutException quiet) {
-                    return new Answers(numbers, firstMs);
+                    return new Echoes(numbers, firstMs);
                 }
                 if (numbers.isEmpty()) {
-                    firstMs = (System.nanoTime() - beganNanos) / 1e6;
+                    firstMs = (System.nanoTime() - startNanos) / 1e6;
                 }
                 numbers.add(ByteBuffer.wrap(packet.getData()).getInt());
             }
@@ -114,46 +117,46 @@ class BadCableTest {
     }
 
     private static void assertUntouched() throws IOException {
-        Answers answers = ask(DATAGRAMS);
-        assertEquals(DATAGRAMS, answers.numbers().size());
-        assertEquals(0, answers.overtaken());
+        Echoes responses = ping(DATAGRAMS);
+        assertEquals(DATAGRAMS, responses.numbers().size());
+        assertEquals(0, responses.overtaken());
     }
 
     @Test
     void delayedFramesAreLateAndInOrder() throws IOException {
         assertUntouched();
         Undo undo = lab.impair(List.of(1), Impairment.delay(60, 20));
-        Answers late = ask(DATAGRAMS);
+        Echoes late = ping(DATAGRAMS);
         assertEquals(DATAGRAMS, late.numbers().size());
         assertEquals(0, late.overtaken());
-        assertTrue(late.firstMs() >= 120, () -> "the first answer came after " + late.firstMs() + " ms");
+        assertTrue(late.firstMs() >= 120, () -> "the first response arrived after " + late.firstMs() + " ms");
         undo.undo();
         assertUntouched();
-        assertTrue(ask(1).firstMs() < 120);
+        assertTrue(ping(1).firstMs() < 120);
     }
 
     @Test
-    void someFramesComeTwice() throws IOException {
+    void someFramesAreDuplicated() throws IOException {
         Undo undo = lab.impair(List.of(1), Impairment.duplicate(50));
-        Answers answers = ask(DATAGRAMS);
-        assertEquals(DATAGRAMS, answers.different());
+        Echoes responses = ping(DATAGRAMS);
+        assertEquals(DATAGRAMS, responses.distinct());
         assertTrue(
-                answers.numbers().size() > DATAGRAMS * 3 / 2,
-                () -> answers.numbers().size() + " answers");
+                responses.numbers().size() > DATAGRAMS * 3 / 2,
+                () -> responses.numbers().size() + " responses");
         undo.undo();
         assertUntouched();
     }
 
     @Test
-    void someFramesAreOvertaken() throws IOException {
+    void someFramesAreReordered() throws IOException {
         Undo undo = lab.impair(List.of(1), Impairment.reorder(20));
-        // Each frame is held back by chance: one round of sixty has had as few as five.
+        // Reordering is random: a single round of 60 frames has had as few as five.
         int overtaken = 0;
         for (int round = 0; round < ROUNDS; round++) {
-            Answers answers = ask(DATAGRAMS);
-            assertEquals(DATAGRAMS, answers.different());
-            assertEquals(DATAGRAMS, answers.numbers().size());
-            overtaken += answers.overtaken();
+            Echoes responses = ping(DATAGRAMS);
+            assertEquals(DATAGRAMS, responses.distinct());
+            assertEquals(DATAGRAMS, responses.numbers().size());
+            overtaken += responses.overtaken();
         }
         assertTrue(overtaken > 5 * ROUNDS, overtaken + " were overtaken");
         undo.undo();
@@ -161,14 +164,14 @@ class BadCableTest {
     }
 
     @Test
-    void faultsOfOneCableAddUpAndGoOneByOne() throws IOException {
+    void impairmentsCombineAndHealIndependently() throws IOException {
         Undo delay = lab.impair(List.of(1), Impairment.delay(60, 0));
         Undo duplicate = lab.impair(List.of(1), Impairment.duplicate(100));
-        Answers both = ask(20);
+        Echoes both = ping(20);
         assertEquals(80, both.numbers().size());
         assertTrue(both.firstMs() >= 120);
         delay.undo();
-        Answers twice = ask(20);
+        Echoes twice = ping(20);
         assertEquals(80, twice.numbers().size());
         assertTrue(twice.firstMs() < 120);
         duplicate.undo();
@@ -176,17 +179,17 @@ class BadCableTest {
     }
 
     @Test
-    void cutsHoldOnABadCableToo() throws IOException {
+    void cutsApplyToImpairedLinks() throws IOException {
         Undo undo = lab.impair(List.of(1), Impairment.delay(1, 0));
         Undo cut = lab.cut(List.of(1), List.of(NetworkLab.CLIENTS));
-        assertEquals(0, ask(3).numbers().size());
+        assertEquals(0, ping(3).numbers().size());
         cut.undo();
-        assertEquals(3, ask(3).numbers().size());
+        assertEquals(3, ping(3).numbers().size());
         undo.undo();
     }
 
     @Test
-    void nothingIsLeftOfALabThatIsClosedWithABadCable() throws IOException {
+    void closeRemovesImpairedLinks() throws IOException {
         lab.impair(List.of(1, 2), Impairment.delay(10, 0));
         lab.close();
         assertFalse(Shell.run("ip", "-brief", "link", "show").contains("balsa" + NUMBER));

@@ -5,7 +5,7 @@ import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 
-/** A process that sends every datagram back. Arguments: address and port. Says "ready" once it listens. */
+/** A UDP echo server. Takes an address and a port, and prints "ready" once it is listening. */
 final class EchoMain {
     private EchoMain() {}
 

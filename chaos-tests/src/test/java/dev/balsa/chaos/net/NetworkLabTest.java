@@ -13,7 +13,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Packets go where they may, and nowhere else. Who is reachable answers a connection to a closed port at once. */
+/** Tests network partitions. A host counts as reachable if it promptly rejects a connection to a closed port. */
 @Timeout(60)
 class NetworkLabTest {
     private static final Path HOME = Path.of("target/chaos/network-lab").toAbsolutePath();
@@ -26,7 +26,7 @@ class NetworkLabTest {
     }
 
     @Test
-    void cutsHitWhomTheyAreMeantFor() throws Exception {
+    void cutsAffectOnlyTheirTargets() throws Exception {
         try (NetworkLab lab = NetworkLab.create(NUMBER, 3, HOME)) {
             assertEquals(List.of(true, true, true), reachable(lab, 1, List.of(2, 3, CLIENTS)));
             Undo cut = lab.cut(List.of(1), List.of(2));
@@ -42,7 +42,7 @@ class NetworkLabTest {
     }
 
     @Test
-    void aLabTakesTheCablesAndProcessesOfTheOneBeforeWithIt() throws Exception {
+    void newLabRemovesLeftoverLinksAndProcesses() throws Exception {
         NetworkLab killed = NetworkLab.create(NUMBER, 2, HOME);
         List<String> command = new ArrayList<>(killed.launcher(1));
         command.addAll(List.of("sleep", "600"));
@@ -58,7 +58,7 @@ class NetworkLabTest {
 
     private static List<Boolean> reachable(NetworkLab lab, int from, List<Integer> to)
             throws IOException, InterruptedException {
-        List<Boolean> answers = new ArrayList<>();
+        List<Boolean> responses = new ArrayList<>();
         for (int host : to) {
             List<String> command = new ArrayList<>(lab.launcher(from));
             command.addAll(List.of(
@@ -68,8 +68,8 @@ class NetworkLabTest {
                     "-c",
                     "echo 2>/dev/null > /dev/tcp/10.213." + NUMBER + "." + host + "/9"));
             int timedOut = 124;
-            answers.add(new ProcessBuilder(command).start().waitFor() != timedOut);
+            responses.add(new ProcessBuilder(command).start().waitFor() != timedOut);
         }
-        return answers;
+        return responses;
     }
 }

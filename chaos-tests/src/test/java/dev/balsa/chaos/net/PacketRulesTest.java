@@ -6,12 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What the packet filter is told. */
+/** Tests the generated nftables rules. */
 class PacketRulesTest {
     private final PacketRules rules = new PacketRules("lab7", "10.213.7.");
 
     @Test
-    void eachFaultTakesBackOnlyItsOwn() {
+    void eachFaultRemovesOnlyItsOwnRules() {
         int first = rules.add(List.of(new PacketRules.Drop(1, 2, 100), new PacketRules.Drop(2, 1, 100)));
         int second = rules.add(List.of(new PacketRules.Drop(1, 2, 100)));
         rules.remove(first);
@@ -37,7 +37,7 @@ class PacketRulesTest {
     }
 
     @Test
-    void aShareIsBetweenOneAndAHundred() {
+    void rejectsPercentageOutOfRange() {
         assertThrows(IllegalArgumentException.class, () -> new PacketRules.Drop(1, 2, 0));
         assertThrows(IllegalArgumentException.class, () -> new PacketRules.Drop(1, 2, 101));
     }

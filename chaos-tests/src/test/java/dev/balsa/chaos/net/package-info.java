@@ -1,4 +1,4 @@
-/** Tests of the package of that name. */
+/** Tests of network fault injection. */
 @NullMarked
 package dev.balsa.chaos.net;
 

@@ -11,7 +11,7 @@ import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The plan in docs/chaos.md is one, and every fault stands there. */
+/** Verifies that docs/chaos.md contains a valid plan and lists every fault. */
 class DocumentedPlanTest {
     @Test
     void thePlanCanBeReadAndEveryFaultIsNamed() throws IOException, PlanFormatException {

@@ -29,9 +29,9 @@ class PlanGeneratorTest {
         assertNotEquals(PlanGenerator.generate(1, OPTIONS), PlanGenerator.generate(2, OPTIONS));
     }
 
-    /** Seeds that people wrote down have to keep their meaning. */
+    /** Recorded seeds must keep producing the same plan. */
     @Test
-    void aSeedMeansTheSameTomorrow() {
+    void seedIsStableAcrossVersions() {
         Plan plan = PlanGenerator.generate(
                 42,
                 PlanOptions.of(15_000, EnumSet.of(FaultKind.KILL, FaultKind.PAUSE), List.of("orders-0"), List.of()));
@@ -49,7 +49,7 @@ class PlanGeneratorTest {
     }
 
     @Test
-    void halfOfTheKindsAreLeftOutAndEveryKindComesUp() {
+    void eachPlanOmitsHalfOfKindsAndSeedsCoverAll() {
         Set<FaultKind> seen = EnumSet.noneOf(FaultKind.class);
         for (long seed = 0; seed < SEEDS; seed++) {
             Set<FaultKind> kinds = PlanGenerator.kindsOf(PlanGenerator.generate(seed, OPTIONS));
@@ -60,7 +60,7 @@ class PlanGeneratorTest {
     }
 
     @Test
-    void everyTargetComesUp() {
+    void seedsCoverEveryTarget() {
         Set<Class<?>> seen = new HashSet<>();
         for (long seed = 0; seed < SEEDS; seed++) {
             PlanGenerator.generate(seed, OPTIONS)
@@ -91,12 +91,12 @@ class PlanGeneratorTest {
     }
 
     @Test
-    void oneDiskIsRepairedBeforeTheNextIsDamaged() {
+    void diskFaultsLeaveTimeForRepair() {
         boolean sawTwo = false;
         for (long seed = 0; seed < SEEDS; seed++) {
             long repairedAtMs = 0;
             for (PlannedFault planned : PlanGenerator.generate(seed, OPTIONS).faults()) {
-                if (planned.fault().kind().damagesDisk()) {
+                if (planned.fault().kind().corruptsDisk()) {
                     assertTrue(planned.atMs() >= repairedAtMs, "seed " + seed + ": " + planned);
                     sawTwo |= repairedAtMs > 0;
                     repairedAtMs = planned.endMs() + OPTIONS.repairMs();
@@ -109,7 +109,7 @@ class PlanGeneratorTest {
     }
 
     @Test
-    void nothingElseHappensWhileADiskIsRolledBack() {
+    void diskRollbackIsExclusive() {
         int seen = 0;
         for (long seed = 0; seed < SEEDS; seed++) {
             List<PlannedFault> faults = PlanGenerator.generate(seed, OPTIONS).faults();
@@ -130,7 +130,7 @@ class PlanGeneratorTest {
     }
 
     @Test
-    void whatBreaksPromisesByIntentIsPlannedByHand() {
+    void rejectsControlFaults() {
         assertThrows(
                 IllegalArgumentException.class,
                 () -> PlanOptions.of(1_000, EnumSet.of(FaultKind.LYING_SYNC), List.of(), List.of()));

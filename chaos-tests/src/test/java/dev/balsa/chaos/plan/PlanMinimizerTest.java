@@ -23,7 +23,7 @@ class PlanMinimizerTest {
                     .toList());
 
     @Test
-    void keepsExactlyWhatItTakes() {
+    void keepsOnlyRequiredFaults() {
         PlanMinimizer.Minimised small = minimise(plan -> ids(plan).containsAll(Set.of(3, 17, 31)));
         assertEquals(Set.of(3, 17, 31), ids(small.smallest()));
         assertTrue(small.isComplete());
@@ -66,7 +66,7 @@ class PlanMinimizerTest {
     }
 
     @Test
-    void narrowsShortensAndWeakensWhatIsLeft() {
+    void simplifiesRemainingFaults() {
         PlanMinimizer.Minimised small = minimise(plan -> plan.faults().stream()
                 .anyMatch(planned -> planned.id() == 12
                         && planned.durationMs() >= 900
@@ -86,7 +86,7 @@ class PlanMinimizerTest {
     }
 
     @Test
-    void givesUpInTimeWithWhatItHas() {
+    void returnsBestPlanAtRunLimit() {
         int[] runs = {0};
         PlanMinimizer.Minimised small = PlanMinimizer.minimise(FORTY, 5, plan -> {
             runs[0]++;
@@ -99,7 +99,7 @@ class PlanMinimizerTest {
     }
 
     @Test
-    void failuresThatNeedLuckAreTriedAgainAndNotMoreOftenThanNeeded() {
+    void retriesFlakyFailuresOnlyUntilDecided() {
         int[] runs = {0};
         Predicate<Plan> everyThird = PlanMinimizer.failsOften(2, 5, plan -> ++runs[0] % 3 == 1);
         assertTrue(everyThird.test(FORTY));

@@ -56,7 +56,7 @@ class PlanTextTest {
             "39 at 30ms for 10ms bootstrap-crash(7) one(1)");
 
     @Test
-    void everyFaultAndTargetIsReadAsItWasWritten() throws PlanFormatException {
+    void everyFaultAndTargetRoundTrips() throws PlanFormatException {
         List<String> lines = new ArrayList<>(List.of("balsa-plan 1", "seed -42", "duration 60000ms"));
         lines.addAll(EVERY_FAULT);
         Plan plan = PlanText.parse(lines);
@@ -69,7 +69,7 @@ class PlanTextTest {
     }
 
     @Test
-    void generatedPlansAreReadAsTheyWereWritten() throws PlanFormatException {
+    void generatedPlansRoundTrip() throws PlanFormatException {
         Set<FaultKind> kinds = EnumSet.allOf(FaultKind.class);
         kinds.removeIf(kind -> !kind.isGenerated());
         PlanOptions options = PlanOptions.of(120_000, kinds, List.of("a-0", "a-1"), List.of("g"));
@@ -101,14 +101,15 @@ class PlanTextTest {
                     1 at 0 for 1 kill all                 | not "<id> at
                     0 at 0ms for 1ms kill all             | two faults have the number 0
                     9999999999 at 0ms for 1ms kill all    | not "<id> at""")
-    void brokenLinesAreNamed(String line, String why) {
+    void reportsMalformedLine(String line, String why) {
         List<String> lines = List.of("balsa-plan 1", "duration 5ms", "0 at 0ms for 1ms kill all", line);
-        PlanFormatException problem = assertThrows(PlanFormatException.class, () -> PlanText.parse(lines));
-        assertTrue(String.valueOf(problem.getMessage()).startsWith("line 4 of the plan: " + why), problem::getMessage);
+        PlanFormatException exception = assertThrows(PlanFormatException.class, () -> PlanText.parse(lines));
+        assertTrue(
+                String.valueOf(exception.getMessage()).startsWith("line 4 of the plan: " + why), exception::getMessage);
     }
 
     @Test
-    void somethingElseIsNoPlan() {
+    void rejectsMissingHeaderOrDuration() {
         assertThrows(PlanFormatException.class, () -> PlanText.parse(List.of("seed 1", "duration 5ms")));
         assertThrows(PlanFormatException.class, () -> PlanText.parse(List.of("balsa-plan 1", "seed 1")));
         assertThrows(PlanFormatException.class, () -> PlanText.parse(List.of()));

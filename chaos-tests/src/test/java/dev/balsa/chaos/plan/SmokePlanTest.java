@@ -25,7 +25,7 @@ class SmokePlanTest {
     }
 
     @Test
-    void nothingIsLeftOut() {
+    void everySeedIncludesAllKinds() {
         for (long seed = 0; seed < SEEDS; seed++) {
             assertEquals(
                     EnumSet.of(
@@ -39,9 +39,9 @@ class SmokePlanTest {
         }
     }
 
-    /** Brokers, unlike clients, are down one fault at a time, and after a power cut there is time to come back. */
+    /** Client crashes may overlap other faults. A power cut must leave time to recover. */
     @Test
-    void oneIsOverBeforeTheNextBegins() {
+    void brokerFaultsDoNotOverlap() {
         for (long seed = 0; seed < SEEDS; seed++) {
             Plan plan = plan(seed);
             long overMs = 0;

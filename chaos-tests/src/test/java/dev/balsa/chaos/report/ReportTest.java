@@ -6,10 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.gson.JsonParser;
 import dev.balsa.chaos.check.Anomaly;
-import dev.balsa.chaos.check.Judge;
-import dev.balsa.chaos.check.Judgement;
+import dev.balsa.chaos.check.CheckResult;
+import dev.balsa.chaos.check.HistoryChecker;
 import dev.balsa.chaos.history.AckLevel;
-import dev.balsa.chaos.history.Answer;
 import dev.balsa.chaos.history.Excerpt;
 import dev.balsa.chaos.history.History;
 import dev.balsa.chaos.history.HistoryEvent;
@@ -17,6 +16,7 @@ import dev.balsa.chaos.history.HistoryFile;
 import dev.balsa.chaos.history.HistoryHeader;
 import dev.balsa.chaos.history.HistoryLine;
 import dev.balsa.chaos.history.Request;
+import dev.balsa.chaos.history.Response;
 import dev.balsa.chaos.sample.SampleHistory;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -36,11 +36,11 @@ class ReportTest {
     private static final String EVIL = "</style></title><script>alert(1)</script>\"' onload=x & \u0000<img src=//evil>";
     private static final Set<String> VOID_ELEMENTS = Set.of("meta", "rect", "line", "path");
 
-    /** {@code -Dreport.rewrite=true} writes it anew; then read the diff. */
+    /** Regenerate the golden file with {@code -Dreport.rewrite=true}, then review the diff. */
     @Test
-    void resultsAreTheSameToTheLetter() throws IOException {
+    void resultsMatchGoldenFile() throws IOException {
         Path golden = RESOURCES.resolve("results.json");
-        String results = ResultsJson.of(Judge.judge(HistoryFile.open(RESOURCES.resolve("history.jsonl"))));
+        String results = ResultsJson.of(HistoryChecker.check(HistoryFile.open(RESOURCES.resolve("history.jsonl"))));
         if (Boolean.getBoolean("report.rewrite")) {
             Files.writeString(golden, results);
         }
@@ -51,7 +51,7 @@ class ReportTest {
     }
 
     @Test
-    void thePageSaysWhatWasFound() throws IOException {
+    void pageShowsFindings() throws IOException {
         String page = page(HistoryFile.open(RESOURCES.resolve("history.jsonl")));
         assertBalanced(page);
         assertTrue(page.contains("<b>FAILED</b>"));
@@ -64,7 +64,7 @@ class ReportTest {
     }
 
     @Test
-    void thePageNeedsNothingElse() throws IOException {
+    void pageIsSelfContained() throws IOException {
         for (String page : List.of(page(new SampleHistory(1, 20_000)), page(evil()))) {
             assertBalanced(page);
             assertFalse(Pattern.compile("(?i)<(script|link|img|iframe|object|embed|base|form)\\b")
@@ -81,7 +81,7 @@ class ReportTest {
     }
 
     @Test
-    void everySampleHasARoundPage() throws IOException {
+    void samplePagesAreWellFormed() throws IOException {
         for (long seed = 0; seed < 5; seed++) {
             String page = page(new SampleHistory(seed, 3_000));
             assertBalanced(page);
@@ -94,7 +94,7 @@ class ReportTest {
     void bannerNamesTheViolatedSafetyProperty() throws IOException {
         String banner = banner("lost-write/hole");
         assertTrue(banner.contains("verdict failed") && banner.contains("Safety violation"), banner);
-        assertTrue(banner.contains("lost-write") && banner.contains(Anomaly.LOST_WRITE.promise()), banner);
+        assertTrue(banner.contains("lost-write") && banner.contains(Anomaly.LOST_WRITE.property()), banner);
         assertFalse(banner.contains("Liveness"), banner);
     }
 
@@ -108,7 +108,7 @@ class ReportTest {
 
     @Test
     void everyFaultHasALabelThatOverlapsNoOther() throws IOException {
-        Judgement result = Judge.judge(new SampleHistory(1, 200_000));
+        CheckResult result = HistoryChecker.check(new SampleHistory(1, 200_000));
         TimelineLayout layout = TimelineLayout.of(result);
         List<TimelineLayout.Label> labels = layout.groups().stream()
                 .filter(group -> group.style().equals("fault"))
@@ -131,11 +131,11 @@ class ReportTest {
     }
 
     private static String page(History history) throws IOException {
-        Judgement judgement = Judge.judge(history);
-        return ReportPage.of(judgement, Excerpt.of(history, ReportPage.evidenceLines(judgement)));
+        CheckResult checkResult = HistoryChecker.check(history);
+        return ReportPage.of(checkResult, Excerpt.of(history, ReportPage.evidenceLines(checkResult)));
     }
 
-    /** Whatever a harness may call its things. */
+    /** Returns a history with an HTML injection attempt in every name. */
     private static History evil() {
         HistoryHeader header = new HistoryHeader(
                 EVIL,
@@ -145,7 +145,7 @@ class ReportTest {
                 EVIL,
                 EVIL,
                 true,
-                new HistoryHeader.Floor(0, 0),
+                new HistoryHeader.MinimumActivity(0, 0),
                 new HistoryHeader.Limits(0, 0));
         Request.Send send = new Request.Send(EVIL, AckLevel.ALL, true, new long[] {1});
         List<HistoryEvent> events = List.of(
@@ -154,12 +154,14 @@ class ReportTest {
                 new HistoryEvent.Elected(EVIL, 2, 1),
                 new HistoryEvent.BrokerExited(1, 1, false),
                 new HistoryEvent.Invoked(1, 1, send),
-                new HistoryEvent.Succeeded(1, 1, "send", new Answer.Sent(AckLevel.NONE, 1, new long[] {0})),
+                new HistoryEvent.Succeeded(1, 1, "send", new Response.Sent(AckLevel.NONE, 1, new long[] {0})),
                 new HistoryEvent.Invoked(2, 2, new Request.Poll(EVIL)),
                 new HistoryEvent.Succeeded(
-                        2, 2, "poll", new Answer.Polled(List.of(new Answer.Batch(EVIL, 0, new long[] {0}, new long[] {
-                            Answer.Batch.FOREIGN
-                        })))),
+                        2,
+                        2,
+                        "poll",
+                        new Response.Polled(List.of(
+                                new Response.Batch(EVIL, 0, new long[] {0}, new long[] {Response.Batch.FOREIGN})))),
                 new HistoryEvent.Drained(EVIL, 1));
         return new History() {
             @Override

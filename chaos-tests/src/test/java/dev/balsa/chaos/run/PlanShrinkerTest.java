@@ -22,11 +22,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class PlanShrinkerTest {
-    private static final Set<Anomaly> CONVICTED = EnumSet.of(Anomaly.LOST_WRITE, Anomaly.UNREAD);
+    private static final Set<Anomaly> ANOMALIES = EnumSet.of(Anomaly.LOST_WRITE, Anomaly.UNREAD);
     private static final PlanShrinker.Limit LONG = new PlanShrinker.Limit(200, 3_600_000);
 
     private final AtomicLong now = new AtomicLong();
-    private final List<String> told = new ArrayList<>();
+    private final List<String> progress = new ArrayList<>();
 
     private static Plan plan(String... faults) throws PlanFormatException {
         List<String> lines = new ArrayList<>(List.of("balsa-plan 1", "seed 7", "duration 60000ms"));
@@ -48,16 +48,16 @@ class PlanShrinkerTest {
     }
 
     private PlanMinimizer.Minimised shrink(PlanShrinker.Limit limit, PlanShrinker.Trial trial) throws Exception {
-        return shrink(CONVICTED, limit, trial);
+        return shrink(ANOMALIES, limit, trial);
     }
 
-    private PlanMinimizer.Minimised shrink(Set<Anomaly> convicted, PlanShrinker.Limit limit, PlanShrinker.Trial trial)
+    private PlanMinimizer.Minimised shrink(Set<Anomaly> anomalies, PlanShrinker.Limit limit, PlanShrinker.Trial trial)
             throws Exception {
-        return new PlanShrinker(convicted, trial, limit, now::get, told::add).shrink(failing());
+        return new PlanShrinker(anomalies, trial, limit, now::get, progress::add).shrink(failing());
     }
 
     @Test
-    void whatIsNotNeededIsLeftOut() throws Exception {
+    void removesUnneededFaults() throws Exception {
         PlanMinimizer.Minimised result =
                 shrink(LONG, plan -> losesData(plan) ? EnumSet.of(Anomaly.UNREAD) : EnumSet.noneOf(Anomaly.class));
         assertEquals(
@@ -66,10 +66,10 @@ class PlanShrinkerTest {
                         .map(planned -> planned.fault().kind())
                         .toList());
         assertTrue(result.isComplete());
-        assertEquals(result.runs(), told.size());
+        assertEquals(result.runs(), progress.size());
     }
 
-    /** A slow recovery is another failure: a plan that is reduced to it explains nothing. */
+    /** Slow recovery is a different failure, so it does not reproduce the original one. */
     @Test
     void anotherAnomalyDoesNotCount() throws Exception {
         PlanMinimizer.Minimised result = shrink(
@@ -78,7 +78,7 @@ class PlanShrinkerTest {
     }
 
     @Test
-    void slownessDoesNotStandForLostData() throws Exception {
+    void slowRecoveryDoesNotReproduceDataLoss() throws Exception {
         PlanShrinker.Trial trial =
                 plan -> losesData(plan) ? EnumSet.of(Anomaly.LOST_WRITE) : EnumSet.of(Anomaly.SLOW_RECOVERY);
         PlanMinimizer.Minimised lossy = shrink(EnumSet.of(Anomaly.LOST_WRITE, Anomaly.SLOW_RECOVERY), LONG, trial);
@@ -88,7 +88,7 @@ class PlanShrinkerTest {
     }
 
     @Test
-    void aFailureThatNeedsLuckGetsASecondChance() throws Exception {
+    void retriesFlakyFailure() throws Exception {
         AtomicLong runs = new AtomicLong();
         PlanMinimizer.Minimised result = shrink(
                 LONG,
@@ -99,7 +99,7 @@ class PlanShrinkerTest {
     }
 
     @Test
-    void aTryThatCannotGoOnIsNoFailure() throws Exception {
+    void harnessErrorIsNotAReproduction() throws Exception {
         PlanMinimizer.Minimised result = shrink(LONG, plan -> {
             if (!losesData(plan)) {
                 throw new IOException("no disk");
@@ -107,7 +107,7 @@ class PlanShrinkerTest {
             return EnumSet.of(Anomaly.UNREAD);
         });
         assertEquals(2, result.smallest().faults().size());
-        assertTrue(told.stream().anyMatch(line -> line.contains("no disk")));
+        assertTrue(progress.stream().anyMatch(line -> line.contains("no disk")));
     }
 
     @Test
@@ -131,7 +131,7 @@ class PlanShrinkerTest {
     }
 
     @Test
-    void anInterruptionEndsIt() {
+    void propagatesInterrupt() {
         assertThrows(
                 InterruptedException.class,
                 () -> shrink(LONG, plan -> {
@@ -140,9 +140,9 @@ class PlanShrinkerTest {
     }
 
     @Test
-    void whatIsKeptCanBeRunAgain() throws Exception {
+    void regressionPlanRoundTrips() throws Exception {
         Plan plan = failing();
-        List<String> text = PlanShrinker.regression(plan, CONVICTED, "found by a test");
+        List<String> text = PlanShrinker.regression(plan, ANOMALIES, "found by a test");
         assertEquals(plan, PlanText.parse(text));
         assertTrue(text.contains("# breaks lost-write, unread"), text::toString);
         assertTrue(plan.faults().get(1).fault() instanceof Fault.LyingSync);

@@ -1,4 +1,4 @@
-/** Tests of the package of that name. */
+/** Tests of anomaly monitoring and plan shrinking. */
 @NullMarked
 package dev.balsa.chaos.run;
 

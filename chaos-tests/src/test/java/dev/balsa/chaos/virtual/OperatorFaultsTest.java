@@ -33,7 +33,7 @@ class OperatorFaultsTest {
                 1, with(new PlannedFault(1, 0, 2_000, new Fault.Operator(kind), new Target.Leader("orders-0"))));
         assertTrue(result.passed(), result::toString);
         assertEquals(
-                kind == FaultKind.RESTORE_WITHOUT_WITNESS, result.judgement().reportedLosses() > 0, result::toString);
+                kind == FaultKind.RESTORE_WITHOUT_WITNESS, result.checkResult().reportedLosses() > 0, result::toString);
     }
 
     @Test

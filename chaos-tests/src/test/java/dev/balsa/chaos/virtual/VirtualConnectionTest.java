@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A connection ends for whoever is left as soon as the system of a real machine would say so. */
+/** A simulated connection fails at the time a real TCP connection would. */
 class VirtualConnectionTest {
     private static final int CLIENT_HOST = 101;
     private static final int SERVER_HOST = 1;
@@ -25,48 +25,48 @@ class VirtualConnectionTest {
     private final List<String> arrived = new ArrayList<>();
     private final List<Status> lost = new ArrayList<>();
 
-    private void pass(long us) {
+    private void advance(long us) {
         queue.runUntil(queue.nowUs() + us);
     }
 
     private void losePower() {
         connection.addClientEnd(lost::add);
         server.die();
-        network.powerLost(SERVER_HOST);
+        network.onPowerLost(SERVER_HOST);
         connection.toServer(() -> arrived.add("too late"));
-        pass(2_000_000);
+        advance(2_000_000);
         assertTrue(lost.isEmpty(), lost::toString);
     }
 
     @Test
-    void aMachineThatIsBackKnowsNothingOfItsOldConnections() {
+    void rebootedMachineResetsOldConnections() {
         losePower();
-        network.powerIsBack(SERVER_HOST);
-        pass(1_000_000);
+        network.onPowerRestored(SERVER_HOST);
+        advance(1_000_000);
         assertEquals(1, lost.size());
         assertFalse(connection.isOpen());
         assertTrue(arrived.isEmpty());
     }
 
     @Test
-    void aMachineThatStaysAwaySaysNothing() {
+    void powerLossIsDetectedOnlyByKeepAlive() {
         losePower();
-        pass(KEEP_ALIVE_US - 3_000_000);
+        advance(KEEP_ALIVE_US - 3_000_000);
         assertTrue(lost.isEmpty(), lost::toString);
-        pass(2_000_000);
+        advance(2_000_000);
         assertEquals(1, lost.size());
     }
 
     @Test
-    void whatWasStalledByACutComesThroughInItsOrder() {
+    void stalledMessagesArriveInOrderAfterHealing() {
         network.cut(CLIENT_HOST, SERVER_HOST);
         connection.toServer(() -> arrived.add("first"));
         connection.toServer(() -> arrived.add("second"));
-        pass(1_000_000);
+        advance(1_000_000);
         assertTrue(arrived.isEmpty());
-        network.mend(CLIENT_HOST, SERVER_HOST);
+        network.heal(CLIENT_HOST, SERVER_HOST);
         connection.toServer(() -> arrived.add("third"));
-        pass(1_000_000);
+        advance(1_000_000);
         assertEquals(List.of("first", "second", "third"), arrived);
         assertTrue(connection.isOpen());
     }

@@ -19,13 +19,13 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whole clusters in one thread: the same seed is the same run, honest disks pass, and disks that lie are found out. */
+/** Tests that cluster simulation is deterministic, passes with working disks, and detects disks that skip fsync. */
 class VirtualRunTest {
     private static final VirtualOptions SHORT = VirtualOptions.DEFAULT.withFaultsMs(10_000);
     private static final int MAX_LYING_RUNS = 20;
 
     @Test
-    void theSameSeedIsTheSameRunAndPasses(@TempDir Path directory) throws IOException {
+    void sameSeedIsDeterministicAndPasses(@TempDir Path directory) throws IOException {
         VirtualResult first = passing(3, SHORT.withBrokers(3));
         VirtualResult second = passing(3, SHORT.withBrokers(3));
         assertEquals(first.traceHash(), second.traceHash());
@@ -38,7 +38,7 @@ class VirtualRunTest {
     }
 
     @Test
-    void anotherSeedIsAnotherRunAndPasses() {
+    void differentSeedsDifferAndPass() {
         VirtualResult three = passing(4, SHORT.withBrokers(3));
         VirtualResult five = passing(5, SHORT.withBrokers(5));
         assertEquals(5, five.brokers());
@@ -52,11 +52,11 @@ class VirtualRunTest {
     }
 
     /**
-     * The control: what was acknowledged because disks had lied is gone with the power. They lie for a moment only: after a longer while
-     * most brokers see by themselves that something is missing, and refuse to start.
+     * Negative control: records acknowledged without a real fsync are lost in a power cut. The fault is brief, because
+     * after a longer one most brokers detect the loss themselves and fail to start.
      */
     @Test
-    void brokersThatAcknowledgeWhatIsNotSyncedAreFoundOut() {
+    void detectsDataLossWhenFsyncIsSkipped() {
         List<PlannedFault> faults = List.of(
                 new PlannedFault(1, 3_996, 0, new Fault.LyingSync(), new Target.All()),
                 new PlannedFault(2, 4_000, 1_000, new Fault.PowerCut(), new Target.All()));
@@ -65,7 +65,7 @@ class VirtualRunTest {
             VirtualResult result = VirtualRun.run(
                     seed,
                     VirtualOptions.DEFAULT.withBrokers(3).withFaultsMs(6_000).withPlan(new Plan(seed, 6_000, faults)));
-            result.judgement().found().forEach(verdict -> found.add(verdict.anomaly()));
+            result.checkResult().found().forEach(verdict -> found.add(verdict.anomaly()));
         }
         assertTrue(found.contains(Anomaly.LOST_WRITE), found::toString);
     }

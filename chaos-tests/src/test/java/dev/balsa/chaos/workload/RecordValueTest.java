@@ -2,14 +2,14 @@ package dev.balsa.chaos.workload;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.balsa.chaos.history.Answer;
+import dev.balsa.chaos.history.Response;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 
-/** No damaged record passes for another one. */
+/** A corrupt record is never decoded as a valid one. */
 class RecordValueTest {
     @Test
-    void whatWasSentIsRecognised() {
+    void roundTrips() {
         for (long number : new long[] {1, 2, 1L << 40, Long.MAX_VALUE}) {
             assertEquals(number, RecordValue.decode(RecordValue.encode(number)));
         }
@@ -19,11 +19,11 @@ class RecordValueTest {
     void everyOtherByteStringIsForeign() {
         byte[] value = RecordValue.encode(77);
         for (int i = 0; i < value.length; i++) {
-            byte[] damaged = value.clone();
-            damaged[i] ^= 1;
-            assertEquals(Answer.Batch.FOREIGN, RecordValue.decode(damaged), "byte " + i);
+            byte[] corrupted = value.clone();
+            corrupted[i] ^= 1;
+            assertEquals(Response.Batch.FOREIGN, RecordValue.decode(corrupted), "byte " + i);
         }
-        assertEquals(Answer.Batch.FOREIGN, RecordValue.decode(Arrays.copyOf(value, value.length - 1)));
-        assertEquals(Answer.Batch.FOREIGN, RecordValue.decode(new byte[3]));
+        assertEquals(Response.Batch.FOREIGN, RecordValue.decode(Arrays.copyOf(value, value.length - 1)));
+        assertEquals(Response.Batch.FOREIGN, RecordValue.decode(new byte[3]));
     }
 }

@@ -1,4 +1,4 @@
-/** Tests of the package of that name. */
+/** Tests of the workloads. */
 @NullMarked
 package dev.balsa.chaos.workload;
 

@@ -21,8 +21,7 @@ import picocli.CommandLine.Mixin;
 
 @Command(
         name = "disks",
-        description =
-                "Shows the data directories of all live brokers: what they take, what is damaged, what they have written.",
+        description = "Shows the state, corruption and write statistics of the data directories of all live brokers.",
         footer = {"", "Example:", "  balsa cluster disks"})
 final class DisksCommand implements Callable<Integer> {
     @Mixin
@@ -61,11 +60,11 @@ final class DisksCommand implements Callable<Integer> {
                 "DIRECTORY",
                 "STATE",
                 "REPLICAS",
-                "DAMAGED",
-                "SYNCS",
-                "SYNC TAKES",
+                "CORRUPT RANGES",
+                "FSYNCS",
+                "FSYNC TIME",
                 "JOURNAL WRITTEN",
-                "JOURNAL FULL",
+                "JOURNAL USED",
                 "CHECKPOINTS",
                 "SCRUBBED");
         for (Disk disk : disks) {
@@ -73,7 +72,7 @@ final class DisksCommand implements Callable<Integer> {
             table.row(
                     disk.broker(),
                     directory.path(),
-                    directory.state() + (directory.tornWriteCut() ? ", torn write cut" : ""),
+                    directory.state() + (directory.tornWriteCut() ? ", torn write truncated" : ""),
                     directory.replicas(),
                     directory.damagedRanges(),
                     directory.syncs(),

@@ -14,7 +14,7 @@ import picocli.CommandLine.Mixin;
         name = "health",
         description =
                 "Checks all brokers and replicas: exit code 0 if the cluster is healthy, otherwise 10 with the causes.",
-        footer = {"", "Example:", "  balsa cluster health || echo look at it"})
+        footer = {"", "Example:", "  balsa cluster health || echo unhealthy"})
 final class HealthCommand implements Callable<Integer> {
     @Mixin
     private Terminal terminal = new Terminal();
@@ -28,7 +28,7 @@ final class HealthCommand implements Callable<Integer> {
             ClusterDescription cluster = admin.describeCluster();
             if (cluster.isHealthy()) {
                 terminal.line("healthy: " + cluster.brokers().size() + " brokers alive, " + cluster.partitions()
-                        + " partitions led and fully replicated");
+                        + " partitions online and fully replicated");
                 return ExitCode.OK;
             }
             terminal.line("unhealthy:");

@@ -18,7 +18,7 @@ import picocli.CommandLine.Mixin;
 
 @Command(
         name = "status",
-        description = "Shows the brokers, the controller and what is missing.",
+        description = "Shows the brokers, the controller and any health problems.",
         footer = {"", "Example:", "  balsa cluster status"})
 final class StatusCommand implements Callable<Integer> {
     @Mixin
@@ -49,7 +49,7 @@ final class StatusCommand implements Callable<Integer> {
                 + cluster.controllerEpoch() + ", " + cluster.topics() + " topics, " + cluster.partitions()
                 + " partitions");
         Table table =
-                new Table("BROKER", "STATE", "CLIENTS", "PEERS", "ROLE", "LEADS", "REPLICAS", "DISK", "LAST CONTACT");
+                new Table("BROKER", "STATE", "CLIENTS", "PEERS", "ROLE", "LEADERS", "REPLICAS", "DISK", "LAST CONTACT");
         for (BrokerDescription broker : cluster.brokers()) {
             table.row(
                     broker.id(),
@@ -67,8 +67,8 @@ final class StatusCommand implements Callable<Integer> {
     }
 
     private static String disk(BrokerDescription broker) {
-        String takes = broker.disk().isEmpty() ? "unknown" : broker.disk();
-        return broker.damagedRanges() == 0 ? takes : takes + ", " + broker.damagedRanges() + " damaged ranges";
+        String state = broker.disk().isEmpty() ? "unknown" : broker.disk();
+        return broker.damagedRanges() == 0 ? state : state + ", " + broker.damagedRanges() + " corrupt ranges";
     }
 
     private static Map<String, Object> document(ClusterDescription cluster) {

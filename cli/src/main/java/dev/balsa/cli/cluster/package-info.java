@@ -1,6 +1,4 @@
-/**
- * {@code balsa cluster status} and {@code health}: what the cluster says of itself.
- */
+/** {@code balsa cluster ...}: status, health, feature upgrades and recovery. */
 @NullMarked
 package dev.balsa.cli.cluster;
 

@@ -13,7 +13,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "delete",
-        description = "Deletes a group whose members are stopped, and its committed offsets.",
+        description = "Deletes a group and its committed offsets. The group must have no members.",
         footer = {"", "Example:", "  balsa group delete billing --yes"})
 final class DeleteCommand implements Callable<Integer> {
     @Mixin
@@ -25,7 +25,7 @@ final class DeleteCommand implements Callable<Integer> {
     @Parameters(paramLabel = "GROUP", description = "Name of the group.")
     private String group = "";
 
-    @Option(names = "--yes", description = "Do not ask.")
+    @Option(names = "--yes", description = "Skip the confirmation prompt.")
     private boolean yes;
 
     @Override

@@ -14,7 +14,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "describe",
-        description = "Shows the members of a group and what each reads.",
+        description = "Shows the members of a group and their assigned partitions.",
         footer = {"", "Examples:", "  balsa group describe billing", "  balsa group describe billing --history"})
 final class DescribeCommand implements Callable<Integer> {
     @Mixin

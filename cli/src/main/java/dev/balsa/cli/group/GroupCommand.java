@@ -4,7 +4,7 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "group",
-        description = "Shows consumer groups and how far they are behind, and changes their offsets.",
+        description = "Shows consumer groups and their lag, and resets their offsets.",
         subcommands = {
             ListCommand.class,
             DescribeCommand.class,

@@ -15,7 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** One group, for people or programs. */
+/** Prints a consumer group as a table or as JSON. */
 final class GroupView {
     private static final int ID_CHARS = 8;
 
@@ -29,8 +29,8 @@ final class GroupView {
         terminal.line("group " + group.name() + ", " + group.state() + ", epoch " + group.epoch() + ", assignor "
                 + (group.assignor().isEmpty() ? "-" : group.assignor()) + ", coordinated by broker "
                 + group.coordinator());
-        Table table =
-                new Table("MEMBER", "INSTANCE", "CLIENT", "HOST", "EPOCH", "HEARD", "PARTITIONS", "GIVES UP", "AWAITS");
+        Table table = new Table(
+                "MEMBER", "INSTANCE", "CLIENT", "HOST", "EPOCH", "LAST HEARTBEAT", "PARTITIONS", "REVOKING", "PENDING");
         for (Member member : group.members()) {
             table.row(
                     shortened(member.memberId()),
@@ -58,14 +58,14 @@ final class GroupView {
             terminal.line(Instant.ofEpochMilli(rebalance.startedAtMs()) + "  epoch " + rebalance.epoch() + ", "
                     + rebalance.movedPartitions() + " of " + rebalance.partitions() + " partitions moved, "
                     + rebalance.members() + " members, " + took);
-            rebalance.events().forEach(event -> terminal.line("  " + sentence(event)));
+            rebalance.events().forEach(event -> terminal.line("  " + describe(event)));
             if (rebalance.moreEvents() > 0) {
                 terminal.line("  and " + rebalance.moreEvents() + " more");
             }
         }
     }
 
-    private static String sentence(Event event) {
+    private static String describe(Event event) {
         StringBuilder text = new StringBuilder(event.cause());
         if (!event.memberId().isEmpty()) {
             text.append(" member ").append(shortened(event.memberId()));
@@ -85,7 +85,7 @@ final class GroupView {
         return text.toString();
     }
 
-    /** Member ids are random: their beginning tells them apart. */
+    /** Member ids are random, so a prefix is enough to distinguish them. */
     private static String shortened(String memberId) {
         return memberId.length() <= ID_CHARS ? memberId : memberId.substring(0, ID_CHARS);
     }

@@ -22,8 +22,8 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "lag",
         description = {
-            "Shows how far a group is behind, in records and in seconds, as the servers see it at one instant.",
-            "Seconds are the age of the oldest record that is not read yet."
+            "Shows a group's current lag in records and in seconds, as computed by the brokers.",
+            "The lag in seconds is the age of the oldest unconsumed record."
         },
         footer = {"", "Example:", "  balsa group lag billing"})
 final class LagCommand implements Callable<Integer> {

@@ -25,8 +25,8 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "reset-offsets",
         description = {
-            "Sets committed offsets of a group whose members are stopped.",
-            "Without --topic everything the group has committed is set."
+            "Resets the committed offsets of a group. The group must have no members.",
+            "Without --topic, all of the group's committed offsets are reset."
         },
         footer = {
             "",
@@ -57,20 +57,20 @@ final class ResetOffsetsCommand implements Callable<Integer> {
     @Option(
             names = "--to",
             required = true,
-            paramLabel = "WHERE",
-            description = "earliest, latest, current, an offset, +N or -N records from what is committed, a time"
-                    + " (2026-01-31T10:00:00Z), or a duration back from now (PT1H).")
+            paramLabel = "TARGET",
+            description = "earliest, latest, current, an offset, +N or -N relative to the committed offset, a time "
+                    + "(2026-01-31T10:00:00Z), or a duration before now (PT1H).")
     private String to = "";
 
-    @Option(names = "--dry-run", description = "Show what would be done and change nothing.")
+    @Option(names = "--dry-run", description = "Show the new offsets without applying them.")
     private boolean dryRun;
 
-    @Option(names = "--yes", description = "Do not ask.")
+    @Option(names = "--yes", description = "Skip the confirmation prompt.")
     private boolean yes;
 
     @Override
     public Integer call() throws IOException {
-        OffsetTarget target = TargetText.parse(to);
+        OffsetTarget target = OffsetTargetParser.parse(to);
         List<String> names = new ArrayList<>();
         List<TopicPartition> partitions = new ArrayList<>();
         for (String topic : topics) {
@@ -85,7 +85,7 @@ final class ResetOffsetsCommand implements Callable<Integer> {
         try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
             if (!dryRun && !yes) {
                 show(admin.groups().resetOffsets(group, names, partitions, target, true));
-                terminal.confirm("Set these offsets of group " + group + "?", "--yes");
+                terminal.confirm("Apply these offsets to group " + group + "?", "--yes");
             }
             show(admin.groups().resetOffsets(group, names, partitions, target, dryRun));
             if (!format.isJson()) {
@@ -100,7 +100,9 @@ final class ResetOffsetsCommand implements Callable<Integer> {
             return Integer.parseInt(text);
         } catch (NumberFormatException e) {
             throw new CommandFailure(
-                    ExitCode.USAGE, "'" + topic + "' is no partition", "--topic TOPIC or --topic TOPIC:NUMBER");
+                    ExitCode.USAGE,
+                    "'" + topic + "' is not a valid partition",
+                    "--topic TOPIC or --topic TOPIC:NUMBER");
         }
     }
 

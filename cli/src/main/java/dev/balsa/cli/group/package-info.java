@@ -1,6 +1,4 @@
-/**
- * {@code balsa group ...}: consumer groups, how far they are behind, and their committed offsets.
- */
+/** {@code balsa group ...}: consumer groups, their lag and their committed offsets. */
 @NullMarked
 package dev.balsa.cli.group;
 

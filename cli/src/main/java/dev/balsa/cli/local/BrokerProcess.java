@@ -9,13 +9,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** The operating system's process of one broker. */
+/** Starts and stops the OS process of a local broker. */
 final class BrokerProcess {
     static final String LOG_FILE = "server.log";
     /**
-     * A Ctrl-C in the terminal of `up` and its end must not reach the broker. It ignores them instead of getting a session of its own: Linux
-     * gives all sessions equal shares of the processors, so that compilers, which stand back behind everything else in theirs, would hold
-     * up the threads of other brokers.
+     * Shields the broker from Ctrl-C and hangup in the terminal that ran {@code balsa up}. It ignores the signals
+     * instead of starting a new session: Linux gives each session an equal CPU share, so one broker's low-priority JIT
+     * threads would delay the other brokers.
      */
     private static final List<String> DETACHED = List.of("/bin/sh", "-c", "trap '' HUP INT TSTP; exec \"$@\"", "balsa");
 
@@ -46,13 +46,13 @@ final class BrokerProcess {
         return handle;
     }
 
-    /** Ends the process in order and, if it does not go within the time, by force. Returns whether force was needed. */
-    boolean stop(ProcessHandle process, Duration patience) throws IOException {
+    /** Sends SIGTERM, then SIGKILL if the timeout elapses. Returns whether SIGKILL was needed. */
+    boolean stop(ProcessHandle process, Duration timeout) throws IOException {
         process.destroy();
-        boolean forced = !Processes.awaitExit(process, patience);
+        boolean forced = !Processes.awaitExit(process, timeout);
         if (forced) {
             process.destroyForcibly();
-            if (!Processes.awaitExit(process, patience)) {
+            if (!Processes.awaitExit(process, timeout)) {
                 throw new CommandFailure(
                         ExitCode.FAILED,
                         "process " + process.pid() + " is still running after SIGKILL",

@@ -15,17 +15,17 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which brokers a local cluster has and where: kept in {@code cluster.properties} of its directory.
+ * The brokers and ports of a local cluster, stored in its {@code cluster.properties}.
  *
- * @param port client port of broker 1; the others follow, and peers use ports that are 100 higher
- * @param controllers the first brokers, which vote on metadata, as {@code id@host:port}
+ * @param port client port of broker 1; further brokers use consecutive ports, and peer ports are 100 higher
+ * @param controllers the controller voters, as {@code id@host:port}
  */
 record ClusterLayout(Path directory, int brokers, int port, List<String> controllers) {
     static final int DEFAULT_BROKERS = 3;
     static final int DEFAULT_PORT = 9092;
     static final int MAX_BROKERS = 32;
 
-    private static final int PEER_PORT_DISTANCE = 100;
+    private static final int PEER_PORT_OFFSET = 100;
     private static final String FILE = "cluster.properties";
 
     static @Nullable ClusterLayout load(Path directory) throws IOException {
@@ -58,7 +58,7 @@ record ClusterLayout(Path directory, int brokers, int port, List<String> control
         DurableFile.write(directory.resolve(FILE), text.toString());
     }
 
-    /** An even number of voters survives no more losses than one fewer, so 1, 3 or 5 of the brokers vote. */
+    /** Returns 1, 3 or 5, since an even number of voters adds no fault tolerance. */
     static int controllersFor(int brokers) {
         return brokers < 3 ? 1 : brokers < 5 ? 3 : 5;
     }
@@ -84,7 +84,7 @@ record ClusterLayout(Path directory, int brokers, int port, List<String> control
     }
 
     static String peerEndpoint(int port, int brokerId) {
-        return "127.0.0.1:" + (port + PEER_PORT_DISTANCE + brokerId - 1);
+        return "127.0.0.1:" + (port + PEER_PORT_OFFSET + brokerId - 1);
     }
 
     String bootstrap() {
@@ -95,7 +95,7 @@ record ClusterLayout(Path directory, int brokers, int port, List<String> control
         List<Integer> ports = new ArrayList<>();
         for (int brokerId : brokerIds()) {
             ports.add(port + brokerId - 1);
-            ports.add(port + PEER_PORT_DISTANCE + brokerId - 1);
+            ports.add(port + PEER_PORT_OFFSET + brokerId - 1);
         }
         return ports;
     }

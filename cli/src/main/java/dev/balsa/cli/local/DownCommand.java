@@ -18,10 +18,10 @@ import picocli.CommandLine.Option;
 
 @Command(
         name = "down",
-        description = "Ends the brokers that balsa up started on this machine, and no other process. Data stays.",
+        description = "Stops the local brokers started by balsa up. Their data is kept.",
         footer = {"", "Examples:", "  balsa down", "  balsa down --dir /tmp/four"})
 public final class DownCommand implements Callable<Integer> {
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     @Mixin
     private Terminal terminal = new Terminal();
@@ -39,22 +39,22 @@ public final class DownCommand implements Callable<Integer> {
                 .orElseThrow(() -> new CommandFailure(
                         ExitCode.NOT_FOUND,
                         "there is no cluster in " + chosen,
-                        "balsa up, or name its directory with --dir"));
+                        "balsa up, or specify the cluster directory with --dir"));
         Map<Integer, ProcessHandle> running = new LinkedHashMap<>();
         for (int id : cluster.layout().brokerIds()) {
             Optional<ProcessHandle> process = cluster.running(id);
             process.ifPresent(handle -> running.put(id, handle));
         }
-        // All at once: brokers that end one after the other would elect new leaders for nothing.
+        // Signal all brokers together: stopping them one by one would trigger needless elections.
         running.values().forEach(ProcessHandle::destroy);
         for (Map.Entry<Integer, ProcessHandle> broker : running.entrySet()) {
-            boolean forced = cluster.process(broker.getKey()).stop(broker.getValue(), PATIENCE);
+            boolean forced = cluster.process(broker.getKey()).stop(broker.getValue(), TIMEOUT);
             terminal.progress("broker " + broker.getKey() + (forced ? " had to be killed" : " stopped"));
         }
         terminal.line(
                 running.isEmpty()
                         ? "no broker of " + chosen + " was running"
-                        : running.size() + " brokers stopped; their data stays in " + chosen);
+                        : running.size() + " brokers stopped; their data is kept in " + chosen);
         return ExitCode.OK;
     }
 

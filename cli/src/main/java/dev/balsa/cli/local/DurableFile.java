@@ -10,11 +10,13 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 
-/** Small files that a power cut right after {@code balsa up} must not take away: without them the data could not be started again. */
+/**
+ * Writes small files durably, so that a local cluster can restart after a power failure right after {@code balsa up}.
+ */
 final class DurableFile {
     private DurableFile() {}
 
-    /** Replaces the file atomically; it and its name are on disk when this returns. */
+    /** Replaces the file atomically and fsyncs both the file and its directory. */
     static void write(Path file, String text) throws IOException {
         Path written = file.resolveSibling(file.getFileName() + ".new");
         try (FileChannel out = FileChannel.open(

@@ -8,9 +8,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** How to start a JVM that runs the same code as this one. */
+/** Builds the command line for a child JVM with the same class path. */
 enum JvmCommandLine {
-    /** A broker; the one argument is its configuration file. */
+    /** A broker; its only argument is the configuration file. */
     SERVER("server", BrokerMain.class),
     /** Every other command. */
     CLI("cli", Balsa.class);
@@ -25,25 +25,25 @@ enum JvmCommandLine {
         this.main = main;
     }
 
-    /** As fast as this installation can start it. */
-    List<String> fastest() {
+    /** The command line, using the AOT cache if one exists. */
+    List<String> withCache() {
         Path cache = cacheFile();
         return withOption(cache != null && Files.exists(cache) ? "-XX:AOTCache=" + cache : null);
     }
 
-    /** A run that writes the ahead-of-time cache when it ends in order. */
+    /** The command line of a training run, which writes the AOT cache on a clean exit. */
     List<String> recording(Path cache) {
         return withOption("-XX:AOTCacheOutput=" + cache);
     }
 
-    /** Where this installation keeps its ahead-of-time cache; null if it is not an installation but a class path, as in tests. */
+    /** The AOT cache file; null when running from a plain class path, as in tests. */
     @Nullable
     Path cacheFile() {
         Path directory = cacheDirectory();
         return directory == null ? null : directory.resolve(name + ".aot");
     }
 
-    /** What this installation made for this machine only; null if it is not an installation. */
+    /** The directory for machine-specific files; null when not running from an installation. */
     @Nullable
     static Path cacheDirectory() {
         String home = System.getProperty("balsa.home");
@@ -67,11 +67,11 @@ enum JvmCommandLine {
             command.add("-XX:+IgnoreUnrecognizedVMOptions");
         }
         if (this == SERVER) {
-            // Brokers of one machine start together: compiling ahead what an earlier run used takes the processor from
-            // all.
+            // Local brokers start together, so eager JIT compilation from the training profile would starve them of
+            // CPU.
             command.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-AOTReplayTraining"));
             if (System.getProperty("os.name", "").equals("Linux")) {
-                // As bin/balsa does it.
+                // Same as bin/balsa.
                 command.add("-XX:+UseTransparentHugePages");
             }
         }

@@ -22,13 +22,13 @@ import java.util.stream.Stream;
 /** The directories and processes of one local cluster. */
 final class LocalCluster {
     /**
-     * What is asked of a cluster.
+     * The requested cluster.
      *
-     * @param brokers 0 for as many as there are, or the default
-     * @param port 0 for the one it has, or the default
-     * @param configs broker options for brokers that have to be created
+     * @param brokers 0 for the existing count or the default
+     * @param port 0 for the existing port or the default
+     * @param configs options for newly created brokers
      */
-    record Wish(int brokers, int port, Map<String, String> configs) {}
+    record Spec(int brokers, int port, Map<String, String> configs) {}
 
     private final ClusterLayout layout;
 
@@ -37,21 +37,21 @@ final class LocalCluster {
     }
 
     /**
-     * Opens the cluster in a directory, or lays out a new one. More brokers than before are
-     * added; fewer are refused, since their replicas would be lost.
+     * Opens or creates the cluster in a directory. Brokers can be added but not removed, since their replicas would be
+     * lost.
      */
-    static LocalCluster openOrCreate(Path directory, Wish wish) throws IOException {
+    static LocalCluster openOrCreate(Path directory, Spec spec) throws IOException {
         ClusterLayout existing = ClusterLayout.load(directory);
-        return existing == null ? create(directory, wish) : extend(existing, wish);
+        return existing == null ? create(directory, spec) : extend(existing, spec);
     }
 
     static Optional<LocalCluster> open(Path directory) throws IOException {
         return Optional.ofNullable(ClusterLayout.load(directory)).map(LocalCluster::new);
     }
 
-    private static LocalCluster create(Path directory, Wish wish) throws IOException {
-        int count = wish.brokers() == 0 ? ClusterLayout.DEFAULT_BROKERS : wish.brokers();
-        int firstPort = wish.port() == 0 ? ClusterLayout.DEFAULT_PORT : wish.port();
+    private static LocalCluster create(Path directory, Spec spec) throws IOException {
+        int count = spec.brokers() == 0 ? ClusterLayout.DEFAULT_BROKERS : spec.brokers();
+        int firstPort = spec.port() == 0 ? ClusterLayout.DEFAULT_PORT : spec.port();
         List<String> controllers = IntStream.rangeClosed(1, ClusterLayout.controllersFor(count))
                 .mapToObj(id -> id + "@" + ClusterLayout.peerEndpoint(firstPort, id))
                 .toList();
@@ -60,33 +60,33 @@ final class LocalCluster {
         Files.createDirectories(directory);
         for (int id : layout.brokerIds()) {
 
-            prepare(layout, id, wish.configs());
+            prepare(layout, id, spec.configs());
         }
         // Last, so that an interrupted creation is repeated.
         layout.save();
         return new LocalCluster(layout);
     }
 
-    private static LocalCluster extend(ClusterLayout layout, Wish wish) throws IOException {
-        int brokers = wish.brokers();
-        if (wish.port() != 0 && wish.port() != layout.port()) {
+    private static LocalCluster extend(ClusterLayout layout, Spec spec) throws IOException {
+        int brokers = spec.brokers();
+        if (spec.port() != 0 && spec.port() != layout.port()) {
             throw new CommandFailure(
                     ExitCode.CONFLICT,
                     "the cluster in " + layout.directory() + " uses ports from " + layout.port() + " on",
-                    "leave out --port, or choose another --dir for a second cluster");
+                    "omit --port, or choose another --dir for a second cluster");
         }
         if (brokers != 0 && brokers < layout.brokers()) {
             throw new CommandFailure(
                     ExitCode.CONFLICT,
                     "the cluster in " + layout.directory() + " has " + layout.brokers() + " brokers, which hold data",
-                    "leave out --brokers, or choose another --dir for a smaller cluster");
+                    "omit --brokers, or choose another --dir for a smaller cluster");
         }
         if (brokers <= layout.brokers()) {
             return new LocalCluster(layout);
         }
         ClusterLayout larger = layout.withBrokers(brokers);
         for (int id = layout.brokers() + 1; id <= brokers; id++) {
-            prepare(larger, id, wish.configs());
+            prepare(larger, id, spec.configs());
         }
         larger.save();
         return new LocalCluster(larger);
@@ -112,7 +112,7 @@ final class LocalCluster {
         if (lost.size() > (controllers.size() - 1) / 2) {
             throw new CommandFailure(
                     ExitCode.CONFLICT,
-                    "the data directories of brokers " + lost + " are gone, with them a majority of the controllers",
+                    "the data directories of brokers " + lost + " are missing, so the controller quorum is lost",
                     "restore them, or start a new cluster with another --dir");
         }
         Path config = layout.brokerDirectory(brokerId).resolve("broker.properties");
@@ -171,7 +171,7 @@ final class LocalCluster {
     }
 
     ProcessHandle start(int brokerId) throws IOException {
-        return start(brokerId, JvmCommandLine.SERVER.fastest());
+        return start(brokerId, JvmCommandLine.SERVER.withCache());
     }
 
     ProcessHandle start(int brokerId, List<String> serverCommand) throws IOException {
@@ -192,7 +192,7 @@ final class LocalCluster {
                 throw new CommandFailure(
                         ExitCode.CONFLICT,
                         "port " + port + " on 127.0.0.1 is in use",
-                        "choose another first port with --port, for example --port 19092, or end what uses it");
+                        "choose another first port, for example --port 19092, or stop the process that uses it");
             }
         }
     }

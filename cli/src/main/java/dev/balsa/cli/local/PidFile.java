@@ -11,12 +11,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Says which process of this machine is a broker. Besides the pid it holds when the process was started, because pids are used again: a
- * process that merely has the number is never taken for the broker, and never ended.
+ * Identifies a broker's process by pid and start time, so that an unrelated process that reuses the pid is never
+ * signalled.
  *
- * <p>That moment is told from the start of the machine's first process. On Linux a JVM reckons the start of processes from the boot time it
- * read when it began itself, and the boot time moves whenever the wall clock is set: as an instant, one JVM would take the living broker of
- * another for a stranger, and start a second one.
+ * <p>The start time is relative to that of pid 1. On Linux a JVM derives absolute start times from the boot time it
+ * read at startup, which shifts whenever the wall clock is set. With absolute times, a later JVM could miss a running
+ * broker and start a second one.
  */
 public final class PidFile {
     private static final long FIRST_PROCESS = 1;
@@ -28,12 +28,12 @@ public final class PidFile {
         this.file = file;
     }
 
-    /** @param brokerDirectory where {@code balsa up} keeps what belongs to the broker */
+    /** @param brokerDirectory the broker's directory in the local cluster */
     public static PidFile in(Path brokerDirectory) {
         return new PidFile(brokerDirectory.resolve("pid"));
     }
 
-    /** Names the broker's process. */
+    /** Records the broker's process. */
     public void write(ProcessHandle process) throws IOException {
         Files.writeString(file, process.pid() + " " + started(process).toMillis() + System.lineSeparator());
     }

@@ -12,18 +12,18 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** What people do first, in one process, so that {@link SpeedUpCommand} can record what commands load. */
+/** The AOT training run of {@link SpeedUpCommand}: executes the most common commands in one process. */
 @Command(
         name = "rehearse",
         hidden = true,
-        description = "Runs the first commands against a cluster that was laid out before.")
+        description = "Runs common commands against a prepared cluster to train the AOT cache.")
 public final class RehearseCommand implements Callable<Integer> {
     private static final int RECORDS = 5_000;
 
     @Parameters(index = "0", paramLabel = "DIR", description = "Directory with the cluster.")
     private Path directory = Path.of("");
 
-    @Parameters(index = "1", paramLabel = "CACHE", description = "File for what the first broker loads.")
+    @Parameters(index = "1", paramLabel = "CACHE", description = "Output file for the first broker's AOT cache.")
     private Path serverCache = Path.of("");
 
     @Override
@@ -41,8 +41,7 @@ public final class RehearseCommand implements Callable<Integer> {
         }
         LocalCluster cluster = LocalCluster.open(directory.resolve("cluster")).orElseThrow();
         List<Integer> brokers = cluster.layout().brokerIds();
-        // Recorded is the second life: a start that somebody waits for finds a journal to take in, as a rule.
-        // It begins with an election, like the first one, which should be fast as well.
+        // Train on a restart, which covers journal recovery as well as the election that a first start needs.
         for (int id : brokers) {
             kill(cluster, id);
         }
@@ -57,7 +56,7 @@ public final class RehearseCommand implements Callable<Integer> {
         if (status != ExitCode.OK) {
             return status;
         }
-        // What the others do then is to be recorded too: threads that serve everybody would load it in that moment.
+        // Train on a failover too, or shared threads would have to load its classes during a real one.
         kill(cluster, brokers.getLast());
         return run(List.of(produce("after", lines)));
     }

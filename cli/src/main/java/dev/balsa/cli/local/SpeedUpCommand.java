@@ -21,17 +21,17 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 /**
- * Makes the ahead-of-time cache of this installation (JEP 483, 514): classes loaded and linked by one recorded start need not be
- * again. The cache belongs to exactly these jars and this JVM, so it is made where it is used and never shipped.
+ * Builds the installation's ahead-of-time (AOT) cache (JEP 483, 514), which saves class loading and linking at startup.
+ * The cache is valid only for these jars and this JVM, so it is built locally and never shipped.
  */
 @Command(
         name = "speed-up",
         description = {
-            "Halves the time that brokers and commands of this installation take to start.",
-            "Runs a small cluster in a temporary directory and records what is loaded; call it again after an upgrade."
+            "Builds an ahead-of-time class cache that halves the startup time of brokers and commands.",
+            "Runs a small temporary cluster to record the loaded classes. Run it again after an upgrade."
         })
 public final class SpeedUpCommand implements Callable<Integer> {
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final int BROKERS = 3;
 
     @Mixin
@@ -44,7 +44,7 @@ public final class SpeedUpCommand implements Callable<Integer> {
         Path cacheDirectory = JvmCommandLine.cacheDirectory();
         if (serverCache == null || cliCache == null || cacheDirectory == null) {
             throw new CommandFailure(
-                    ExitCode.FAILED, "this is not an installation of Balsa", "bin/balsa of a distribution");
+                    ExitCode.FAILED, "not running from a Balsa installation", "bin/balsa of a distribution");
         }
         RocksLibrary.extractTo(cacheDirectory);
         Path directory = Files.createTempDirectory("balsa-speed-up");
@@ -56,11 +56,13 @@ public final class SpeedUpCommand implements Callable<Integer> {
         } finally {
             delete(directory);
         }
-        terminal.line("brokers and commands now start with " + cacheDirectory);
+        terminal.line("brokers and commands now use the startup cache in " + cacheDirectory);
         return ExitCode.OK;
     }
 
-    /** A whole cluster, because what a broker does with others is half of what it loads. The first broker is recorded. */
+    /**
+     * Trains on the first broker of a full cluster, since peer communication accounts for half of the loaded classes.
+     */
     private void record(Path directory, Path serverCache, Path cliCache) throws IOException {
         try (PortBlock ports = PortBlock.reserve()) {
             record(directory, ports.first(), serverCache, cliCache);
@@ -70,44 +72,44 @@ public final class SpeedUpCommand implements Callable<Integer> {
     private void record(Path directory, int firstPort, Path serverCache, Path cliCache) throws IOException {
         LocalCluster cluster = LocalCluster.openOrCreate(
                 directory.resolve("cluster"),
-                new LocalCluster.Wish(BROKERS, firstPort, Map.of("journal.file.bytes", "4MiB", "journal.files", "4")));
+                new LocalCluster.Spec(BROKERS, firstPort, Map.of("journal.file.bytes", "4MiB", "journal.files", "4")));
         try {
             List<String> command = new ArrayList<>(JvmCommandLine.CLI.recording(cliCache));
             command.addAll(List.of("server", "rehearse", directory.toString(), serverCache.toString()));
-            ProcessBuilder rehearsal = new ProcessBuilder(command)
+            ProcessBuilder training = new ProcessBuilder(command)
                     .redirectErrorStream(true)
                     .redirectOutput(directory.resolve("rehearsal").toFile());
-            rehearsal.environment().put("BALSA_STATE", directory.toString());
-            rehearsal.environment().remove("BALSA_PROFILE");
-            int status = rehearsal.start().onExit().join().exitValue();
+            training.environment().put("BALSA_STATE", directory.toString());
+            training.environment().remove("BALSA_PROFILE");
+            int status = training.start().onExit().join().exitValue();
             if (status != ExitCode.OK) {
                 throw new CommandFailure(
                         ExitCode.FAILED,
-                        "the rehearsal ended with " + status + ": "
+                        "the training run exited with code " + status + ": "
                                 + Files.readString(directory.resolve("rehearsal"))
                                         .strip(),
-                        "without the cache everything works, but starts slower");
+                        "continue without the cache; only startup is slower");
             }
         } finally {
-            // The recorded one too, and last: a killed JVM writes no cache.
+            // Stop the training broker last, and gracefully: a killed JVM writes no cache.
             for (int id = BROKERS; id >= 1; id--) {
                 BrokerProcess process = cluster.process(id);
                 Optional<ProcessHandle> running = process.running();
                 if (running.isPresent()) {
-                    process.stop(running.get(), PATIENCE);
+                    process.stop(running.get(), TIMEOUT);
                 }
             }
         }
     }
 
-    private static void install(Path made, Path cache) throws IOException {
-        if (!Files.exists(made)) {
+    private static void install(Path generated, Path cache) throws IOException {
+        if (!Files.exists(generated)) {
             throw new CommandFailure(
                     ExitCode.FAILED,
-                    "the JVM wrote no " + made.getFileName(),
-                    "a JDK 25; without the cache everything works, but starts slower");
+                    "the JVM did not write " + generated.getFileName(),
+                    "use JDK 25, or continue without the cache; only startup is slower");
         }
-        Files.copy(made, cache, StandardCopyOption.REPLACE_EXISTING);
+        Files.copy(generated, cache, StandardCopyOption.REPLACE_EXISTING);
     }
 
     private static void delete(Path directory) throws IOException {

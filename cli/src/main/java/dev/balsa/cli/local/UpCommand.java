@@ -18,12 +18,12 @@ import picocli.CommandLine.Option;
 @Command(
         name = "up",
         description = {
-            "Starts a cluster on this machine, or what is missing of it.",
-            "Calling it again starts only brokers that are not running, so it also revives a killed one."
+            "Starts a local cluster.",
+            "If the cluster already exists, starts only the brokers that are not running."
         },
         footer = {"", "Examples:", "  balsa up", "  balsa up --brokers 4 --port 19092 --dir /tmp/four"})
 public final class UpCommand implements Callable<Integer> {
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     @Mixin
     private Terminal terminal = new Terminal();
@@ -31,7 +31,7 @@ public final class UpCommand implements Callable<Integer> {
     @Option(
             names = "--brokers",
             paramLabel = "N",
-            description = "Number of brokers, 1 to 32 (default: 3, or as many as there are).")
+            description = "Number of brokers, 1 to 32 (default: 3, or the size of the existing cluster).")
     private int brokers;
 
     @Option(
@@ -43,14 +43,14 @@ public final class UpCommand implements Callable<Integer> {
     @Option(
             names = "--port",
             paramLabel = "P",
-            description =
-                    "Client port of the first broker; the others follow, peers use ports 100 higher (default: 9092).")
+            description = "Client port of the first broker. Further brokers use consecutive ports; peer ports are "
+                    + "100 higher (default: 9092).")
     private int port;
 
     @Option(
             names = "--config",
             paramLabel = "KEY=VALUE",
-            description = "A broker option for brokers that this call creates, see: balsa server check-config --help.")
+            description = "Option for newly created brokers, see: balsa server check-config --help.")
     private Map<String, String> configs = new LinkedHashMap<>();
 
     @Override
@@ -65,26 +65,26 @@ public final class UpCommand implements Callable<Integer> {
         Path chosen = directory != null
                 ? directory.toAbsolutePath().normalize()
                 : Profile.stateDirectory(System.getenv()).resolve("cluster");
-        LocalCluster cluster = LocalCluster.openOrCreate(chosen, new LocalCluster.Wish(brokers, port, configs));
+        LocalCluster cluster = LocalCluster.openOrCreate(chosen, new LocalCluster.Spec(brokers, port, configs));
         ClusterLayout layout = cluster.layout();
-        BrokerStarts starts = new BrokerStarts(cluster, terminal);
+        BrokerLauncher launcher = new BrokerLauncher(cluster, terminal);
         for (int id : layout.brokerIds()) {
             if (cluster.running(id).isEmpty()) {
-                starts.start(id);
+                launcher.start(id);
             }
         }
         Profile profile = Profile.load(System.getenv());
         profile.save(layout.bootstrap(), chosen);
-        new ReadyWait(cluster, terminal, starts).await(PATIENCE);
-        report(layout, starts);
+        new ReadinessWaiter(cluster, terminal, launcher).await(TIMEOUT);
+        report(layout, launcher);
         return ExitCode.OK;
     }
 
-    private void report(ClusterLayout layout, BrokerStarts starts) {
+    private void report(ClusterLayout layout, BrokerLauncher launcher) {
         terminal.line(
-                starts.isEmpty()
-                        ? layout.brokers() + " brokers were running already: " + layout.bootstrap()
-                        : layout.brokers() + " brokers serve: " + layout.bootstrap());
+                launcher.isEmpty()
+                        ? layout.brokers() + " brokers are already running: " + layout.bootstrap()
+                        : layout.brokers() + " brokers are ready: " + layout.bootstrap());
         terminal.line("data and logs: " + layout.directory());
         terminal.line("");
         terminal.line("Try next:");

@@ -1,6 +1,6 @@
 /**
- * A whole cluster as processes on this machine: {@code balsa up} and {@code balsa down}. It starts and ends processes and
- * waits for them; it must never touch a process it has not started itself.
+ * {@code balsa up} and {@code balsa down}: runs a cluster as local processes. This package must never signal a process
+ * that it did not start.
  */
 @NullMarked
 package dev.balsa.cli.local;

@@ -28,7 +28,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "dump",
         description = {
-            "Prints what stands in journal and segments: frames with their records, segments with their entries.",
+            "Prints the journal's frames and records, and the segments of each partition.",
             "Entries after the last checkpoint are in the journal; --records includes them."
         },
         footer = {"", "Example:", "  balsa log dump /var/lib/balsa --partition logs-0 --entries"})
@@ -39,7 +39,7 @@ final class DumpCommand implements Callable<Integer> {
     @Mixin
     private InspectedDirectory directory = new InspectedDirectory();
 
-    @Option(names = "--entries", description = "Also every entry of every segment.")
+    @Option(names = "--entries", description = "Also print every entry of every segment.")
     private boolean entries;
 
     @Option(
@@ -57,13 +57,13 @@ final class DumpCommand implements Callable<Integer> {
     private void show(StoreInspection store) throws IOException {
         if (records) {
             for (Replica replica : directory.replicas(store)) {
-                if (!directory.isWhole() || !replica.name().startsWith("__")) {
+                if (!directory.isUnfiltered() || !replica.name().startsWith("__")) {
                     store.entries(replica, entry -> records(replica, entry));
                 }
             }
             return;
         }
-        if (directory.isWhole()) {
+        if (directory.isUnfiltered()) {
             identity(store);
             journal(store.journal());
         }
@@ -85,14 +85,14 @@ final class DumpCommand implements Callable<Integer> {
     private void journal(JournalInspection journal) throws IOException {
         for (JournalInspection.FileContent file : journal.files()) {
             terminal.line(file.name() + ": " + file.blocks() + " blocks, " + file.frames() + " frames, "
-                    + file.intact() + " blocks as written, " + file.stale() + " older, " + file.corrupt()
-                    + " damaged");
+                    + file.intact() + " blocks intact, " + file.stale() + " stale, " + file.corrupt()
+                    + " corrupt");
         }
         journal.frames((frame, records) -> {
             terminal.line("frame " + frame.lsn() + " in " + frame.file() + " block " + frame.firstBlock() + ", "
-                    + frame.blocks() + " blocks, durable before it " + frame.durableLsn()
+                    + frame.blocks() + " blocks, durable LSN " + frame.durableLsn()
                     + (frame.isProven() ? "" : ", not proven durable"));
-            records.forEach(record -> terminal.line("  " + RecordText.of(record)));
+            records.forEach(record -> terminal.line("  " + JournalRecordFormat.of(record)));
         });
     }
 
@@ -100,7 +100,7 @@ final class DumpCommand implements Callable<Integer> {
         terminal.line(replica.name() + " (" + replica.group() + "): checkpoint at index "
                 + replica.position().lastIndex() + ", offset "
                 + replica.position().nextOffset()
-                + ", journal counts from frame " + replica.sinceLsn());
+                + ", journal replay from frame " + replica.sinceLsn());
         try (SegmentInspection segments = store.segments(replica)) {
             for (SegmentInspection.Segment segment : segments.segments()) {
                 segment(segments, segment);
@@ -109,17 +109,17 @@ final class DumpCommand implements Callable<Integer> {
     }
 
     private void segment(SegmentInspection segments, SegmentInspection.Segment segment) throws IOException {
-        var anchor = segment.prefix();
+        var prefix = segment.prefix();
         terminal.line("  " + segment.file().getFileName() + ": " + segment.countedBytes() + " of "
-                + segment.sizeBytes() + " bytes count, "
-                + (anchor == null ? "header damaged" : "begins after " + anchor.previous()));
+                + segment.sizeBytes() + " bytes checkpointed, "
+                + (prefix == null ? "corrupt header" : "starts after " + prefix.previous()));
         if (!entries || segment.countedBytes() == 0) {
             return;
         }
         try {
             segments.entries(segment, (entry, position) -> entry(EntryFrame.header(entry), position));
-        } catch (CorruptEntryException damaged) {
-            terminal.line("    damaged: " + damaged.getMessage());
+        } catch (CorruptEntryException e) {
+            terminal.line("    corrupt: " + e.getMessage());
         }
     }
 

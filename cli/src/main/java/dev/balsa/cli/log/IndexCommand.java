@@ -13,7 +13,8 @@ import picocli.CommandLine.Option;
 
 @Command(
         name = "index",
-        description = "Shows the sparse indexes of segments: which offset, entry and time stands where.",
+        description = "Shows the sparse segment indexes, which map offsets, Raft indexes and timestamps to file"
+                + " positions.",
         footer = {"", "Example:", "  balsa log index /var/lib/balsa --partition logs-0 --rows"})
 final class IndexCommand implements Callable<Integer> {
     @Mixin
@@ -22,7 +23,7 @@ final class IndexCommand implements Callable<Integer> {
     @Mixin
     private InspectedDirectory directory = new InspectedDirectory();
 
-    @Option(names = "--rows", description = "Also every row.")
+    @Option(names = "--rows", description = "Also print every index row.")
     private boolean rows;
 
     @Override

@@ -11,7 +11,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Which data directories a command looks into, and which partitions of them. */
+/** Arguments that select the data directories and partitions to inspect. */
 @Command
 final class InspectedDirectory {
     @Parameters(
@@ -23,19 +23,19 @@ final class InspectedDirectory {
     @Option(
             names = {"-p", "--partition"},
             paramLabel = "TOPIC-N",
-            description = "Only this partition, by the name of its directory, like logs-0.")
+            description = "Only this partition, for example logs-0.")
     private @Nullable String partition;
 
-    /** What is done with one of them. */
+    /** An action on one data directory. */
     @FunctionalInterface
-    interface Look {
-        void at(StoreInspection store) throws IOException;
+    interface Visitor {
+        void visit(StoreInspection store) throws IOException;
     }
 
-    void forEach(Look look) throws IOException {
+    void forEach(Visitor visitor) throws IOException {
         for (Path directory : directories) {
             try (StoreInspection store = StoreInspection.open(new ReadOnlyFileIo(), directory)) {
-                look.at(store);
+                visitor.visit(store);
             }
         }
     }
@@ -46,7 +46,7 @@ final class InspectedDirectory {
                 .toList();
     }
 
-    boolean isWhole() {
+    boolean isUnfiltered() {
         return partition == null;
     }
 }

@@ -4,6 +4,6 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "log",
-        description = "Looks into the data directory of a broker that is down. Never changes anything.",
+        description = "Inspects the data directories of a stopped broker. Read-only.",
         subcommands = {DumpCommand.class, VerifyCommand.class, IndexCommand.class})
 public final class LogCommand {}

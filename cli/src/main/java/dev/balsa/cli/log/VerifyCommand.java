@@ -16,9 +16,10 @@ import picocli.CommandLine.Mixin;
 @Command(
         name = "verify",
         description = {
-            "Reads every byte that counts and says what is damaged.",
-            "Ends with 0 if nothing is, 1 otherwise. A torn last write is no damage: nobody was told that it had happened.",
-            "What cannot be decided on one disk is said: whether the device lost all of a last write that it had acknowledged."
+            "Checks the journal and segments for corruption.",
+            "Exits with 0 if none is found, otherwise 1. A torn last write was never acknowledged and"
+                    + " does not count as corruption.",
+            "A single disk cannot reveal whether the device lost an entire final write after fsync."
         },
         footer = {"", "Example:", "  balsa log verify /var/lib/balsa"})
 final class VerifyCommand implements Callable<Integer> {
@@ -33,19 +34,19 @@ final class VerifyCommand implements Callable<Integer> {
         List<String> faults = new ArrayList<>();
         directory.forEach(store -> verify(store, faults));
         faults.forEach(terminal::line);
-        terminal.line(faults.isEmpty() ? "nothing is damaged" : faults.size() + " damaged");
+        terminal.line(faults.isEmpty() ? "no corruption found" : faults.size() + " corruptions found");
         return faults.isEmpty() ? ExitCode.OK : ExitCode.FAILED;
     }
 
     private void verify(StoreInspection store, List<String> faults) throws IOException {
-        if (directory.isWhole()) {
-            store.journal().corruption().forEach(damage -> faults.add(damage.toString()));
+        if (directory.isUnfiltered()) {
+            store.journal().corruption().forEach(corruption -> faults.add(corruption.toString()));
             JournalInspection journal = store.journal();
             terminal.line("journal: " + journal.frameCount() + " frames"
-                    + (journal.isTorn() ? ", the last write is torn and will be cut" : ""));
-            terminal.line("journal: later frames prove that all up to frame " + journal.provenLsn()
-                    + " are complete; nothing on this disk tells whether a frame behind " + journal.lastLsn()
-                    + " was synced and then lost as a whole");
+                    + (journal.isTorn() ? ", the last write is torn and will be truncated" : ""));
+            terminal.line("journal: later frames confirm that all writes up to frame " + journal.provenLsn()
+                    + " are complete; this disk cannot show whether a frame after " + journal.lastLsn()
+                    + " was fsynced and then lost entirely");
         }
         List<Replica> replicas = directory.replicas(store);
         for (Replica replica : replicas) {

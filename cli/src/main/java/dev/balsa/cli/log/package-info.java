@@ -1,7 +1,4 @@
-/**
- * {@code balsa log}: looks into a data directory that no broker uses. Nothing here writes, or opens a file for more than
- * reading.
- */
+/** {@code balsa log}: offline inspection of data directories. All files are opened read-only. */
 @NullMarked
 package dev.balsa.cli.log;
 

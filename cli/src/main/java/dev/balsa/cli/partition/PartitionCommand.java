@@ -4,6 +4,6 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "partition",
-        description = "Moves partitions to other brokers and hands over their leadership.",
+        description = "Reassigns partitions and transfers their leadership.",
         subcommands = {TransferLeaderCommand.class, ReassignCommand.class})
 public final class PartitionCommand {}

@@ -3,12 +3,12 @@ package dev.balsa.cli.partition;
 import dev.balsa.client.TopicPartition;
 import picocli.CommandLine.Parameters;
 
-/** Which partition a command is about. */
+/** The topic and partition arguments of a command. */
 final class PartitionName {
     @Parameters(index = "0", paramLabel = "TOPIC", description = "Name of the topic.")
     private String topic = "";
 
-    @Parameters(index = "1", paramLabel = "PARTITION", description = "Number of the partition, from 0 on.")
+    @Parameters(index = "1", paramLabel = "PARTITION", description = "Partition number, starting at 0.")
     private int partition;
 
     TopicPartition get() {

@@ -20,8 +20,8 @@ import picocli.CommandLine.Option;
 @Command(
         name = "reassign",
         description = {
-            "Moves the replicas of a partition to other brokers, one voter at a time, while it is used.",
-            "The old replicas stay until all new ones have caught up and vote."
+            "Reassigns a partition's replicas to other brokers, one voter at a time, while it stays online.",
+            "The old replicas are kept until all new ones have caught up and become voters."
         },
         footer = {"", "Example:", "  balsa partition reassign logs 0 --replicas 2,3,4"})
 final class ReassignCommand implements Callable<Integer> {
@@ -44,24 +44,27 @@ final class ReassignCommand implements Callable<Integer> {
             description = "Broker ids, the preferred leader first.")
     private List<Integer> replicas = List.of();
 
-    @Option(names = "--no-wait", description = "Return when the move is decided, not when it is done.")
+    @Option(
+            names = "--no-wait",
+            description = "Return once the reassignment is accepted, without waiting for it to complete.")
     private boolean noWait;
 
     @Option(
             names = "--timeout",
             paramLabel = "SECONDS",
             defaultValue = "600",
-            description = "How long to wait; the move goes on afterwards (default: ${DEFAULT-VALUE}).")
+            description =
+                    "Maximum time to wait; the reassignment continues after a timeout (default: ${DEFAULT-VALUE}).")
     private int timeoutSeconds;
 
     @Override
     public Integer call() throws IOException {
         try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
             TopicPartition name = partition.get();
-            PartitionDescription moving = admin.reassignPartition(name, replicas);
-            if (noWait || moving.targetReplicas().isEmpty()) {
-                terminal.line(name + " is on brokers " + moving.replicas()
-                        + (moving.targetReplicas().isEmpty() ? "" : " and is being moved to " + replicas));
+            PartitionDescription accepted = admin.reassignPartition(name, replicas);
+            if (noWait || accepted.targetReplicas().isEmpty()) {
+                terminal.line(name + " is on brokers " + accepted.replicas()
+                        + (accepted.targetReplicas().isEmpty() ? "" : " and is being reassigned to " + replicas));
                 return ExitCode.OK;
             }
             await(admin, name);
@@ -73,12 +76,12 @@ final class ReassignCommand implements Callable<Integer> {
     private void await(BalsaAdmin admin, TopicPartition name) {
         long deadlineNanos =
                 System.nanoTime() + Duration.ofSeconds(timeoutSeconds).toNanos();
-        terminal.progress("moving " + name + " to brokers " + replicas + " ...");
-        while (isMoving(admin, name)) {
+        terminal.progress("reassigning " + name + " to brokers " + replicas + " ...");
+        while (isReassigning(admin, name)) {
             if (System.nanoTime() - deadlineNanos > 0) {
                 throw new CommandFailure(
                         ExitCode.UNAVAILABLE,
-                        name + " is not on brokers " + replicas + " yet; the move goes on",
+                        name + " is not on brokers " + replicas + " yet; the reassignment continues",
                         "balsa topic describe " + name.topic()
                                 + ", and balsa cluster status for brokers that are down");
             }
@@ -86,7 +89,7 @@ final class ReassignCommand implements Callable<Integer> {
         }
     }
 
-    private static boolean isMoving(BalsaAdmin admin, TopicPartition name) {
+    private static boolean isReassigning(BalsaAdmin admin, TopicPartition name) {
         return !admin.describeTopic(name.topic())
                 .partitions()
                 .get(name.partition())

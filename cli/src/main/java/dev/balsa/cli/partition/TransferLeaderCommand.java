@@ -14,7 +14,7 @@ import picocli.CommandLine.Option;
 
 @Command(
         name = "transfer-leader",
-        description = "Hands leadership of a partition to another of its voters, while it is used.",
+        description = "Transfers the leadership of a partition to another voter while it stays online.",
         footer = {"", "Example:", "  balsa partition transfer-leader logs 0 --to 2"})
 final class TransferLeaderCommand implements Callable<Integer> {
     @Mixin
@@ -26,14 +26,14 @@ final class TransferLeaderCommand implements Callable<Integer> {
     @Mixin
     private PartitionName partition = new PartitionName();
 
-    @Option(names = "--to", paramLabel = "BROKER", description = "Broker id (default: the voter that is furthest).")
+    @Option(names = "--to", paramLabel = "BROKER", description = "Broker id (default: the most up-to-date voter).")
     private @Nullable Integer to;
 
     @Override
     public Integer call() throws IOException {
         try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
             int term = admin.transferLeadership(partition.get(), to == null ? OptionalInt.empty() : OptionalInt.of(to));
-            terminal.line("leadership of " + partition.get() + " was handed over; term " + term + " has begun");
+            terminal.line("leadership of " + partition.get() + " was transferred; term " + term + " has begun");
         }
         return ExitCode.OK;
     }

@@ -1,6 +1,4 @@
-/**
- * {@code balsa partition ...}: moving single partitions and their leaders.
- */
+/** {@code balsa partition ...}: reassignment and leadership transfer. */
 @NullMarked
 package dev.balsa.cli.partition;
 

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** A producer of this client library. */
+/** A {@link RecordSink} backed by a {@link BalsaProducer}. */
 public final class BalsaSink implements RecordSink {
     private final BalsaProducer<byte[], byte[]> producer;
     private final String topic;
@@ -25,16 +25,16 @@ public final class BalsaSink implements RecordSink {
         int sizeBytes = value.length + (key == null ? 0 : key.length);
         var _ = producer.send(
                 new ProducerRecord<>(topic, null, null, key, value, List.of()),
-                (metadata, failure) -> acknowledgements.ended(dueNanos, sizeBytes, failure));
+                (metadata, failure) -> acknowledgements.onCompletion(dueNanos, sizeBytes, failure));
     }
 
-    /** See the producer's documentation. */
+    /** Returns the producer's metrics. */
     public Map<String, Double> metrics() {
         return producer.metrics();
     }
 
     @Override
-    public void close(Duration patience) {
-        producer.close(patience);
+    public void close(Duration timeout) {
+        producer.close(timeout);
     }
 }

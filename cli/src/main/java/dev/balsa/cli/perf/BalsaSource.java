@@ -8,12 +8,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
-/** A consumer of this client library, of some partitions. */
+/** A {@link RecordSource} backed by a {@link BalsaConsumer} with manually assigned partitions. */
 public final class BalsaSource implements RecordSource {
     private final BalsaConsumer<byte[], byte[]> consumer;
     private final List<TopicPartition> partitions;
 
-    /** @param fromEnd whether to begin at what is the end now, or at the first record */
+    /** @param fromEnd whether to start at the end offsets instead of the start offsets */
     public BalsaSource(Map<String, ?> options, List<TopicPartition> partitions, boolean fromEnd) {
         this.consumer = new BalsaConsumer<>(options, new ByteArrayDeserializer(), new ByteArrayDeserializer());
         this.partitions = List.copyOf(partitions);
@@ -25,7 +25,7 @@ public final class BalsaSource implements RecordSource {
         }
     }
 
-    /** Records between the first and what is the end now, over all partitions. */
+    /** The number of records currently retained in all partitions. */
     public long available() {
         long ends = sum(consumer.endOffsets(partitions));
         return ends - sum(consumer.beginningOffsets(partitions));
@@ -40,7 +40,7 @@ public final class BalsaSource implements RecordSource {
         for (ConsumerRecord<byte[], byte[]> record : consumer.poll(timeout)) {
             byte[] key = record.key();
             byte[] value = record.value();
-            visitor.value(key == null ? 0 : key.length, value == null ? new byte[0] : value);
+            visitor.onRecord(key == null ? 0 : key.length, value == null ? new byte[0] : value);
         }
     }
 

@@ -3,10 +3,10 @@ package dev.balsa.cli.perf;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/** Reads as fast as it can. */
+/** Consumes records as fast as possible. */
 public final class ConsumeLoad {
     private static final Duration POLL = Duration.ofMillis(500);
-    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(30);
+    private static final long IDLE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private final Meter meter;
     private final long records;
@@ -14,9 +14,9 @@ public final class ConsumeLoad {
     private long seen;
 
     /**
-     * Reads so many records.
+     * Creates a load that consumes {@code records} records.
      *
-     * @param warmUpRecords how many of them are read before anything is measured
+     * @param warmUpRecords how many of them are consumed before measurement starts
      */
     public ConsumeLoad(Meter meter, long records, long warmUpRecords) {
         this.meter = meter;
@@ -25,12 +25,12 @@ public final class ConsumeLoad {
     }
 
     /**
-     * Runs to the end.
+     * Runs the load to completion.
      *
-     * @return whether all of it came; not if nothing came for half a minute
+     * @return false if no record arrived for 30 seconds
      */
     public boolean run(RecordSource source) {
-        long heardNanos = System.nanoTime();
+        long lastRecordNanos = System.nanoTime();
         while (seen < records) {
             if (!meter.isMeasuring() && seen >= warmUpRecords) {
                 meter.begin(System.nanoTime());
@@ -43,8 +43,8 @@ public final class ConsumeLoad {
             long nowNanos = System.nanoTime();
             meter.showProgress(nowNanos);
             if (seen > before) {
-                heardNanos = nowNanos;
-            } else if (nowNanos - heardNanos > PATIENCE_NANOS) {
+                lastRecordNanos = nowNanos;
+            } else if (nowNanos - lastRecordNanos > IDLE_TIMEOUT_NANOS) {
                 break;
             }
         }

@@ -5,9 +5,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** Sends records and reads them in the same process, so that one clock says how long each was on its way. */
+/** Produces and consumes in one process, so that end-to-end latency is measured on a single clock. */
 public final class EndToEndLoad {
-    /** What the latency from being due to being handed out by a poll is called. */
+    /** Name of the latency from a record's scheduled send time until a poll returns it. */
     public static final String CONSUMED = "consumed";
 
     private static final Duration POLL = Duration.ofMillis(100);
@@ -21,20 +21,20 @@ public final class EndToEndLoad {
         this.meter = meter;
     }
 
-    /** For the sink to be made with. */
+    /** The callback to construct the sink with. */
     public RecordSink.Acknowledgements acknowledgements() {
         return load.acknowledgements();
     }
 
-    /** Runs to the end and closes both. */
+    /** Runs the load to completion, then closes the sink and the source. */
     public void run(RecordSink sink, RecordSource source) throws InterruptedException {
-        AtomicBoolean over = new AtomicBoolean();
+        AtomicBoolean stopped = new AtomicBoolean();
         AtomicReference<@Nullable RuntimeException> failure = new AtomicReference<>();
         Thread reader = new Thread(
                 () -> {
                     try (source) {
-                        while (!over.get()) {
-                            source.poll(POLL, this::arrived);
+                        while (!stopped.get()) {
+                            source.poll(POLL, this::onRecord);
                         }
                     } catch (RuntimeException e) {
                         failure.set(e);
@@ -45,7 +45,7 @@ public final class EndToEndLoad {
         try {
             load.run(sink);
         } finally {
-            over.set(true);
+            stopped.set(true);
             reader.join();
         }
         RuntimeException failed = failure.get();
@@ -54,7 +54,7 @@ public final class EndToEndLoad {
         }
     }
 
-    private void arrived(int keyBytes, byte[] value) {
+    private void onRecord(int keyBytes, byte[] value) {
         Long dueNanos = ProduceLoad.stamp(value);
         if (dueNanos != null) {
             meter.latency(CONSUMED, dueNanos, System.nanoTime());

@@ -4,7 +4,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.HdrHistogram.AbstractHistogram;
 
-/** Some points of a distribution of latencies, milliseconds; all zero without samples. */
+/** Latency percentiles in milliseconds; all zero if there are no samples. */
 public record LatencySummary(
         long samples, double mean, double p50, double p90, double p99, double p999, double p9999, double max) {
     private static final double MICROS_PER_MS = 1_000;
@@ -25,7 +25,7 @@ public record LatencySummary(
         return micros.getValueAtPercentile(percentile) / MICROS_PER_MS;
     }
 
-    /** By the names that people use. */
+    /** The values keyed by their conventional names, such as {@code p99.9}. */
     public Map<String, Double> asMap() {
         Map<String, Double> all = new LinkedHashMap<>();
         all.put("mean", mean);

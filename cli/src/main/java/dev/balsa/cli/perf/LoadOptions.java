@@ -8,7 +8,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** What a load that sends can be told. */
+/** Options shared by the benchmarks that produce records. */
 final class LoadOptions {
     @Option(
             names = "--record-size",
@@ -21,56 +21,54 @@ final class LoadOptions {
             names = "--payload",
             paramLabel = "text|random",
             defaultValue = "random",
-            description = "Values that codecs can pack, or not (default: ${DEFAULT-VALUE}).")
+            description = "Compressible text or incompressible random bytes (default: ${DEFAULT-VALUE}).")
     private Payloads.Kind payload = Payloads.Kind.RANDOM;
 
     @Option(
             names = {"-n", "--records"},
             paramLabel = "N",
-            description = "Stop after so many records instead of after a time.")
+            description = "Stop after N records instead of after --seconds.")
     private @Nullable Long records;
 
     @Option(
             names = "--seconds",
             paramLabel = "S",
             defaultValue = "10",
-            description = "How long to measure (default: ${DEFAULT-VALUE}).")
+            description = "Measurement duration in seconds (default: ${DEFAULT-VALUE}).")
     private double seconds = 10;
 
     @Option(
             names = "--warm-up",
             paramLabel = "S",
             defaultValue = "5",
-            description = "Seconds of load before anything is measured (default: ${DEFAULT-VALUE}).")
+            description = "Warm-up duration in seconds (default: ${DEFAULT-VALUE}).")
     private double warmUpSeconds = 5;
 
     @Option(
             names = "--throughput",
             paramLabel = "N",
-            description =
-                    "Records a second, each due at its own moment whatever the answers do; without it: as many as are taken.")
+            description = "Records per second, sent on a fixed schedule regardless of responses (default: unlimited"
+                    + " for produce, 1000 for e2e).")
     private @Nullable Double perSecond;
 
     @Option(
             names = "--keys",
             paramLabel = "N",
             defaultValue = "0",
-            description =
-                    "Draw each record's key from so many; 0: no keys, batches fill one partition after the other.")
+            description = "Number of distinct random keys; 0 for no keys, which fills batches one partition at a time.")
     private int keys;
 
     @Option(
             names = "--acks",
             paramLabel = "0|1|all",
             defaultValue = "all",
-            description =
-                    "What is waited for: nothing, the leader's disk, or a majority's disks (default: ${DEFAULT-VALUE}).")
+            description = "Wait for no fsync (0), the leader's (1) or a majority's (all) (default: ${DEFAULT-VALUE}).")
     private String acks = "all";
 
-    @Option(names = "--seed", paramLabel = "N", defaultValue = "1", description = "Makes keys and values.")
+    @Option(names = "--seed", paramLabel = "N", defaultValue = "1", description = "Random seed for keys and values.")
     private long seed = 1;
 
-    /** @param defaultPerSecond if no rate is given; 0 for as many as are taken */
+    /** @param defaultPerSecond the rate without {@code --throughput}; 0 for unlimited */
     Workload workload(double defaultPerSecond) {
         try {
             return new Workload(
@@ -91,12 +89,12 @@ final class LoadOptions {
         return Duration.ofNanos((long) (seconds * 1e9));
     }
 
-    /** The producer's options with what was said here. */
+    /** Returns the producer configuration with these options applied. */
     Map<String, String> producer(Map<String, String> given) {
         Map<String, String> options = new LinkedHashMap<>(given);
         options.put("acks", acks);
         if (!acks.equals("all") && !acks.equals("-1")) {
-            // Asked for by name, so the weaker level is meant; idempotence needs acks=all.
+            // The user chose weaker acks explicitly, and idempotence requires acks=all.
             options.putIfAbsent("enable.idempotence", "false");
         }
         return options;

@@ -13,8 +13,8 @@ import org.HdrHistogram.Recorder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts what ends between {@link #begin} and {@link #end} and gathers its latencies. What ends before or after is not counted,
- * so that neither a warm-up nor a queue that is drained at the end is taken for throughput. Safe for several threads.
+ * Measures throughput and latency of records that complete between {@link #begin} and {@link #end}, which excludes the
+ * warm-up and the final drain. Thread-safe.
  */
 public final class Meter {
     private static final int DIGITS = 3;
@@ -38,10 +38,10 @@ public final class Meter {
     private long shownBytes;
 
     /**
-     * Measures nothing until {@link #begin}.
+     * Creates a meter that is inactive until {@link #begin}.
      *
-     * @param progress gets a line about every second
-     * @param latencies what latencies there will be
+     * @param progress receives a progress line about once per second
+     * @param latencies the names of the latencies to record
      */
     public Meter(Consumer<String> progress, String... latencies) {
         this.progress = progress;
@@ -51,12 +51,12 @@ public final class Meter {
         }
     }
 
-    /** What else is to be read when measuring begins and when it ends. To be set before the load runs. */
-    public void atBoundaries(Runnable reading) {
-        atBoundaries = reading;
+    /** Sets a callback for the start and end of measurement. Must be called before the load runs. */
+    public void atBoundaries(Runnable callback) {
+        atBoundaries = callback;
     }
 
-    /** From now on things count. */
+    /** Starts measuring. */
     public void begin(long nowNanos) {
         atBoundaries.run();
         beganNanos = nowNanos;
@@ -65,7 +65,7 @@ public final class Meter {
         measuring = true;
     }
 
-    /** Nothing counts any more. */
+    /** Stops measuring. */
     public void end(long nowNanos) {
         if (measuring) {
             measuring = false;
@@ -80,12 +80,11 @@ public final class Meter {
         return measuring;
     }
 
-    /** When it began. */
     long beganNanos() {
         return beganNanos;
     }
 
-    /** A record is done. */
+    /** Counts a completed record. */
     public void count(int sizeBytes) {
         if (measuring) {
             records.increment();
@@ -93,18 +92,18 @@ public final class Meter {
         }
     }
 
-    /** A record has failed, whenever that is. */
+    /** Counts a failed record, even outside the measurement window. */
     public void failed(Exception failure) {
         failures.increment();
         firstFailure.compareAndSet(null, failure);
     }
 
-    /** Why the first of those that failed did; null if none did. */
+    /** The first failure, or null if there was none. */
     public @Nullable Exception firstFailure() {
         return firstFailure.get();
     }
 
-    /** How long something took that was due at {@code dueNanos}; does not count if that was before the beginning. */
+    /** Records the latency since {@code dueNanos}, unless that precedes the measurement window. */
     public void latency(String name, long dueNanos, long nowNanos) {
         Recorder recorder = recorders.get(name);
         if (measuring && recorder != null && dueNanos - beganNanos >= 0) {
@@ -112,7 +111,7 @@ public final class Meter {
         }
     }
 
-    /** Shows how it goes, if the last time was a second ago. By one thread only. */
+    /** Reports progress at most once per second. Must be called from a single thread. */
     public void showProgress(long nowNanos) {
         if (!measuring || nowNanos - shownNanos < TimeUnit.SECONDS.toNanos(1)) {
             return;
@@ -145,12 +144,12 @@ public final class Meter {
     private Histogram total(String name) {
         Histogram total = totals.get(name);
         if (total == null) {
-            throw new IllegalArgumentException("no latency is called " + name);
+            throw new IllegalArgumentException("unknown latency name: " + name);
         }
         return total;
     }
 
-    /** After {@link #end}; by the thread that shows the progress. */
+    /** Returns the result. Call after {@link #end}, on the thread that reports progress. */
     public PerfResult result() {
         Map<String, LatencySummary> summaries = new LinkedHashMap<>();
         recorders.forEach((name, recorder) -> {

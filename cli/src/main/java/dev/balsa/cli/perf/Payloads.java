@@ -3,21 +3,21 @@ package dev.balsa.cli.perf;
 import java.nio.charset.StandardCharsets;
 import java.util.SplittableRandom;
 
-/** Values of one size, made ahead and used in turn; the same seed gives the same ones. */
+/** Pre-generated values of a fixed size, used round-robin. Deterministic for a given seed. */
 public final class Payloads {
-    /** What values look like to a codec. */
+    /** The compressibility of the values. */
     public enum Kind {
-        /** Lines like those of an access log; codecs make a third to a tenth of them. */
+        /** Access log lines, which compress by a factor of 3 to 10. */
         TEXT,
-        /** Bytes without any pattern, which no codec makes smaller. */
+        /** Incompressible random bytes. */
         RANDOM
     }
 
-    /** More than any batch holds, so that no batch meets a value twice. */
+    /** Larger than any batch, so that no batch contains a value twice. */
     private static final int TOTAL_BYTES = 8 << 20;
 
-    private static final int FEWEST = 64;
-    private static final int MOST = 1 << 15;
+    private static final int MIN_VALUES = 64;
+    private static final int MAX_VALUES = 1 << 15;
 
     private static final String[] METHODS = {"GET", "GET", "GET", "POST", "PUT", "DELETE"};
     private static final String[] PATHS = {"/orders", "/cart", "/users/profile", "/search", "/static/app.js", "/login"};
@@ -26,7 +26,7 @@ public final class Payloads {
     private final byte[][] values;
 
     public Payloads(Kind kind, int sizeBytes, long seed) {
-        int count = Math.clamp(TOTAL_BYTES / Math.max(1, sizeBytes), FEWEST, MOST);
+        int count = Math.clamp(TOTAL_BYTES / Math.max(1, sizeBytes), MIN_VALUES, MAX_VALUES);
         SplittableRandom random = new SplittableRandom(seed);
         values = new byte[count][];
         for (int i = 0; i < count; i++) {

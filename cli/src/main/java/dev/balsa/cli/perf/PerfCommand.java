@@ -5,8 +5,8 @@ import picocli.CommandLine.Command;
 @Command(
         name = "perf",
         description = {
-            "Loads a cluster and says how fast and how soon it answered.",
-            "Latency counts from the moment a record was due, so that a stall is seen in full."
+            "Measures a cluster's throughput and latency.",
+            "Latency is measured from each record's scheduled send time, which avoids coordinated omission."
         },
         subcommands = {PerfProduceCommand.class, PerfConsumeCommand.class, PerfEndToEndCommand.class})
 public final class PerfCommand {}

@@ -20,7 +20,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "consume",
-        description = "Reads a topic from its first record to what is its end now, as fast as it can.",
+        description = "Measures throughput while consuming a topic from its start to its current end.",
         footer = {"", "Example: balsa perf consume load"})
 final class PerfConsumeCommand implements Callable<Integer> {
     @Mixin
@@ -38,14 +38,14 @@ final class PerfConsumeCommand implements Callable<Integer> {
     @Option(
             names = {"-n", "--records"},
             paramLabel = "N",
-            description = "Stop after so many records.")
+            description = "Stop after N records.")
     private @Nullable Long records;
 
     @Option(
             names = "--warm-up",
             paramLabel = "N",
             defaultValue = "0",
-            description = "Read so many records before anything is measured (default: ${DEFAULT-VALUE}).")
+            description = "Records to consume before measurement starts (default: ${DEFAULT-VALUE}).")
     private long warmUpRecords;
 
     @Override
@@ -64,7 +64,7 @@ final class PerfConsumeCommand implements Callable<Integer> {
             }
             if (!new ConsumeLoad(meter, wanted, warmUpRecords).run(source)) {
                 throw new CommandFailure(
-                        ExitCode.UNAVAILABLE, "nothing came for half a minute", "balsa cluster health");
+                        ExitCode.UNAVAILABLE, "no records received for 30 seconds", "balsa cluster health");
             }
         }
         output.write(terminal, Map.of("topic", topic), meter.result());

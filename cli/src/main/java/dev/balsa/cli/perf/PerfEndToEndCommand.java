@@ -13,7 +13,7 @@ import picocli.CommandLine.Mixin;
 
 @Command(
         name = "e2e",
-        description = "Sends records and reads them in the same process: how long each is on its way.",
+        description = "Measures end-to-end latency by producing and consuming in one process.",
         footer = {"", "Example: balsa perf e2e load --throughput 1000 --record-size 200"})
 final class PerfEndToEndCommand implements Callable<Integer> {
     private static final double DEFAULT_PER_SECOND = 1_000;
@@ -40,10 +40,10 @@ final class PerfEndToEndCommand implements Callable<Integer> {
         List<TopicPartition> partitions = topic.ensure(options);
         Meter meter = new Meter(
                 output.isQuiet() ? line -> {} : terminal::progress, ProduceLoad.ACKNOWLEDGED, EndToEndLoad.CONSUMED);
-        EndToEndLoad both = new EndToEndLoad(workload, meter);
+        EndToEndLoad endToEnd = new EndToEndLoad(workload, meter);
         BalsaSource source = new BalsaSource(
                 Map.of("bootstrap.servers", options.getOrDefault("bootstrap.servers", "")), partitions, true);
-        both.run(new BalsaSink(load.producer(options), topic.name(), both.acknowledgements()), source);
+        endToEnd.run(new BalsaSink(load.producer(options), topic.name(), endToEnd.acknowledgements()), source);
         PerfOutput.requireNoFailures(meter);
         output.write(terminal, load.describe(workload, topic.name()), meter.result());
         return ExitCode.OK;

@@ -10,19 +10,19 @@ import java.util.Locale;
 import java.util.Map;
 import picocli.CommandLine.Option;
 
-/** How the figures are written. */
+/** Prints benchmark results. */
 final class PerfOutput {
-    @Option(names = "--json", description = "One JSON document instead of tables.")
+    @Option(names = "--json", description = "Print JSON instead of tables.")
     private boolean json;
 
-    @Option(names = "--quiet", description = "No progress on standard error.")
+    @Option(names = "--quiet", description = "Suppress progress output.")
     private boolean quiet;
 
     boolean isQuiet() {
         return quiet;
     }
 
-    /** @param settings what was run, for whoever reads the figures later */
+    /** @param settings the benchmark parameters, included in JSON output */
     void write(Terminal terminal, Map<String, Object> settings, PerfResult result) {
         if (json) {
             Map<String, Object> all = new LinkedHashMap<>(settings);
@@ -57,13 +57,13 @@ final class PerfOutput {
         }
     }
 
-    /** A load that lost records has measured something else than was asked for. */
+    /** Fails the command if any record failed, since that invalidates the measurement. */
     static void requireNoFailures(Meter meter) {
         Exception failure = meter.firstFailure();
         if (failure != null) {
             throw new CommandFailure(
                     ExitCode.FAILED,
-                    "the load ended early, a record failed: " + failure.getMessage(),
+                    "benchmark aborted because a record failed: " + failure.getMessage(),
                     "balsa cluster health");
         }
     }

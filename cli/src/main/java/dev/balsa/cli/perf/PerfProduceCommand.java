@@ -11,7 +11,7 @@ import picocli.CommandLine.Mixin;
 
 @Command(
         name = "produce",
-        description = "Sends records at a steady rate, or as many as the cluster takes.",
+        description = "Measures throughput and latency while producing at a fixed or unlimited rate.",
         footer = {
             "",
             "Examples:",

@@ -4,13 +4,13 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * What a load has measured, without its warm-up.
+ * Benchmark results, excluding the warm-up.
  *
- * @param records acknowledged, or read
- * @param bytes of their keys and values
+ * @param records records acknowledged or consumed
+ * @param bytes total size of their keys and values
  * @param failures records that were not acknowledged
- * @param cpuSeconds of this process, all its threads
- * @param latencies by what they are of; empty if none was measured
+ * @param cpuSeconds CPU time of this process
+ * @param latencies summaries by name; empty if none was measured
  */
 public record PerfResult(
         long records,
@@ -30,12 +30,12 @@ public record PerfResult(
         return seconds == 0 ? 0 : bytes / MB / seconds;
     }
 
-    /** CPU seconds of this process for 10^9 bytes of keys and values. */
+    /** CPU seconds of this process per 10^9 bytes of keys and values. */
     public double cpuSecondsPerGb() {
         return bytes == 0 ? 0 : cpuSeconds / (bytes / GB);
     }
 
-    /** For JSON: names carry their unit. */
+    /** The JSON representation; key names include the unit. */
     public Map<String, Object> asMap() {
         Map<String, Object> all = new LinkedHashMap<>();
         all.put("records", records);

@@ -11,30 +11,30 @@ import java.util.Map;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The topic a load goes to; made if there is none of that name. */
+/** The benchmark topic, created if it does not exist. */
 final class PerfTopic {
-    @Parameters(paramLabel = "TOPIC", description = "Name of the topic; it is created if there is none.")
+    @Parameters(paramLabel = "TOPIC", description = "Name of the topic; created if it does not exist.")
     private String name = "";
 
     @Option(
             names = "--partitions",
             paramLabel = "N",
             defaultValue = "6",
-            description = "Of a topic that is created (default: ${DEFAULT-VALUE}).")
+            description = "Replication factor if the topic is created (default: ${DEFAULT-VALUE}).")
     private int partitions = 6;
 
     @Option(
             names = "--replication-factor",
             paramLabel = "N",
             defaultValue = "3",
-            description = "Of a topic that is created (default: ${DEFAULT-VALUE}).")
+            description = "Replication factor if the topic is created (default: ${DEFAULT-VALUE}).")
     private int replicationFactor = 3;
 
     String name() {
         return name;
     }
 
-    /** Its partitions, once it is there. */
+    /** Creates the topic if necessary and returns its partitions. */
     List<TopicPartition> ensure(Map<String, String> options) {
         try (BalsaAdmin admin = new BalsaAdmin(AdminOptions.selectFrom(options))) {
             return describe(admin).partitions().stream()

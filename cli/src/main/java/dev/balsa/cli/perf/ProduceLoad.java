@@ -8,15 +8,15 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends records at a steady pace or as fast as they are taken. With a pace every record has a moment at which it is due, which
- * does not move when the cluster or the sender is late.
+ * Produces records at a fixed or unlimited rate. A fixed rate is open-loop: scheduled send times do not shift when the
+ * cluster or the sender lags.
  */
 public final class ProduceLoad {
-    /** What the latency of an acknowledgement is called. */
+    /** Name of the acknowledgement latency. */
     public static final String ACKNOWLEDGED = "acknowledged";
 
     private static final int CHECK_EVERY = 256;
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(60);
 
     private final Workload workload;
     private final Meter meter;
@@ -25,7 +25,7 @@ public final class ProduceLoad {
     private final byte[][] keys;
     private final SplittableRandom random;
 
-    /** @param stamped whether values begin with the nanoseconds at which they were due */
+    /** @param stamped whether each value starts with its scheduled send time in nanoseconds */
     public ProduceLoad(Workload workload, Meter meter, boolean stamped) {
         this.workload = workload;
         this.meter = meter;
@@ -38,7 +38,7 @@ public final class ProduceLoad {
         }
     }
 
-    /** Hears what a sink has to say. */
+    /** The callback to construct the sink with. */
     public RecordSink.Acknowledgements acknowledgements() {
         return (dueNanos, sizeBytes, failure) -> {
             if (failure == null) {
@@ -50,7 +50,7 @@ public final class ProduceLoad {
         };
     }
 
-    /** Runs to the end and closes the sink. With a number of records everything up to the last answer is measured. */
+    /** Runs the load and closes the sink. With a record limit, measurement continues until the last acknowledgement. */
     public void run(RecordSink sink) {
         long startNanos = System.nanoTime();
         long measuredFromNanos = startNanos + workload.warmUp().toNanos();
@@ -61,13 +61,13 @@ public final class ProduceLoad {
             if (dueNanos - endNanos >= 0) {
                 break;
             }
-            // A send may have waited for long, so the beginning is looked for at every record.
+            // A send may block for a long time, so check for the end of the warm-up on every record.
             boolean begins = !meter.isMeasuring() && dueNanos - measuredFromNanos >= 0;
             if (begins || record % CHECK_EVERY == 0 || workload.perSecond() > 0) {
                 if (meter.firstFailure() != null) {
                     break;
                 }
-                watch(dueNanos, measuredFromNanos);
+                updateMeter(dueNanos, measuredFromNanos);
             }
             byte[] key = keys.length == 0 ? null : keys[random.nextInt(keys.length)];
             sink.send(key, value(record, dueNanos), dueNanos);
@@ -76,18 +76,18 @@ public final class ProduceLoad {
         if (left > 0) {
             meter.end(System.nanoTime());
         }
-        sink.close(PATIENCE);
+        sink.close(CLOSE_TIMEOUT);
         meter.end(System.nanoTime());
     }
 
-    private void watch(long dueNanos, long measuredFromNanos) {
+    private void updateMeter(long dueNanos, long measuredFromNanos) {
         if (!meter.isMeasuring() && dueNanos - measuredFromNanos >= 0) {
             meter.begin(dueNanos);
         }
         meter.showProgress(System.nanoTime());
     }
 
-    /** Waits until the record is due and returns when that was; without a pace it is due now. */
+    /** Waits for the record's scheduled send time and returns it; without a rate limit, that is now. */
     private long awaitDue(long record, long startNanos) {
         long nowNanos = System.nanoTime();
         if (workload.perSecond() <= 0) {
@@ -106,12 +106,12 @@ public final class ProduceLoad {
         if (!stamped) {
             return value;
         }
-        byte[] own = value.length >= Long.BYTES ? value.clone() : new byte[Long.BYTES];
-        ByteBuffer.wrap(own).putLong(dueNanos);
-        return own;
+        byte[] copy = value.length >= Long.BYTES ? value.clone() : new byte[Long.BYTES];
+        ByteBuffer.wrap(copy).putLong(dueNanos);
+        return copy;
     }
 
-    /** When a stamped value was due; null if it carries no stamp. */
+    /** The scheduled send time stored in a value, or null if the value is too short. */
     static @Nullable Long stamp(byte[] value) {
         return value.length < Long.BYTES ? null : ByteBuffer.wrap(value).getLong();
     }

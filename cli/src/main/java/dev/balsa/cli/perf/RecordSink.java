@@ -3,28 +3,28 @@ package dev.balsa.cli.perf;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** Where a load sends its records. */
+/** The producer under test. */
 public interface RecordSink extends AutoCloseable {
-    /** Hears of every record once, on any thread. */
+    /** Called once per record, on any thread. */
     @FunctionalInterface
     interface Acknowledgements {
         /**
          * A record was acknowledged or has failed.
          *
-         * @param dueNanos as it was given
+         * @param dueNanos the value passed to {@code send}
          */
-        void ended(long dueNanos, int sizeBytes, @Nullable Exception failure);
+        void onCompletion(long dueNanos, int sizeBytes, @Nullable Exception failure);
     }
 
     /**
-     * Sends without waiting for the answer; may wait for room.
+     * Sends asynchronously; may block on backpressure.
      *
-     * @param dueNanos when the record was due, by {@code System.nanoTime}; handed on with the answer
+     * @param dueNanos the scheduled send time ({@code System.nanoTime}), passed on to the callback
      */
     void send(byte @Nullable [] key, byte[] value, long dueNanos);
 
-    /** Gives up what is not acknowledged after this time. */
-    void close(Duration patience);
+    /** Closes the sink, abandoning records that are unacknowledged after the timeout. */
+    void close(Duration timeout);
 
     @Override
     default void close() {

@@ -2,15 +2,15 @@ package dev.balsa.cli.perf;
 
 import java.time.Duration;
 
-/** Where a load reads records from. */
+/** The consumer under test. */
 public interface RecordSource extends AutoCloseable {
-    /** Sees the value of each record. */
+    /** Receives each consumed record. */
     @FunctionalInterface
     interface Visitor {
-        void value(int keyBytes, byte[] value);
+        void onRecord(int keyBytes, byte[] value);
     }
 
-    /** Hands over what is there, waiting up to this time for the first of it. */
+    /** Passes the available records to the visitor, waiting up to the timeout for the first one. */
     void poll(Duration timeout, Visitor visitor);
 
     @Override

@@ -3,14 +3,14 @@ package dev.balsa.cli.perf;
 import java.time.Duration;
 
 /**
- * What a load does.
+ * Parameters of a produce benchmark.
  *
- * @param records how many to send; {@code Long.MAX_VALUE} to go by time
- * @param warmUp time before anything is measured; part of neither {@code duration} nor the figures
- * @param duration how long to send after the warm-up, if {@code records} does not end it before
- * @param perSecond records a second; 0 for as many as are taken
- * @param keys how many different keys, drawn at random; 0 for records without a key
- * @param seed makes keys and values
+ * @param records the number to send; {@code Long.MAX_VALUE} to stop after {@code duration}
+ * @param warmUp time before measurement starts
+ * @param duration maximum time to send after the warm-up
+ * @param perSecond records per second; 0 for unlimited
+ * @param keys number of distinct random keys; 0 for no keys
+ * @param seed random seed for keys and values
  */
 public record Workload(
         int recordBytes,
@@ -28,7 +28,8 @@ public record Workload(
                 || keys < 0
                 || warmUp.isNegative()
                 || duration.isNegative()) {
-            throw new IllegalArgumentException("a load needs records, a size, a time and a rate that are not negative");
+            throw new IllegalArgumentException(
+                    "record count and size must be positive; rate, key count and durations must not be negative");
         }
     }
 }

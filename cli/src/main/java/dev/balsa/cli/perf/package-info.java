@@ -1,10 +1,9 @@
 /**
- * {@code balsa perf}: loads a cluster and says how fast and how soon it answered.
+ * {@code balsa perf}: throughput and latency benchmarks.
  *
- * <p>Latency counts from the moment at which a record was due, not from the moment at which it could be sent: a cluster that
- * stalls makes every record late that fell due meanwhile. The loads know a producer only as a {@link
- * dev.balsa.cli.perf.RecordSink} and a consumer as a {@link dev.balsa.cli.perf.RecordSource}, so that other systems can be
- * measured with the same code.
+ * <p>Latency is measured from a record's scheduled send time rather than its actual one, which avoids coordinated
+ * omission. The loads use only {@link dev.balsa.cli.perf.RecordSink} and {@link dev.balsa.cli.perf.RecordSource}, so
+ * the same code can measure other systems.
  */
 @NullMarked
 package dev.balsa.cli.perf;

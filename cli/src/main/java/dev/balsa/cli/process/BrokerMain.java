@@ -5,14 +5,14 @@ import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ConfigReader;
 import dev.balsa.cli.CommandFailure;
+import dev.balsa.cli.ErrorMapper;
 import dev.balsa.cli.ExitCode;
-import dev.balsa.cli.Explanations;
 import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * The process of one broker of a local cluster: {@code balsa server start --config FILE} without the command line around it.
- * Building the tree of all commands takes as much processor time as a quarter of the broker's start.
+ * Entry point for the brokers of a local cluster. Equivalent to {@code balsa server start --config FILE}, but skips
+ * building the command tree, which costs a quarter of a broker's startup CPU time.
  */
 public final class BrokerMain {
     private BrokerMain() {}
@@ -28,13 +28,13 @@ public final class BrokerMain {
             reader.warnings().forEach(warning -> System.err.println("warning: " + warning));
             return run(read(reader));
         } catch (IOException | RuntimeException e) {
-            CommandFailure failure = Explanations.of(e);
+            CommandFailure failure = ErrorMapper.of(e);
             System.err.println(failure.line());
             return failure.exitCode();
         }
     }
 
-    /** Runs a broker until it ends; returns the exit code. */
+    /** Runs a broker until it stops; returns the exit code. */
     public static int run(BrokerConfig config) throws IOException {
         try {
             return switch (BrokerServer.run(config)) {
@@ -47,7 +47,7 @@ public final class BrokerMain {
         }
     }
 
-    /** @throws CommandFailure naming everything that is wrong with the configuration */
+    /** @throws CommandFailure listing all configuration errors */
     public static BrokerConfig read(ConfigReader reader) {
         try {
             return reader.read();

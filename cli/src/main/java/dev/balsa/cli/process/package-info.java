@@ -1,6 +1,4 @@
-/**
- * The process of one broker without the command line around it. It must not know any command.
- */
+/** The broker's process entry point. It must not depend on any command. */
 @NullMarked
 package dev.balsa.cli.process;
 

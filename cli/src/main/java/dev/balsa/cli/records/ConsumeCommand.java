@@ -25,7 +25,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "consume",
-        description = "Writes the records of a topic to standard output, a line each unless told otherwise.",
+        description = "Writes the records of a topic to standard output, by default one per line.",
         footer = {
             "",
             "Examples:",
@@ -51,25 +51,25 @@ public final class ConsumeCommand implements Callable<Integer> {
             names = "--from",
             paramLabel = "earliest|latest|OFFSET|@TIME",
             defaultValue = "latest",
-            description = "Where to begin (default: ${DEFAULT-VALUE}).")
+            description = "Start position (default: ${DEFAULT-VALUE}).")
     private String from = "latest";
 
-    @Option(names = "--until-end", description = "Stop at what is the end of the log when the command begins.")
+    @Option(names = "--until-end", description = "Stop at the end offsets as of the start of the command.")
     private boolean untilEnd;
 
     @Option(
             names = "--group",
             paramLabel = "GROUP",
             description = {
-                "Share the partitions with the other members of this group and commit what was written.",
-                "--from then says where to begin if the group has committed nothing: earliest, latest or none."
+                "Join this consumer group and commit the offsets of printed records.",
+                "--from (earliest, latest or none) then applies only if there is no committed offset."
             })
     private @Nullable String group;
 
     @Option(
             names = {"-n", "--max-records"},
             paramLabel = "N",
-            description = "Stop after so many records.")
+            description = "Stop after N records.")
     private long maxRecords = Long.MAX_VALUE;
 
     @Option(names = "--partition", paramLabel = "N", description = "Read this partition only.")
@@ -79,8 +79,8 @@ public final class ConsumeCommand implements Callable<Integer> {
             names = "--format",
             paramLabel = "FORMAT",
             defaultValue = "%v\\n",
-            description =
-                    "%%v value, %%k key, %%o offset, %%p partition, %%t topic, %%T timestamp (default: a value a line).")
+            description = "%%v value, %%k key, %%o offset, %%p partition, %%t topic, %%T timestamp (default: one "
+                    + "value per line).")
     private String format = "%v\\n";
 
     @Override
@@ -91,7 +91,7 @@ public final class ConsumeCommand implements Callable<Integer> {
             return callAsMember(group, options, template);
         }
         StartPosition start = StartPosition.parse(from);
-        List<TopicPartition> partitions = WantedPartitions.find(connection, topic, partition);
+        List<TopicPartition> partitions = PartitionLookup.find(connection, topic, partition);
         options.putIfAbsent("auto.offset.reset", "none");
         OutputStream out = new BufferedOutputStream(System.out, OUTPUT_BYTES);
         try (BalsaConsumer<byte[], byte[]> consumer =
@@ -112,18 +112,18 @@ public final class ConsumeCommand implements Callable<Integer> {
         if (partition != null || untilEnd) {
             throw new CommandFailure(
                     ExitCode.USAGE,
-                    "members of a group read what they are assigned, for as long as they run",
-                    "leave out --group, or --partition and --until-end; -n stops after so many records");
+                    "--group cannot be combined with --partition or --until-end",
+                    "omit --group or those options; use -n to limit the number of records");
         }
         if (!List.of("earliest", "latest", "none").contains(from)) {
             throw new CommandFailure(
                     ExitCode.USAGE,
-                    "'" + from + "' is no beginning for a group",
-                    "--from earliest, latest or none; balsa group reset-offsets sets any other");
+                    "'" + from + "' is not a valid start position with --group",
+                    "--from earliest, latest or none; use balsa group reset-offsets for other positions");
         }
         options.put("group.id", name);
         options.put("auto.offset.reset", from);
-        long written = GroupCopy.run(options, topic, template, maxRecords);
+        long written = GroupConsumer.run(options, topic, template, maxRecords);
         terminal.progress(written + " records");
         return ExitCode.OK;
     }
@@ -140,7 +140,7 @@ public final class ConsumeCommand implements Callable<Integer> {
         });
     }
 
-    /** @param ends where to stop; empty for never */
+    /** @param ends the offsets to stop at; empty to consume indefinitely */
     private void copy(
             BalsaConsumer<byte[], byte[]> consumer,
             RecordFormat template,
@@ -148,7 +148,6 @@ public final class ConsumeCommand implements Callable<Integer> {
             Map<TopicPartition, Long> ends)
             throws IOException {
         long written = 0;
-        // A pipe whose reader has gone, as of `head`, ends the command by the exception that flush throws.
         while (written < maxRecords && !(untilEnd && hasReached(consumer, ends))) {
             for (ConsumerRecord<byte[], byte[]> record : consumer.poll(POLL)) {
                 TopicPartition of = new TopicPartition(record.topic(), record.partition());
@@ -158,7 +157,7 @@ public final class ConsumeCommand implements Callable<Integer> {
                     written++;
                 }
             }
-            // Somebody may be watching; full batches are flushed by the buffer itself.
+            // Flush after every poll, so that records appear promptly in a terminal.
             out.flush();
         }
         terminal.progress(written + " records");

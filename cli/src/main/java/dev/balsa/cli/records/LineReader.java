@@ -17,13 +17,13 @@ final class LineReader {
     private long lines;
     private boolean ended;
 
-    /** @param maxLineBytes a longer line is refused before it fills the memory */
+    /** @param maxLineBytes longer lines are rejected before they can exhaust memory */
     LineReader(InputStream in, int maxLineBytes) {
         this.in = in;
         this.maxLineBytes = maxLineBytes;
     }
 
-    /** The next line without its end, null after the last one. A last line without an end counts if it is not empty. */
+    /** Returns the next line without its terminator, or null at end of input. The last line needs no terminator. */
     byte @Nullable [] next() throws IOException {
         int scanned = start;
         while (true) {

@@ -51,16 +51,16 @@ public final class ProduceCommand implements Callable<Integer> {
     @Option(
             names = "--acks",
             paramLabel = "0|1|all",
-            description = "What is waited for: nothing, the leader's disk, or a majority's disks (default: all).")
+            description = "Wait for no fsync (0), the leader's (1) or a majority's (all) (default: all).")
     private String acks = "all";
 
     @Option(
             names = "--key-separator",
             paramLabel = "SEP",
-            description = "What stands before the first SEP of a line is its key.")
+            description = "Split each line into key and value at the first SEP.")
     private @Nullable String keySeparator;
 
-    @Option(names = "--partition", paramLabel = "N", description = "Send everything to this partition.")
+    @Option(names = "--partition", paramLabel = "N", description = "Send all records to this partition.")
     private @Nullable Integer partition;
 
     @Override
@@ -72,10 +72,10 @@ public final class ProduceCommand implements Callable<Integer> {
         options.put("acks", acks);
         boolean isWeaker = !acks.equals("all") && !acks.equals("-1");
         if (isWeaker && !options.containsKey("enable.idempotence")) {
-            // Asked for by name, so the weaker level is meant; idempotence needs acks=all.
+            // The user chose weaker acks explicitly, and idempotence requires acks=all.
             options.put("enable.idempotence", "false");
         }
-        var _ = WantedPartitions.find(connection, topic, partition);
+        var _ = PartitionLookup.find(connection, topic, partition);
         ProduceProgress progress = new ProduceProgress(terminal);
         try (InputStream in = file == null ? System.in : Files.newInputStream(file);
                 BalsaProducer<byte[], byte[]> producer =
@@ -83,7 +83,7 @@ public final class ProduceCommand implements Callable<Integer> {
             LineReader lines = new LineReader(in, maxRecordBytes(options));
             for (byte[] line = lines.next(); line != null && !progress.hasFailed(); line = lines.next()) {
                 progress.sent(line.length);
-                // The progress is told of every outcome; the future would only say it again.
+                // The callback receives every result, so the future is not needed.
                 var _ = producer.send(record(line, lines.lines()), progress);
             }
             producer.flush();
@@ -97,7 +97,7 @@ public final class ProduceCommand implements Callable<Integer> {
         try {
             return given == null ? DEFAULT_MAX_RECORD_BYTES : Math.max(1, Integer.parseInt(given));
         } catch (NumberFormatException e) {
-            // The producer refuses it with the right words.
+            // The producer rejects the value with a precise error.
             return DEFAULT_MAX_RECORD_BYTES;
         }
     }

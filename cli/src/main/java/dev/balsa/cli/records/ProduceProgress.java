@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** Counts what was sent and acknowledged and tells the person who waits. Callbacks come on the producer's thread. */
+/** Counts sent and acknowledged records and reports progress. Callbacks run on the producer's thread. */
 final class ProduceProgress implements Callback {
     private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -29,7 +29,7 @@ final class ProduceProgress implements Callback {
     void sent(int bytes) {
         sentRecords++;
         sentBytes += bytes;
-        // The clock is looked at now and then only: this runs once for every line.
+        // This runs for every line, so read the clock only occasionally.
         if ((sentRecords & 0xfff) == 0 && System.nanoTime() - nextReportNanos > 0) {
             nextReportNanos = System.nanoTime() + REPORT_NANOS;
             terminal.progress(acknowledged.get() + " of " + sentRecords + " records acknowledged");
@@ -49,12 +49,13 @@ final class ProduceProgress implements Callback {
         }
     }
 
-    /** Says what was reached, or throws what went wrong first. */
+    /** Prints the summary, or throws the first failure. */
     void finish(String acks) {
         double seconds = (System.nanoTime() - beganNanos) / 1e9;
         BalsaException problem = failure.get();
         if (problem != null) {
-            terminal.progress(acknowledged.get() + " of " + sentRecords + " records were acknowledged before this:");
+            terminal.progress(
+                    acknowledged.get() + " of " + sentRecords + " records were acknowledged before this error:");
             throw problem;
         }
         terminal.progress(String.format(
@@ -70,7 +71,7 @@ final class ProduceProgress implements Callback {
 
     private static String level(String acks) {
         return switch (acks) {
-            case "0" -> "taken by the brokers, nothing promised (acks=0)";
+            case "0" -> "accepted by the brokers, no durability guarantee (acks=0)";
             case "1" -> "on the leaders' disks (acks=1)";
             default -> "committed, on the disks of a majority (acks=all)";
         };

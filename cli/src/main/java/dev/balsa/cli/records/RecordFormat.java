@@ -11,11 +11,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A template for records, in kcat's letters: {@code %v} value, {@code %k} key, {@code %o} offset, {@code %p} partition, {@code %t}
+ * A template for records, similar to kcat's: {@code %v} value, {@code %k} key, {@code %o} offset, {@code %p} partition, {@code %t}
  * topic, {@code %T} timestamp, {@code %%} a percent sign, {@code \n} and {@code \t}.
  */
 final class RecordFormat {
-    private static final byte[] NOTHING = {};
+    private static final byte[] EMPTY = {};
 
     private final List<Part> parts;
 
@@ -56,8 +56,8 @@ final class RecordFormat {
 
     private static Part field(String template, char letter) {
         return switch (letter) {
-            case 'v' -> record -> orNothing(record.value());
-            case 'k' -> record -> orNothing(record.key());
+            case 'v' -> record -> orEmpty(record.value());
+            case 'k' -> record -> orEmpty(record.key());
             case 'o' -> record -> bytes(Long.toString(record.offset()));
             case 'p' -> record -> bytes(Integer.toString(record.partition()));
             case 't' -> record -> bytes(record.topic());
@@ -81,16 +81,18 @@ final class RecordFormat {
         return record -> bytes;
     }
 
-    private static byte[] orNothing(byte @Nullable [] bytes) {
-        return bytes == null ? NOTHING : bytes;
+    private static byte[] orEmpty(byte @Nullable [] bytes) {
+        return bytes == null ? EMPTY : bytes;
     }
 
     private static byte[] bytes(String text) {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    private static CommandFailure illegal(String template, String what) {
+    private static CommandFailure illegal(String template, String sequence) {
         return new CommandFailure(
-                ExitCode.USAGE, "the format '" + template + "' has an unknown " + what, "%v %k %o %p %t %T %% \\n \\t");
+                ExitCode.USAGE,
+                "the format '" + template + "' contains the unknown sequence " + sequence,
+                "%v %k %o %p %t %T %% \\n \\t");
     }
 }

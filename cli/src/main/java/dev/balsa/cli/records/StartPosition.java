@@ -5,7 +5,7 @@ import dev.balsa.cli.ExitCode;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 
-/** Where consuming begins. */
+/** The parsed {@code --from} argument. */
 sealed interface StartPosition {
     record Earliest() implements StartPosition {}
 
@@ -13,7 +13,7 @@ sealed interface StartPosition {
 
     record Offset(long offset) implements StartPosition {}
 
-    /** The first record of at least this time. */
+    /** The first record with a timestamp at or after this time. */
     record Time(Instant time) implements StartPosition {}
 
     static StartPosition parse(String text) {
@@ -29,7 +29,9 @@ sealed interface StartPosition {
             return new Time(Instant.parse(text.substring(1)));
         } catch (DateTimeParseException e) {
             throw new CommandFailure(
-                    ExitCode.USAGE, "'" + text.substring(1) + "' is no point in time", "--from @2026-03-01T00:00:00Z");
+                    ExitCode.USAGE,
+                    "'" + text.substring(1) + "' is not a valid ISO-8601 timestamp",
+                    "--from @2026-03-01T00:00:00Z");
         }
     }
 
@@ -40,9 +42,11 @@ sealed interface StartPosition {
                 return new Offset(offset);
             }
         } catch (NumberFormatException e) {
-            // Falls through to the same answer as a negative number.
+            // Reported below, like a negative number.
         }
         throw new CommandFailure(
-                ExitCode.USAGE, "'" + text + "' is no position", "--from earliest, latest, an offset or @TIME");
+                ExitCode.USAGE,
+                "'" + text + "' is not a valid start position",
+                "--from earliest, latest, an offset or @TIME");
     }
 }

@@ -14,7 +14,7 @@ import picocli.CommandLine.Mixin;
 
 @Command(
         name = "check-config",
-        description = "Checks a configuration and shows every option with its value and where that comes from.",
+        description = "Validates a configuration and shows every option with its value and source.",
         footer = {"", "Example:", "  balsa server check-config --config conf/broker-1.properties"})
 final class CheckConfigCommand implements Callable<Integer> {
     @Mixin
@@ -26,7 +26,7 @@ final class CheckConfigCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         BrokerConfig config = configuration.read(terminal);
-        Table table = new Table("OPTION", "VALUE", "FROM", "ALLOWED", "MEANING");
+        Table table = new Table("OPTION", "VALUE", "SOURCE", "ALLOWED", "DESCRIPTION");
         for (ConfigKey<?> key : BrokerKeys.ALL) {
             ConfigSource source = config.source(key);
             table.row(key.name(), config.text(key), source.name().toLowerCase(Locale.ROOT), key.range(), key.doc());

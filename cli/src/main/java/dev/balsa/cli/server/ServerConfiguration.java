@@ -10,18 +10,18 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** Where a broker's configuration comes from: defaults, file, {@code BALSA_*} variables, overrides; later ones win. */
+/** Loads a broker's configuration. In ascending precedence: defaults, file, {@code BALSA_*} variables, overrides. */
 final class ServerConfiguration {
     @Option(
             names = {"-c", "--config"},
             paramLabel = "FILE",
-            description = "Configuration in the format of Java properties.")
+            description = "Configuration file in Java properties format.")
     private @Nullable Path file;
 
     @Option(
             names = {"-O", "--override"},
             paramLabel = "KEY=VALUE",
-            description = "Sets an option over file and environment; may be repeated.")
+            description = "Overrides an option from the file or environment; may be repeated.")
     private Map<String, String> overrides = new LinkedHashMap<>();
 
     BrokerConfig read(Terminal terminal) {

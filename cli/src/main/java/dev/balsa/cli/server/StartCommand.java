@@ -10,7 +10,7 @@ import picocli.CommandLine.Mixin;
 @Command(
         name = "start",
         description = {
-            "Runs one broker in the foreground until it is told to stop (SIGTERM or Ctrl-C).",
+            "Runs one broker in the foreground until SIGTERM or Ctrl-C.",
             "An empty data directory is formatted automatically. The node joins the cluster of controller.quorum.voters; a new cluster is created once all of them are up and empty."
         },
         footer = {"", "Example:", "  balsa server start --config conf/broker-1.properties"})

@@ -5,23 +5,23 @@ import java.nio.file.Path;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
-/** Simulates whole clusters. Plugged in by whoever has brokers and checkers; this module has neither. */
+/** Extension point for full-cluster simulation, implemented by the module that contains the checkers. */
 @FunctionalInterface
 public interface ClusterSimulation {
     /**
-     * What is asked for.
+     * Parameters of a simulation run.
      *
      * @param from first seed
-     * @param seeds how many
+     * @param seeds number of seeds
      * @param nodes brokers of each cluster, 0 to let the seed decide
-     * @param threads seeds run at once
+     * @param threads seeds to run in parallel
      * @param operatorFaults whether to add operator faults and crashes during bootstrap
-     * @param isReplay one seed is looked at closely
-     * @param onlyFaults numbers of the faults to keep of the seed's plan, null for all; only of a replay
-     * @param history where to write what happened, null for nowhere; only of a replay
+     * @param isReplay whether a single seed is replayed
+     * @param onlyFaults ids of the faults to keep in a replay; null for all
+     * @param history output file for the history of a replay; null for none
      * @param verbose every event of a replay, otherwise a line for every seed
      */
-    record Order(
+    record Request(
             long from,
             int seeds,
             int nodes,
@@ -33,5 +33,5 @@ public interface ClusterSimulation {
             boolean verbose) {}
 
     /** @return the exit code */
-    int run(Order order, Terminal terminal) throws InterruptedException;
+    int run(Request request, Terminal terminal) throws InterruptedException;
 }

@@ -5,45 +5,45 @@ import dev.balsa.simulation.SeedResult;
 import java.util.Locale;
 import java.util.function.LongSupplier;
 
-/** Tells who watches how far a run is: every few seconds, and at once when a seed fails. */
+/** Reports simulation progress every few seconds, and failed seeds immediately. */
 final class Progress {
-    private static final long EVERY_NANOS = 5_000_000_000L;
+    private static final long REPORT_INTERVAL_NANOS = 5_000_000_000L;
 
     private final Terminal terminal;
     private final int seeds;
-    private final boolean tellsAll;
+    private final boolean verbose;
     private final LongSupplier nanoTime;
     private final long startedNanos;
-    private long toldNanos;
+    private long reportedNanos;
     private int done;
     private int failed;
     private long simulatedMs;
     private long events;
 
-    /** @param nanoTime for figures of speed only; no result depends on it */
-    Progress(Terminal terminal, int seeds, boolean tellsAll, LongSupplier nanoTime) {
+    /** @param nanoTime used only to report speed; no result depends on it */
+    Progress(Terminal terminal, int seeds, boolean verbose, LongSupplier nanoTime) {
         this.terminal = terminal;
         this.seeds = seeds;
-        this.tellsAll = tellsAll;
+        this.verbose = verbose;
         this.nanoTime = nanoTime;
         this.startedNanos = nanoTime.getAsLong();
-        this.toldNanos = startedNanos;
+        this.reportedNanos = startedNanos;
     }
 
-    /** @return true: the run goes on whatever comes of a seed */
-    boolean done(SeedResult result) {
+    /** @return always true: the run continues after a failed seed */
+    boolean onSeedDone(SeedResult result) {
         done++;
         simulatedMs += result.simulatedMs();
         events += result.events();
         if (!result.passed()) {
             failed++;
         }
-        if (tellsAll || !result.passed()) {
+        if (verbose || !result.passed()) {
             terminal.progress(result.toString());
         }
         long now = nanoTime.getAsLong();
-        if (now - toldNanos >= EVERY_NANOS) {
-            toldNanos = now;
+        if (now - reportedNanos >= REPORT_INTERVAL_NANOS) {
+            reportedNanos = now;
             terminal.progress(String.format(
                     Locale.ROOT,
                     "%d of %d seeds, %d failed, %d events, %.0f s simulated in %.0f s",

@@ -23,9 +23,10 @@ import picocli.CommandLine.Option;
 @Command(
         name = "simulate",
         description = {
-            "Runs Raft clusters on simulated disks, networks and clocks through seeded faults, and checks every state they reach.",
-            "With --cluster: whole clusters of brokers with clients, judged by what the clients were told.",
-            "Exit code 0: no rule was broken and every seed was tested enough; 1: otherwise."
+            "Runs Raft on simulated disks, networks and clocks with seeded faults, and checks "
+                    + "invariants in every state.",
+            "With --cluster, simulates complete brokers and clients and checks the clients' history.",
+            "Exits with 0 if there is no violation and every seed had sufficient coverage, otherwise 1."
         },
         footer = {
             "",
@@ -48,9 +49,9 @@ public final class SimulateCommand implements Callable<Integer> {
             names = "--seeds",
             paramLabel = "N",
             defaultValue = "100",
-            description = "How many seeds to run (default: ${DEFAULT-VALUE}). Without --cluster and from "
+            description = "Number of seeds (default: ${DEFAULT-VALUE}). Without --cluster, a run of "
                     + RunSummary.SEEDS_FOR_ALL_RARE_STATES
-                    + " on, a rare state that none of them reaches is a failure.")
+                    + " or more fails unless it reaches every rare state.")
     private int seeds;
 
     @Option(
@@ -67,8 +68,8 @@ public final class SimulateCommand implements Callable<Integer> {
             names = "--nodes",
             paramLabel = "3|5|7",
             defaultValue = "0",
-            description =
-                    "Voters of every cluster, with --cluster its brokers (default: each seed decides). Changes what a seed does.")
+            description = "Voters per cluster, or brokers with --cluster (default: derived from the seed). Changes "
+                    + "a seed's execution.")
     private int nodes;
 
     @Option(
@@ -77,19 +78,19 @@ public final class SimulateCommand implements Callable<Integer> {
             description = "With --replay: keep only these faults of the seed's plan.")
     private @Nullable String faults;
 
-    @Option(names = "--verbose", description = "With --replay: print every event. Otherwise: a line for every seed.")
+    @Option(names = "--verbose", description = "Print every event with --replay, otherwise one line per seed.")
     private boolean verbose;
 
     @Option(
             names = "--threads",
             paramLabel = "N",
             defaultValue = "0",
-            description = "Seeds run at once (default: one for each core). Changes no result.")
+            description = "Seeds to run in parallel (default: one per core). Does not affect results.")
     private int threads;
 
     @Option(
             names = "--cluster",
-            description = "Whole clusters: brokers, logs, coordinators and clients instead of Raft alone.")
+            description = "Simulate brokers, logs, coordinators and clients instead of Raft alone.")
     private boolean wholeClusters;
 
     @Option(
@@ -101,12 +102,12 @@ public final class SimulateCommand implements Callable<Integer> {
     @Option(
             names = "--history",
             paramLabel = "FILE",
-            description = "With --cluster and --replay: where to write the history of the run, for balsa chaos report.")
+            description = "With --cluster and --replay: write the history to this file, for balsa chaos report.")
     private @Nullable Path history;
 
     private @Nullable ClusterSimulation clusterSimulation;
 
-    /** Makes {@code --cluster} possible. */
+    /** Registers the implementation of {@code --cluster}. */
     public void plugIn(ClusterSimulation simulation) {
         clusterSimulation = simulation;
     }
@@ -124,7 +125,7 @@ public final class SimulateCommand implements Callable<Integer> {
         require(seeds >= 1, "--seeds must be at least 1");
         require(threads >= 0, "--threads must not be negative");
         require(nodes == 0 || CLUSTER_SIZES.contains(nodes), "--nodes must be 3, 5 or 7");
-        require(faults == null || replayed != null, "--faults belongs to one seed: it needs --replay");
+        require(faults == null || replayed != null, "--faults needs --replay");
         require(wholeClusters || !operatorFaults, "--operator-faults needs --cluster");
         require(history == null || (wholeClusters && replayed != null), "--history needs --cluster and --replay");
         SimulationOptions options = SimulationOptions.DEFAULT.withVoters(nodes);
@@ -140,26 +141,26 @@ public final class SimulateCommand implements Callable<Integer> {
             try {
                 ids.add(Integer.valueOf(id.strip()));
             } catch (NumberFormatException e) {
-                throw usage("--faults needs the numbers of faults, not " + id);
+                throw usage("--faults expects numeric fault ids, not " + id);
             }
         }
         return ids;
     }
 
-    private static void require(boolean condition, String what) {
+    private static void require(boolean condition, String message) {
         if (!condition) {
-            throw usage(what);
+            throw usage(message);
         }
     }
 
-    private static CommandFailure usage(String what) {
-        return new CommandFailure(ExitCode.USAGE, what, "balsa simulate --help");
+    private static CommandFailure usage(String message) {
+        return new CommandFailure(ExitCode.USAGE, message, "balsa simulate --help");
     }
 
     private int runMany(SimulationOptions options) throws InterruptedException {
-        int atOnce = threads == 0 ? Runtime.getRuntime().availableProcessors() : threads;
+        int parallelism = threads == 0 ? Runtime.getRuntime().availableProcessors() : threads;
         Progress progress = new Progress(terminal, seeds, verbose, System::nanoTime);
-        RunSummary summary = new SimulationRun(options, atOnce).run(from, seeds, progress::done);
+        RunSummary summary = new SimulationRun(options, parallelism).run(from, seeds, progress::onSeedDone);
         SimulationReport report = new SimulationReport(terminal);
         report.summary(summary, progress.elapsedSeconds(), cpuSeconds());
         List<SeedResult> failures = summary.failures();
@@ -172,20 +173,20 @@ public final class SimulateCommand implements Callable<Integer> {
     private int simulateClusters() throws InterruptedException {
         ClusterSimulation simulation = clusterSimulation;
         if (simulation == null) {
-            throw usage("--cluster is not part of this command; use the launcher of the distribution");
+            throw usage("--cluster is available only through the distribution's bin/balsa");
         }
-        Long one = replayed;
-        ClusterSimulation.Order order = new ClusterSimulation.Order(
-                one == null ? from : one,
-                one == null ? seeds : 1,
+        Long replaySeed = replayed;
+        ClusterSimulation.Request request = new ClusterSimulation.Request(
+                replaySeed == null ? from : replaySeed,
+                replaySeed == null ? seeds : 1,
                 nodes,
                 threads == 0 ? Runtime.getRuntime().availableProcessors() : threads,
                 operatorFaults,
-                one != null,
+                replaySeed != null,
                 faults == null ? null : ids(faults),
                 history,
                 verbose);
-        return simulation.run(order, terminal);
+        return simulation.run(request, terminal);
     }
 
     private static double cpuSeconds() {

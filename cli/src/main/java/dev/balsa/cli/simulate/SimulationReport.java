@@ -12,7 +12,7 @@ import java.util.Formatter;
 import java.util.Locale;
 import java.util.SortedSet;
 
-/** What a run of the simulator says on standard output. */
+/** Prints simulation results. */
 final class SimulationReport {
     private static final int MAX_MINIMISING_RUNS = 300;
 
@@ -23,14 +23,14 @@ final class SimulationReport {
     }
 
     /**
-     * @param seconds real time the run took
-     * @param cpuSeconds processor time of this process
+     * @param seconds wall-clock duration of the run
+     * @param cpuSeconds CPU time of this process
      */
     void summary(RunSummary summary, double seconds, double cpuSeconds) {
         Formatter out = new Formatter(Locale.ROOT);
         double simulatedSeconds = summary.simulatedMs() / 1e3;
         out.format(
-                "%d seeds, %d violations, %.0f s simulated in %.1f s (%.1f s of processor time): %.0f times real time%n",
+                "%d seeds, %d violations, %.0f s simulated in %.1f s (%.1f s of CPU time): %.0f times real time%n",
                 summary.seeds(),
                 summary.failed(),
                 simulatedSeconds,
@@ -45,11 +45,11 @@ final class SimulationReport {
         if (!summary.unreached().isEmpty()) {
             out.format("never reached: %s%n", String.join(", ", summary.unreached()));
         }
-        summary.underTested().forEach(seed -> out.format("tested too little: %s%n", seed));
+        summary.underTested().forEach(seed -> out.format("insufficient coverage: %s%n", seed));
         terminal.line(out.toString().stripTrailing());
     }
 
-    /** Shows the failure with as few faults as it takes, and how to see it again. */
+    /** Minimizes the fault plan, then prints the violation and the command that reproduces it. */
     void explain(SeedResult failing, SimulationOptions options) {
         FaultPlanMinimizer.Minimized small = FaultPlanMinimizer.minimize(failing, options, MAX_MINIMISING_RUNS);
         SeedResult smallest = small.smallest();
@@ -58,7 +58,7 @@ final class SimulationReport {
             throw new IllegalStateException("minimising lost the violation of " + failing);
         }
         Formatter out = new Formatter(Locale.ROOT);
-        out.format("the last events with as few faults as it takes, found in %d runs:%n", small.runs());
+        out.format("last events with the minimized fault plan (found in %d runs):%n", small.runs());
         violation.tail().forEach(event -> out.format("  %s%n", event));
         out.format("%s%n", smallest);
         if (violation.cause() != null) {
@@ -69,7 +69,7 @@ final class SimulationReport {
         out.format("faults:%n");
         smallest.plan().faults().forEach(fault -> out.format("  %s%n", fault));
         out.format(
-                "to see it again: balsa simulate --replay %d%s --faults %s --verbose%n",
+                "to reproduce: balsa simulate --replay %d%s --faults %s --verbose%n",
                 failing.seed(), options.voters() == 0 ? "" : " --nodes " + options.voters(), joined(small.faultIds()));
         terminal.line(out.toString().stripTrailing());
     }

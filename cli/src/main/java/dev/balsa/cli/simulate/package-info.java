@@ -1,6 +1,6 @@
 /**
- * {@code balsa simulate}: the seeded simulator of the Raft core as a command. Needs no cluster and touches no file; what is
- * right and wrong is decided in the simulation module, never here.
+ * {@code balsa simulate}: the command line of the deterministic simulator. It needs no cluster; all correctness checks
+ * belong in the simulation module.
  */
 @NullMarked
 package dev.balsa.cli.simulate;

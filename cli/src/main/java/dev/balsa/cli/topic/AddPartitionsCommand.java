@@ -14,7 +14,8 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "add-partitions",
-        description = "Raises the number of partitions; it can never be lowered. Keys may move to other partitions.",
+        description = "Increases the number of partitions. This is irreversible and may map keys to different "
+                + "partitions.",
         footer = {"", "Example:", "  balsa topic add-partitions logs --partitions 12"})
 final class AddPartitionsCommand implements Callable<Integer> {
     @Mixin

@@ -17,7 +17,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "alter",
-        description = "Sets options of a topic, or gives them back to their defaults; all of it or nothing.",
+        description = "Atomically sets topic options or resets them to their defaults.",
         footer = {
             "",
             "Examples:",
@@ -47,14 +47,14 @@ final class AlterCommand implements Callable<Integer> {
     @Option(
             names = "--delete-config",
             paramLabel = "KEY",
-            description = "An option that goes back to its default; may be repeated.")
+            description = "An option to reset to its default; may be repeated.")
     private List<String> deleted = List.of();
 
     @Override
     public Integer call() throws IOException {
         if (configs.isEmpty() && deleted.isEmpty()) {
             throw new CommandFailure(
-                    ExitCode.USAGE, "nothing is to be changed", "--config KEY=VALUE or --delete-config KEY");
+                    ExitCode.USAGE, "no changes specified", "--config KEY=VALUE or --delete-config KEY");
         }
         try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
             TopicView.show(admin.alterTopic(topic, configs, deleted), terminal, format);

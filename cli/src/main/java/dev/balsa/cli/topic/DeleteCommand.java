@@ -25,7 +25,7 @@ final class DeleteCommand implements Callable<Integer> {
     @Parameters(paramLabel = "TOPIC", description = "Name of the topic.")
     private String topic = "";
 
-    @Option(names = "--yes", description = "Do not ask.")
+    @Option(names = "--yes", description = "Skip the confirmation prompt.")
     private boolean yes;
 
     @Override

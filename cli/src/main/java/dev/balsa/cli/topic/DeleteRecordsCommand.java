@@ -22,7 +22,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "delete-records",
-        description = "Gives up the records before an offset, for good. Disk space follows in whole segments.",
+        description = "Permanently deletes the records before an offset. Disk space is reclaimed in whole segments.",
         footer = {
             "",
             "Examples:",
@@ -47,7 +47,7 @@ final class DeleteRecordsCommand implements Callable<Integer> {
     @Option(
             names = "--partition",
             paramLabel = "N",
-            description = "A partition; may be repeated (default, with latest only: all).")
+            description = "Partition number; may be repeated. Defaults to all with --before latest.")
     private List<Integer> partitions = List.of();
 
     @Option(
@@ -57,7 +57,7 @@ final class DeleteRecordsCommand implements Callable<Integer> {
             description = "The first offset to keep, or latest (or -1) for the end of each partition.")
     private String before = "";
 
-    @Option(names = "--yes", description = "Do not ask.")
+    @Option(names = "--yes", description = "Skip the confirmation prompt.")
     private boolean yes;
 
     @Override
@@ -65,7 +65,7 @@ final class DeleteRecordsCommand implements Callable<Integer> {
         long beforeOffset = offset(before);
         if (partitions.isEmpty() && beforeOffset != -1) {
             throw new CommandFailure(
-                    ExitCode.USAGE, "offsets differ between partitions", "--partition N, or --before latest");
+                    ExitCode.USAGE, "a numeric --before requires --partition", "--partition N, or --before latest");
         }
         try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
             List<Integer> chosen = partitions.isEmpty()
@@ -109,8 +109,8 @@ final class DeleteRecordsCommand implements Callable<Integer> {
                 return offset;
             }
         } catch (NumberFormatException e) {
-            // Said below, as for a negative one.
+            // Reported below, like a negative number.
         }
-        throw new CommandFailure(ExitCode.USAGE, "'" + text + "' is no offset", "a number, or latest");
+        throw new CommandFailure(ExitCode.USAGE, "'" + text + "' is not a valid offset", "a number, or latest");
     }
 }

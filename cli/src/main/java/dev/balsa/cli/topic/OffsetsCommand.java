@@ -25,7 +25,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "offsets",
-        description = "Shows the oldest and the next offset of each partition, and the one at a point in time.",
+        description = "Shows the oldest and next offset of each partition, and optionally the offset for a timestamp.",
         footer = {"", "Examples:", "  balsa topic offsets logs", "  balsa topic offsets logs --at 2026-03-01T00:00:00Z"
         })
 final class OffsetsCommand implements Callable<Integer> {
@@ -44,7 +44,7 @@ final class OffsetsCommand implements Callable<Integer> {
     @Option(
             names = "--at",
             paramLabel = "TIME",
-            description = "Also the batch with the first record of at least this time; none if there is none.")
+            description = "Also show the offset of the first batch with a record at or after this time.")
     private @Nullable Instant at;
 
     private record Row(int partition, long earliest, long latest, long atTime) {}

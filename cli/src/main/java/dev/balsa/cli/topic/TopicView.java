@@ -11,7 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Shows a topic. */
+/** Prints a topic as a table or as JSON. */
 final class TopicView {
     private TopicView() {}
 

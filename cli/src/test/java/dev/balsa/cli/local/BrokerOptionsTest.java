@@ -12,15 +12,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
-/** What the JVM makes of the options that brokers are started with: some it ignores without a word. */
+/** Verifies that the broker's JVM options take effect, since the JVM silently ignores some. */
 class BrokerOptionsTest {
     private static final Path OPTIONS = Path.of("..", "deploy", "src", "dist", "conf", "server.options");
 
     /** Prints name and nice value of each of its threads. */
-    static final class Ranks {
+    static final class ThreadPriorities {
         private static final int NICE = 16;
 
-        private Ranks() {}
+        private ThreadPriorities() {}
 
         public static void main(String[] arguments) throws IOException {
             try (var tasks = Files.newDirectoryStream(Path.of("/proc/self/task"))) {
@@ -36,13 +36,13 @@ class BrokerOptionsTest {
 
     @Test
     @EnabledOnOs(OS.LINUX)
-    void compilersAndNobodyElseStandBack() throws IOException {
+    void onlyJitThreadsHaveLowerPriority() throws IOException {
         Process process = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "@" + OPTIONS,
                         "-cp",
                         System.getProperty("java.class.path"),
-                        Ranks.class.getName())
+                        ThreadPriorities.class.getName())
                 .redirectErrorStream(true)
                 .start();
         List<String> threads = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8)

@@ -28,7 +28,7 @@ class BrokerProcessTest {
 
     @Test
     @EnabledOnOs(OS.LINUX)
-    void staysInTheSessionOfItsStarterAndIgnoresItsTerminal() throws IOException {
+    void keepsParentSessionAndIgnoresTerminalSignals() throws IOException {
         BrokerProcess broker = new BrokerProcess(directory);
         ProcessHandle process = broker.start(List.of("sleep"), Path.of("60"));
         try {
@@ -39,15 +39,15 @@ class BrokerProcessTest {
             assertEquals(IGNORED_SIGNALS, ignored(process) & IGNORED_SIGNALS);
             assertEquals(process, broker.running().orElseThrow());
         } finally {
-            assertFalse(broker.stop(process, Duration.ofSeconds(10)), "had to be ended by force");
+            assertFalse(broker.stop(process, Duration.ofSeconds(10)), "had to be killed");
         }
         assertTrue(broker.running().isEmpty());
     }
 
-    /** What Linux counts from the boot on is the same for every reader, whatever happens to the wall clock. */
+    /** Ticks since boot are the same for every reader, regardless of wall clock changes. */
     @Test
     @EnabledOnOs(OS.LINUX)
-    void isKnownByItsStartWhenTheWallClockWasSet() throws IOException {
+    void pidFileIsIndependentOfWallClock() throws IOException {
         BrokerProcess broker = new BrokerProcess(directory);
         ProcessHandle process = broker.start(List.of("sleep"), Path.of("60"));
         try {
@@ -64,7 +64,7 @@ class BrokerProcessTest {
         return Long.parseLong(stat(process)[START]);
     }
 
-    /** From the state on. */
+    /** The fields of /proc/PID/stat, starting with the state. */
     private static String[] stat(ProcessHandle process) throws IOException {
         String line = Files.readString(Path.of("/proc", Long.toString(process.pid()), "stat"));
         return line.substring(line.lastIndexOf(')') + 2).split(" ", -1);

@@ -46,7 +46,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
-/** The commands on a directory that a store has written and left. */
+/** Runs the commands on the data directory of a closed log store. */
 class LogCommandTest {
     private static final int ENTRIES = 300;
     private static final int ENTRY_BYTES = 64 + 1_000;
@@ -56,7 +56,6 @@ class LogCommandTest {
 
     private Path directory = Path.of("");
 
-    /** What one execution printed and returned. */
     private record Run(int exitCode, String output) {}
 
     private static final class Durable implements WriterListener {
@@ -79,7 +78,7 @@ class LogCommandTest {
     }
 
     @BeforeEach
-    void writeAndLeave() throws Exception {
+    void writeAndCloseStore() throws Exception {
         directory = temporary.resolve("data");
         NioFileIo io = new NioFileIo();
         DataDirectory.format(io, directory, new DataDirectory.Identity("c1", 4, new UUID(1, 2), List.of()));
@@ -102,7 +101,7 @@ class LogCommandTest {
         }
     }
 
-    /** A marker takes any payload and no offset. */
+    /** A marker entry accepts any payload and consumes no offset. */
     private static Entry entry(long index) {
         return EntryFrame.control(EntryKind.MARKER, index, 1, 0, 1_000 + index, new byte[ENTRY_BYTES - 64]);
     }
@@ -116,9 +115,9 @@ class LogCommandTest {
         return new Run(exitCode, output.toString());
     }
 
-    /** Every file with checksum and time of change. */
-    private Map<Path, String> picture() throws IOException {
-        Map<Path, String> picture = new TreeMap<>();
+    /** The checksum and modification time of every file. */
+    private Map<Path, String> fingerprint() throws IOException {
+        Map<Path, String> fingerprint = new TreeMap<>();
         try (Stream<Path> files = Files.walk(directory)) {
             for (Path file : files.toList()) {
                 FileTime changed = Files.getLastModifiedTime(file);
@@ -126,40 +125,40 @@ class LogCommandTest {
                 if (Files.isRegularFile(file)) {
                     crc.update(Files.readAllBytes(file));
                 }
-                picture.put(file, changed + " " + HexFormat.of().toHexDigits(crc.getValue()));
+                fingerprint.put(file, changed + " " + HexFormat.of().toHexDigits(crc.getValue()));
             }
         }
-        return picture;
+        return fingerprint;
     }
 
     @Test
-    void everythingIsShownAndNothingIsChanged() throws IOException {
-        Map<Path, String> before = picture();
+    void printsContentsWithoutModifyingFiles() throws IOException {
+        Map<Path, String> before = fingerprint();
         List<Run> runs = new ArrayList<>();
         String path = directory.toString();
         runs.add(run("verify", path));
         runs.add(run("dump", path, "--entries"));
         runs.add(run("index", path, "--rows", "--partition", "logs-0"));
-        assertEquals(before, picture());
+        assertEquals(before, fingerprint());
         runs.forEach(each -> assertEquals(ExitCode.OK, each.exitCode(), each.output()));
         assertTrue(
-                runs.getFirst().output().contains("nothing is damaged"),
+                runs.getFirst().output().contains("no corruption found"),
                 runs.getFirst().output());
         assertTrue(
-                runs.getFirst().output().matches("(?s).*up to frame \\d+ are complete; nothing on this disk tells.*"),
+                runs.getFirst().output().matches("(?s).*up to frame \\d+ are complete; this disk cannot show.*"),
                 runs.getFirst().output());
         String dump = runs.get(1).output();
         assertTrue(dump.contains("broker 4 of cluster c1"), dump);
         assertTrue(dump.contains("index 1 term 1 MARKER offset 0"), dump);
         assertTrue(dump.contains("checkpoint: frames before"), dump);
-        // Which one depends on how many came at once.
+        // The write path depends on how many entries were batched.
         boolean isInJournal = dump.contains(" entries: MARKER " + ENTRIES) || dump.contains(" to MARKER " + ENTRIES);
-        boolean isInPlace = dump.matches("(?s).* entries in segments: \\d+ to " + ENTRIES + ", .*");
-        assertTrue(isInJournal || isInPlace, dump);
+        boolean isInSegment = dump.matches("(?s).* entries in segments: \\d+ to " + ENTRIES + ", .*");
+        assertTrue(isInJournal || isInSegment, dump);
     }
 
     @Test
-    void damageIsNamedAndTheExitCodeSaysSo() throws IOException {
+    void reportsCorruptionWithFailureExitCode() throws IOException {
         Path log = directory.resolve("topics/logs-0/00000000000000000000.log");
         byte[] content = Files.readAllBytes(log);
         content[500] ^= 4;
@@ -172,11 +171,11 @@ class LogCommandTest {
                 ExitCode.OK,
                 run("verify", directory.toString(), "--partition", "others-1").exitCode());
         Run dump = run("dump", directory.toString(), "--entries");
-        assertTrue(dump.output().contains("    damaged: "), dump.output());
+        assertTrue(dump.output().contains("    corrupt: "), dump.output());
     }
 
     @Test
-    void seamThatOnlyLooksRefusesEverythingElse() throws IOException {
+    void readOnlyFileIoRejectsWrites() throws IOException {
         ReadOnlyFileIo io = new ReadOnlyFileIo();
         Path file = directory.resolve("balsa.properties");
         assertThrows(UnsupportedOperationException.class, () -> io.create(directory.resolve("new")));

@@ -1,4 +1,4 @@
-/** Tests of the commands that look into a data directory. */
+/** Tests of {@code balsa log}. */
 @NullMarked
 package dev.balsa.cli.log;
 

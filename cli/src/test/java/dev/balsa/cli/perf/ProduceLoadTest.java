@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class ProduceLoadTest {
     private static final long STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
 
-    /** Acknowledges at once, except that one record holds up everything behind it. */
+    /** Acknowledges immediately, except for one record that blocks the sender. */
     private static final class StallingSink implements RecordSink {
         private final Acknowledgements acknowledgements;
         private final long stalledRecord;
@@ -39,11 +39,11 @@ class ProduceLoadTest {
                 }
             }
             values.add(value);
-            acknowledgements.ended(dueNanos, value.length, null);
+            acknowledgements.onCompletion(dueNanos, value.length, null);
         }
 
         @Override
-        public void close(Duration patience) {
+        public void close(Duration timeout) {
             closed = true;
         }
     }
@@ -52,9 +52,9 @@ class ProduceLoadTest {
         return new Workload(100, Payloads.Kind.RANDOM, records, Duration.ZERO, Duration.ofDays(1), perSecond, 0, 7);
     }
 
-    /** Whoever waits for answers before sending on would see one late record; those that fell due meanwhile are late too. */
+    /** Coordinated omission would report only one late record. */
     @Test
-    void aStallIsSeenByEveryRecordThatWasDueMeanwhile() {
+    void stallDelaysEveryRecordScheduledDuringIt() {
         Meter meter = new Meter(line -> {}, ProduceLoad.ACKNOWLEDGED);
         ProduceLoad load = new ProduceLoad(workload(1_000, 2_000), meter, false);
         StallingSink sink = new StallingSink(load.acknowledgements(), 100);
@@ -63,13 +63,13 @@ class ProduceLoadTest {
         assertNotNull(latency);
         assertEquals(1_000, latency.samples());
         assertTrue(latency.max() >= 299, latency.toString());
-        // 600 of the 1,000 fell due during the stall, so that the median of all is late as well.
+        // 600 of the 1,000 records were scheduled during the stall, so it affects the median.
         assertTrue(latency.p50() >= 10, latency.toString());
         assertTrue(sink.closed);
     }
 
     @Test
-    void everythingIsCountedAndTheSameSeedSendsTheSame() {
+    void countsAllRecordsAndIsDeterministic() {
         List<List<byte[]>> runs = new ArrayList<>();
         for (int run = 0; run < 2; run++) {
             Meter meter = new Meter(line -> {}, ProduceLoad.ACKNOWLEDGED);
@@ -106,9 +106,9 @@ class ProduceLoadTest {
         RecordSink.Acknowledgements acknowledgements = load.acknowledgements();
         load.run(new StallingSink(
                 (dueNanos, sizeBytes, failure) ->
-                        acknowledgements.ended(dueNanos, sizeBytes, new IOException("no room")),
+                        acknowledgements.onCompletion(dueNanos, sizeBytes, new IOException("disk full")),
                 -1));
-        assertEquals("no room", String.valueOf(assertNotNullFailure(meter).getMessage()));
+        assertEquals("disk full", String.valueOf(assertNotNullFailure(meter).getMessage()));
     }
 
     private static Exception assertNotNullFailure(Meter meter) {
@@ -118,17 +118,17 @@ class ProduceLoadTest {
     }
 
     @Test
-    void textCanBePackedAndRandomBytesCannot() throws IOException {
-        assertTrue(packedShare(Payloads.Kind.TEXT) < 0.4);
-        assertTrue(packedShare(Payloads.Kind.RANDOM) > 0.99);
+    void onlyTextPayloadIsCompressible() throws IOException {
+        assertTrue(compressionRatio(Payloads.Kind.TEXT) < 0.4);
+        assertTrue(compressionRatio(Payloads.Kind.RANDOM) > 0.99);
     }
 
-    private static double packedShare(Payloads.Kind kind) throws IOException {
+    private static double compressionRatio(Payloads.Kind kind) throws IOException {
         Payloads payloads = new Payloads(kind, 1_000, 3);
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        try (GZIPOutputStream packing = new GZIPOutputStream(out)) {
+        try (GZIPOutputStream gzip = new GZIPOutputStream(out)) {
             for (int i = 0; i < 64; i++) {
-                packing.write(payloads.get(i));
+                gzip.write(payloads.get(i));
             }
         }
         return out.size() / 64_000.0;

@@ -23,7 +23,7 @@ class LineReaderTest {
     }
 
     @Test
-    void aLastLineWithoutEndCountsAndAnEmptyOneDoesNot() throws IOException {
+    void lastLineNeedsNoTerminator() throws IOException {
         assertEquals(List.of("a", "b"), lines("a\nb"));
         assertEquals(List.of("a", "b"), lines("a\nb\n"));
         assertEquals(List.of(), lines(""));
@@ -31,7 +31,7 @@ class LineReaderTest {
     }
 
     @Test
-    void linesSurviveAnyWayOfBeingReadInPieces() throws IOException {
+    void reassemblesLinesFromPartialReads() throws IOException {
         long seed = 7;
         SplittableRandom random = new SplittableRandom(seed);
         StringBuilder text = new StringBuilder();
@@ -41,7 +41,7 @@ class LineReaderTest {
             expected.add(line);
             text.append(line).append('\n');
         }
-        InputStream piecewise = new InputStream() {
+        InputStream chunked = new InputStream() {
             private final InputStream all =
                     new ByteArrayInputStream(text.toString().getBytes(StandardCharsets.ISO_8859_1));
 
@@ -55,11 +55,11 @@ class LineReaderTest {
                 return all.read(target, offset, 1 + random.nextInt(Math.min(length, 777)));
             }
         };
-        assertEquals(expected, lines(new LineReader(piecewise, LIMIT)), "seed " + seed);
+        assertEquals(expected, lines(new LineReader(chunked, LIMIT)), "seed " + seed);
     }
 
     @Test
-    void bytesThatAreNoTextPassThrough() throws IOException {
+    void binaryDataPassesThrough() throws IOException {
         byte[] bytes = {(byte) 0xff, 0, (byte) 0x80, '\n'};
         LineReader reader = new LineReader(new ByteArrayInputStream(bytes), LIMIT);
         assertArrayEquals(new byte[] {(byte) 0xff, 0, (byte) 0x80}, reader.next());
@@ -67,7 +67,7 @@ class LineReaderTest {
     }
 
     @Test
-    void aLineOverTheLimitIsNamedBeforeItFillsTheMemory() throws IOException {
+    void rejectsOversizedLineBeforeBufferingIt() throws IOException {
         InputStream endless = new InputStream() {
             @Override
             public int read() {
@@ -75,8 +75,8 @@ class LineReaderTest {
             }
         };
         LineReader reader = new LineReader(endless, LIMIT);
-        IOException refused = assertThrows(LineTooLongException.class, reader::next);
-        assertEquals("line 1 is longer than 100000 bytes, the limit of a record", refused.getMessage());
+        IOException error = assertThrows(LineTooLongException.class, reader::next);
+        assertEquals("line 1 is longer than 100000 bytes, the limit of a record", error.getMessage());
         LineReader second = new LineReader(new ByteArrayInputStream("ab\nabc\n".getBytes(StandardCharsets.UTF_8)), 2);
         second.next();
         assertEquals(

@@ -20,7 +20,7 @@ class SimulateCommandTest {
     private final StringWriter errors = new StringWriter();
 
     @Test
-    void runsSeedsAndSumsUp() {
+    void runsSeedsAndPrintsSummary() {
         assertEquals(ExitCode.OK, run("--seeds", "3", "--from", "5", "--nodes", "3", "--threads", "2"));
         assertTrue(output.toString().contains("3 seeds, 0 violations"), output::toString);
         assertTrue(output.toString().contains("times real time"), output::toString);
@@ -45,7 +45,7 @@ class SimulateCommandTest {
     }
 
     @Test
-    void leavesOutFaults() {
+    void filtersFaults() {
         assertEquals(ExitCode.OK, run("--replay", "5", "--faults", "none"));
         assertTrue(output.toString().contains(" 0 faults"), output::toString);
         assertEquals(ExitCode.OK, run("--replay", "5", "--faults", "0"));

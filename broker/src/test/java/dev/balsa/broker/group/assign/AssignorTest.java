@@ -23,7 +23,7 @@ class AssignorTest {
     private static final UUID B = new UUID(0, 2);
 
     @Test
-    void rangeGivesBlocksAndTheSamePlaceInEveryTopic() {
+    void rangeAssignsContiguousBlocksPerTopic() {
         List<SortedSet<PartitionKey>> assigned = Assignor.RANGE.assign(input(5, 3, 2));
         assertEquals(keys(A, 0, 1, 2, B, 0, 1), assigned.get(0));
         assertEquals(keys(A, 3, 4, B, 2), assigned.get(1));
@@ -43,59 +43,60 @@ class AssignorTest {
             int partitions = 1 + random.nextInt(60);
             int before = 1 + random.nextInt(12);
             List<SortedSet<PartitionKey>> old = Assignor.STICKY.assign(input(partitions, 0, before));
-            List<Subscriber> readers = new ArrayList<>();
+            List<Subscriber> subscribers = new ArrayList<>();
             int joined = random.nextInt(4);
             int left = random.nextInt(before);
             for (int i = left; i < before; i++) {
-                readers.add(new Subscriber("m" + i, new TreeSet<>(Set.of(A)), old.get(i)));
+                subscribers.add(new Subscriber("m" + i, new TreeSet<>(Set.of(A)), old.get(i)));
             }
             for (int i = 0; i < joined; i++) {
-                readers.add(new Subscriber("n" + i, new TreeSet<>(Set.of(A)), new TreeSet<>()));
+                subscribers.add(new Subscriber("n" + i, new TreeSet<>(Set.of(A)), new TreeSet<>()));
             }
             List<SortedSet<PartitionKey>> assigned =
-                    Assignor.STICKY.assign(new AssignmentInput(List.of(new Topic(A, partitions)), readers));
-            complete(assigned, partitions, "round " + round);
-            int ceiling = (partitions + readers.size() - 1) / readers.size();
-            int floor = partitions / readers.size();
-            for (int i = 0; i < readers.size(); i++) {
+                    Assignor.STICKY.assign(new AssignmentInput(List.of(new Topic(A, partitions)), subscribers));
+            assertComplete(assigned, partitions, "round " + round);
+            int ceiling = (partitions + subscribers.size() - 1) / subscribers.size();
+            int floor = partitions / subscribers.size();
+            for (int i = 0; i < subscribers.size(); i++) {
                 int load = assigned.get(i).size();
                 assertTrue(load >= floor && load <= ceiling, "round " + round + ": uneven");
-                SortedSet<PartitionKey> lost = new TreeSet<>(readers.get(i).current());
+                SortedSet<PartitionKey> lost = new TreeSet<>(subscribers.get(i).current());
                 lost.removeAll(assigned.get(i));
-                int surplus = Math.max(0, readers.get(i).current().size() - floor);
+                int surplus = Math.max(0, subscribers.get(i).current().size() - floor);
                 assertTrue(lost.size() <= surplus, "round " + round + ": moved without need");
             }
         }
     }
 
     @Test
-    void everyStrategyGivesEveryPartitionToOneOfItsReaders() {
+    void everyStrategyAssignsEachPartitionToOneSubscriber() {
         Random random = new Random(12);
         for (int round = 0; round < 200; round++) {
-            List<Subscriber> readers = new ArrayList<>();
+            List<Subscriber> subscribers = new ArrayList<>();
             for (int i = 0; i < 1 + random.nextInt(6); i++) {
                 Set<UUID> topics = switch (random.nextInt(3)) {
                     case 0 -> Set.of(A);
                     case 1 -> Set.of(B);
                     default -> Set.of(A, B);
                 };
-                readers.add(new Subscriber("m" + i, new TreeSet<>(topics), new TreeSet<>()));
+                subscribers.add(new Subscriber("m" + i, new TreeSet<>(topics), new TreeSet<>()));
             }
             List<Topic> topics = new ArrayList<>();
             int total = 0;
             for (UUID topic : List.of(A, B)) {
                 int partitions = random.nextInt(9);
-                if (readers.stream().anyMatch(reader -> reader.topics().contains(topic))) {
+                if (subscribers.stream()
+                        .anyMatch(subscriber -> subscriber.topics().contains(topic))) {
                     topics.add(new Topic(topic, partitions));
                     total += partitions;
                 }
             }
             for (Assignor assignor : Assignor.values()) {
-                List<SortedSet<PartitionKey>> assigned = assignor.assign(new AssignmentInput(topics, readers));
-                complete(assigned, total, assignor + " round " + round);
-                for (int i = 0; i < readers.size(); i++) {
+                List<SortedSet<PartitionKey>> assigned = assignor.assign(new AssignmentInput(topics, subscribers));
+                assertComplete(assigned, total, assignor + " round " + round);
+                for (int i = 0; i < subscribers.size(); i++) {
                     for (PartitionKey key : assigned.get(i)) {
-                        assertTrue(readers.get(i).topics().contains(key.topicId()), assignor + " round " + round);
+                        assertTrue(subscribers.get(i).topics().contains(key.topicId()), assignor + " round " + round);
                     }
                 }
             }
@@ -103,7 +104,7 @@ class AssignorTest {
     }
 
     @Test
-    void namesAndVotes() throws FailureException {
+    void resolvesAliasesAndSelectsMostRequestedAssignor() throws FailureException {
         assertEquals("sticky", Assignor.canonicalName("uniform"));
         assertThrows(FailureException.class, () -> Assignor.canonicalName("cooperative"));
         assertEquals(Assignor.RANGE, Assignor.selectByVote(List.of("", "")));
@@ -112,7 +113,7 @@ class AssignorTest {
         assertEquals(Assignor.ROUND_ROBIN, Assignor.selectByVote(List.of("roundrobin", "range", "roundrobin")));
     }
 
-    private static void complete(List<SortedSet<PartitionKey>> assigned, int partitions, String context) {
+    private static void assertComplete(List<SortedSet<PartitionKey>> assigned, int partitions, String context) {
         Set<PartitionKey> all = new HashSet<>();
         int count = 0;
         for (SortedSet<PartitionKey> one : assigned) {
@@ -124,11 +125,11 @@ class AssignorTest {
     }
 
     private static AssignmentInput input(int partitionsOfA, int partitionsOfB, int members) {
-        List<Subscriber> readers = new ArrayList<>();
+        List<Subscriber> subscribers = new ArrayList<>();
         for (int i = 0; i < members; i++) {
-            readers.add(new Subscriber("m" + i, new TreeSet<>(Set.of(A, B)), new TreeSet<>()));
+            subscribers.add(new Subscriber("m" + i, new TreeSet<>(Set.of(A, B)), new TreeSet<>()));
         }
-        return new AssignmentInput(List.of(new Topic(A, partitionsOfA), new Topic(B, partitionsOfB)), readers);
+        return new AssignmentInput(List.of(new Topic(A, partitionsOfA), new Topic(B, partitionsOfB)), subscribers);
     }
 
     private static SortedSet<PartitionKey> keys(Object... topicsAndPartitions) {

@@ -6,15 +6,15 @@ import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** A catalog that tests change by hand. */
+/** A mutable topic catalog for tests. */
 final class FixedTopics implements TopicCatalog {
     private final SortedMap<String, Topic> topics = new TreeMap<>();
     private long version = 1;
-    private long made;
+    private long lastId;
 
     FixedTopics with(String name, int partitions) {
         Topic known = topics.get(name);
-        topics.put(name, new Topic(name, known == null ? new UUID(7, ++made) : known.id(), partitions));
+        topics.put(name, new Topic(name, known == null ? new UUID(7, ++lastId) : known.id(), partitions));
         version++;
         return this;
     }

@@ -32,12 +32,12 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** Single decisions, one after the other. */
+/** Scenario tests of the group state machine. */
 class GroupDecisionsTest {
     private final TestCoordinator coordinator = new TestCoordinator(new FixedTopics().with("t", 4));
 
     @Test
-    void onlyWhatMovesIsRevokedAndHandedOverOnceItIsConfirmed() throws FailureException {
+    void revokesOnlyMovedPartitionsAndAssignsAfterConfirmation() throws FailureException {
         coordinator.handle(join("a", "t"));
         long before = coordinator.member("a").assigned().get(coordinator.partition("t", 0));
         coordinator.handle(join("b", "t"));
@@ -67,11 +67,11 @@ class GroupDecisionsTest {
                 coordinator.commit("a", coordinator.member("a").epoch(), 1, "t", 3, 5);
         coordinator.handle(join("b", "t"));
         coordinator.handle(coordinator.confirm("a"));
-        assertEquals(ErrorReason.PARTITION_NOT_OWNED, partFailure(late));
+        assertEquals(ErrorReason.PARTITION_NOT_OWNED, partitionError(late));
         assertNull(commit("b", 3, 8));
         coordinator.handle(leave("b"));
         assertEquals(keys(0, 1, 2, 3), coordinator.assigned("a"));
-        assertEquals(ErrorReason.STALE_MEMBER_EPOCH, partFailure(late));
+        assertEquals(ErrorReason.STALE_MEMBER_EPOCH, partitionError(late));
         assertEquals(8, offset(3));
         assertNull(commit("a", 3, 9));
     }
@@ -83,45 +83,46 @@ class GroupDecisionsTest {
         coordinator.handle(coordinator.confirm("a"));
         coordinator.handle(leave("b"));
         long assignedEpoch = coordinator.member("a").assigned().get(coordinator.partition("t", 3));
-        assertNull(partFailure(coordinator.commit("a", assignedEpoch, 1, "t", 3, 8)));
+        assertNull(partitionError(coordinator.commit("a", assignedEpoch, 1, "t", 3, 8)));
         assertEquals(
-                ErrorReason.STALE_MEMBER_EPOCH, partFailure(coordinator.commit("a", assignedEpoch - 1, 2, "t", 3, 5)));
+                ErrorReason.STALE_MEMBER_EPOCH,
+                partitionError(coordinator.commit("a", assignedEpoch - 1, 2, "t", 3, 5)));
         assertEquals(8, offset(3));
     }
 
     @Test
-    void anOldEpochIsGoodForWhatTheMemberHadEverSince() throws FailureException {
+    void acceptsOldEpochForContinuouslyOwnedPartition() throws FailureException {
         coordinator.handle(join("a", "t"));
         GroupRequest.Commit kept =
                 coordinator.commit("a", coordinator.member("a").epoch(), 1, "t", 0, 5);
         coordinator.handle(join("b", "t"));
         coordinator.handle(coordinator.confirm("a"));
-        assertNull(partFailure(kept));
+        assertNull(partitionError(kept));
         assertEquals(5, offset(0));
     }
 
     @Test
-    void aCommitThatWasOvertakenChangesNothing() throws FailureException {
+    void ignoresReorderedCommit() throws FailureException {
         coordinator.handle(join("a", "t"));
         long epoch = coordinator.member("a").epoch();
-        assertNull(partFailure(coordinator.commit("a", epoch, 2, "t", 0, 20)));
-        assertNull(partFailure(coordinator.commit("a", epoch, 1, "t", 0, 10)));
+        assertNull(partitionError(coordinator.commit("a", epoch, 2, "t", 0, 20)));
+        assertNull(partitionError(coordinator.commit("a", epoch, 1, "t", 0, 10)));
         assertEquals(20, offset(0));
-        assertNull(partFailure(coordinator.commit("a", epoch, 3, "t", 0, 10)), "going back on purpose is allowed");
+        assertNull(partitionError(coordinator.commit("a", epoch, 3, "t", 0, 10)), "a deliberate rewind is allowed");
         assertEquals(10, offset(0));
     }
 
     @Test
-    void manyWhoJoinAtOnceCauseOneRebalance() throws FailureException {
+    void concurrentJoinsCauseOneRebalance() throws FailureException {
         List<GroupRequest> joins = new ArrayList<>();
         for (int i = 0; i < 20; i++) {
             joins.add(join("m" + i, "t"));
         }
-        coordinator.together(joins);
+        coordinator.handleAll(joins);
         assertEquals(1, coordinator.group().history().size());
         assertEquals(16, coordinator.group().history().getFirst().events().size());
         assertEquals(4, coordinator.group().history().getFirst().moreEvents());
-        assertFalse(coordinator.group().isRebalancing(), "the surplus waits");
+        assertFalse(coordinator.group().isRebalancing(), "surplus members stay idle");
         coordinator.handle(leave("m0"));
         for (int i = 1; i < 20; i++) {
             coordinator.handle(coordinator.confirm("m" + i));
@@ -130,7 +131,7 @@ class GroupDecisionsTest {
         for (int i = 1; i < 20; i++) {
             assigned += coordinator.assigned("m" + i).size();
         }
-        assertEquals(4, assigned, "and takes over");
+        assertEquals(4, assigned, "an idle member takes over");
     }
 
     @Test
@@ -143,29 +144,29 @@ class GroupDecisionsTest {
         assertEquals(keys(0, 1), coordinator.assigned("a2"));
         assertEquals(others, coordinator.assigned("b"));
         assertEquals(0, coordinator.group().history().getFirst().moved());
-        assertRefused(ErrorReason.FENCED_INSTANCE_ID, beat("a", 2, "box-1", null, null, ""));
-        assertRefused(ErrorReason.FENCED_INSTANCE_ID, joinStatic("a", "box-1", "t"));
-        assertRefused(ErrorReason.FENCED_INSTANCE_ID, coordinator.commit("a", 2, 1, "t", 0, 1));
+        assertRejected(ErrorReason.FENCED_INSTANCE_ID, beat("a", 2, "box-1", null, null, ""));
+        assertRejected(ErrorReason.FENCED_INSTANCE_ID, joinStatic("a", "box-1", "t"));
+        assertRejected(ErrorReason.FENCED_INSTANCE_ID, coordinator.commit("a", 2, 1, "t", 0, 1));
     }
 
-    /** It was frozen, was replaced twice, and wakes: whoever has its place now must keep it. */
+    /** A paused member resumes after several replacements; the current instance must keep its assignment. */
     @Test
-    void aStaticMemberThatWakesAfterSeveralReplacementsThrowsNobodyOut() throws FailureException {
+    void fencesStaticMemberAfterSeveralReplacements() throws FailureException {
         coordinator.handle(joinStatic("a0", "box", "t"));
         long old = coordinator.member("a0").epoch();
         for (int i = 1; i <= 40; i++) {
             coordinator.handle(joinStatic("a" + i, "box", "t"));
         }
-        assertRefused(ErrorReason.FENCED_INSTANCE_ID, beat("a0", old, "box", null, null, ""));
-        assertRefused(ErrorReason.FENCED_INSTANCE_ID, coordinator.commit("a30", old, 1, "t", 0, 1));
-        assertRefused(ErrorReason.FENCED_INSTANCE_ID, new GroupRequest.Commit(GROUP, "a0", "box", old, 1, List.of()));
-        // It has noticed by itself that its session is over, and joins again.
-        assertRefused(ErrorReason.FENCED_INSTANCE_ID, joinAgain("a0", "box", old));
-        assertRefused(ErrorReason.FENCED_INSTANCE_ID, joinStatic("a30", "box", "t"));
+        assertRejected(ErrorReason.FENCED_INSTANCE_ID, beat("a0", old, "box", null, null, ""));
+        assertRejected(ErrorReason.FENCED_INSTANCE_ID, coordinator.commit("a30", old, 1, "t", 0, 1));
+        assertRejected(ErrorReason.FENCED_INSTANCE_ID, new GroupRequest.Commit(GROUP, "a0", "box", old, 1, List.of()));
+        // The old member detects that its session expired and rejoins.
+        assertRejected(ErrorReason.FENCED_INSTANCE_ID, joinAgain("a0", "box", old));
+        assertRejected(ErrorReason.FENCED_INSTANCE_ID, joinStatic("a30", "box", "t"));
         assertEquals(keys(0, 1, 2, 3), coordinator.assigned("a40"));
         coordinator.handle(leave("a40"));
         coordinator.handle(joinAgain("a0", "box", old));
-        assertEquals(keys(0, 1, 2, 3), coordinator.assigned("a0"), "the place is free again");
+        assertEquals(keys(0, 1, 2, 3), coordinator.assigned("a0"), "the instance id is free again");
     }
 
     private static GroupRequest joinAgain(String id, String instance, long lastEpoch) {
@@ -173,37 +174,37 @@ class GroupDecisionsTest {
                 GROUP, id, 0, instance, Subscription.ofTopics(List.of("t")), null, lastEpoch, 0, 0, 0, "", "", "");
     }
 
-    /** The answer to the first one was lost; the second one, which confirms, came before its repetition. */
+    /** The retry of a heartbeat whose response was lost arrives after the heartbeat that confirms the revocation. */
     @Test
-    void aHeartbeatThatWasOvertakenByTheOneThatConfirmsIsHarmless() throws FailureException {
+    void reorderedHeartbeatDoesNotUndoRevocation() throws FailureException {
         coordinator.handle(join("a", "t"));
         SortedSet<PartitionKey> all = coordinator.assigned("a");
         coordinator.handle(join("b", "t"));
-        long told = coordinator.member("a").epoch();
+        long revocationEpoch = coordinator.member("a").epoch();
         coordinator.handle(coordinator.confirm("a"));
-        coordinator.handle(beat("a", told, "", null, all, ""));
-        assertEquals(keys(2, 3), coordinator.assigned("b"), "and takes nothing back");
+        coordinator.handle(beat("a", revocationEpoch, "", null, all, ""));
+        assertEquals(keys(2, 3), coordinator.assigned("b"), "the revocation is not undone");
         assertEquals(keys(0, 1), coordinator.assigned("a"));
         coordinator.topics.with("t", 5);
         coordinator.handle(new GroupRequest.CheckTopics(GROUP));
         coordinator.handle(coordinator.confirm("b"));
         long later = coordinator.member("a").epoch();
-        assertTrue(later > told);
-        assertRefused(ErrorReason.FENCED_MEMBER_EPOCH, beat("a", later, "", null, all, ""));
+        assertTrue(later > revocationEpoch);
+        assertRejected(ErrorReason.FENCED_MEMBER_EPOCH, beat("a", later, "", null, all, ""));
     }
 
     @Test
-    void partitionsNamedByTopicOnlyAreThoseOfTheTopicsTheCoordinatorKnows() throws FailureException {
+    void resolvesOwnedPartitionsByTopicName() throws FailureException {
         coordinator.handle(join("a", "t"));
         coordinator.handle(join("b", "t"));
-        long told = coordinator.member("a").epoch();
+        long revocationEpoch = coordinator.member("a").epoch();
         SortedMap<String, SortedSet<Integer>> named = new TreeMap<>();
         named.put("t", new TreeSet<>(List.of(0, 1, 2, 3)));
         named.put("gone", new TreeSet<>(List.of(0)));
-        coordinator.handle(owning("a", told, named));
-        assertEquals(keys(), coordinator.assigned("b"), "everything is still read");
+        coordinator.handle(owning("a", revocationEpoch, named));
+        assertEquals(keys(), coordinator.assigned("b"), "member a still owns all partitions");
         named.put("t", new TreeSet<>(List.of(0, 1)));
-        coordinator.handle(owning("a", told, named));
+        coordinator.handle(owning("a", revocationEpoch, named));
         assertEquals(keys(2, 3), coordinator.assigned("b"));
     }
 
@@ -213,23 +214,23 @@ class GroupDecisionsTest {
     }
 
     @Test
-    void aStaticMemberMayBeAwayForAWhile() throws FailureException {
+    void staticMemberCanLeaveTemporarily() throws FailureException {
         coordinator.handle(joinStatic("a", "box-1", "t"));
         coordinator.handle(join("b", "t"));
         coordinator.handle(
                 new GroupRequest.Leave(GROUP, "a", coordinator.member("a").epoch(), true, "restart"));
-        assertEquals(keys(2, 3), coordinator.assigned("b"), "nobody has to confirm for who is away");
+        assertEquals(keys(2, 3), coordinator.assigned("b"), "an absent static member need not confirm revocation");
         assertEquals(keys(0, 1), coordinator.assigned("a"));
         coordinator.handle(joinStatic("a2", "box-1", "t"));
         assertEquals(keys(0, 1), coordinator.assigned("a2"));
         assertFalse(coordinator.member("a2").away());
-        assertRefused(
+        assertRejected(
                 ErrorReason.INVALID_REQUEST,
                 new GroupRequest.Leave(GROUP, "b", coordinator.member("b").epoch(), true, ""));
     }
 
     @Test
-    void topicsThatGrowComeAndGoTouchNobodyElse() throws FailureException {
+    void topicChangesKeepOtherAssignments() throws FailureException {
         coordinator.handle(beat("a", 0, "", new Subscription(List.of(), "t.*"), null, "sticky"));
         coordinator.handle(beat("b", 0, "", new Subscription(List.of(), "t.*"), null, "sticky"));
         coordinator.handle(coordinator.confirm("a"));
@@ -251,11 +252,11 @@ class GroupDecisionsTest {
                 1, coordinator.assigned("a").size() + coordinator.assigned("b").size());
         assertTrue(coordinator.group().offsets().isEmpty());
         coordinator.handle(new GroupRequest.CheckTopics(GROUP));
-        assertTrue(coordinator.lastFacts.isEmpty(), "nothing new is nothing to write");
+        assertTrue(coordinator.lastRecords.isEmpty(), "unchanged topics write no records");
     }
 
     @Test
-    void whoDoesNotGiveUpInTimeIsRemoved() throws FailureException {
+    void removesMemberAfterRebalanceTimeout() throws FailureException {
         coordinator.handle(join("a", "t"));
         coordinator.handle(join("b", "t"));
         long revoked = coordinator.member("a").epoch();
@@ -263,15 +264,15 @@ class GroupDecisionsTest {
         SortedMap<PartitionKey, Long> earlier = new TreeMap<>();
         late.forEach((partition, since) -> earlier.put(partition, since - 1));
         coordinator.handle(new GroupRequest.Expire(GROUP, "a", Cause.REBALANCE_TIMEOUT, earlier, "late"));
-        assertNotNull(coordinator.group().member("a"), "an older revocation's time is not this one's");
+        assertNotNull(coordinator.group().member("a"), "the timeout of an earlier revocation is ignored");
         coordinator.handle(new GroupRequest.Expire(GROUP, "a", Cause.REBALANCE_TIMEOUT, late, "late"));
         assertNull(coordinator.group().member("a"));
         assertEquals(keys(0, 1, 2, 3), coordinator.assigned("b"));
-        assertRefused(ErrorReason.UNKNOWN_MEMBER, beat("a", revoked, "", null, null, ""));
+        assertRejected(ErrorReason.UNKNOWN_MEMBER, beat("a", revoked, "", null, null, ""));
     }
 
     @Test
-    void aGroupThatIsMadeAgainBeginsAboveItsOldEpochs() throws FailureException {
+    void recreatedGroupStartsAboveOldEpochs() throws FailureException {
         coordinator.handle(join("a", "t"));
         long old = coordinator.member("a").epoch();
         coordinator.handle(leave("a"));
@@ -279,43 +280,43 @@ class GroupDecisionsTest {
         assertNull(coordinator.state.group(GROUP));
         coordinator.handle(join("a", "t"));
         assertTrue(coordinator.member("a").joinEpoch() > old);
-        assertRefused(ErrorReason.FENCED_MEMBER_EPOCH, coordinator.commit("a", old, 1, "t", 0, 1));
+        assertRejected(ErrorReason.FENCED_MEMBER_EPOCH, coordinator.commit("a", old, 1, "t", 0, 1));
     }
 
     @Test
-    void wrongRequestsHaveNamedErrors() throws FailureException {
-        assertRefused(ErrorReason.INVALID_REQUEST, beat("a", 0, "", null, null, ""));
-        assertRefused(ErrorReason.INVALID_REQUEST, join("", "t"));
-        assertRefused(ErrorReason.INVALID_REQUEST, joinStatic("a", "b x", "t"));
-        assertRefused(ErrorReason.INVALID_NAME, join("a", "__groups"));
-        assertRefused(ErrorReason.INVALID_PATTERN, beat("a", 0, "", new Subscription(List.of(), "("), null, ""));
-        // Short to write, and deeper to match than any stack.
-        assertRefused(
+    void rejectsInvalidRequestsWithSpecificErrors() throws FailureException {
+        assertRejected(ErrorReason.INVALID_REQUEST, beat("a", 0, "", null, null, ""));
+        assertRejected(ErrorReason.INVALID_REQUEST, join("", "t"));
+        assertRejected(ErrorReason.INVALID_REQUEST, joinStatic("a", "b x", "t"));
+        assertRejected(ErrorReason.INVALID_NAME, join("a", "__groups"));
+        assertRejected(ErrorReason.INVALID_PATTERN, beat("a", 0, "", new Subscription(List.of(), "("), null, ""));
+        // A short pattern whose matching would overflow the stack.
+        assertRejected(
                 ErrorReason.INVALID_PATTERN,
                 beat("a", 0, "", new Subscription(List.of(), "(.?){999}".repeat(3)), null, ""));
-        assertRefused(
+        assertRejected(
                 ErrorReason.UNSUPPORTED_ASSIGNOR, beat("a", 0, "", Subscription.ofTopics(List.of("t")), null, "best"));
-        assertRefused(ErrorReason.INVALID_SESSION_TIMEOUT, timed(5_999, 0));
-        assertRefused(ErrorReason.INVALID_SESSION_TIMEOUT, timed(1_800_001, 0));
-        assertRefused(ErrorReason.INVALID_SESSION_TIMEOUT, timed(6_000, 6_000));
-        assertRefused(ErrorReason.UNKNOWN_MEMBER, beat("a", 1, "", null, null, ""));
+        assertRejected(ErrorReason.INVALID_SESSION_TIMEOUT, joinWithTimeouts(5_999, 0));
+        assertRejected(ErrorReason.INVALID_SESSION_TIMEOUT, joinWithTimeouts(1_800_001, 0));
+        assertRejected(ErrorReason.INVALID_SESSION_TIMEOUT, joinWithTimeouts(6_000, 6_000));
+        assertRejected(ErrorReason.UNKNOWN_MEMBER, beat("a", 1, "", null, null, ""));
         coordinator.handle(join("a", "t"));
-        assertRefused(
+        assertRejected(
                 ErrorReason.FENCED_MEMBER_EPOCH,
                 beat("a", coordinator.member("a").epoch(), "", null, new TreeSet<>(List.of(key(9))), ""));
-        assertRefused(ErrorReason.UNKNOWN_MEMBER, coordinator.commit("", 0, 0, "t", 0, 1));
-        assertEquals(ErrorReason.UNKNOWN_PARTITION, partFailure(own(4, "")));
-        assertEquals(ErrorReason.OFFSET_METADATA_TOO_LARGE, partFailure(own(0, "x".repeat(4_097))));
-        assertNull(partFailure(own(0, "x".repeat(4_096))));
-        assertRefused(ErrorReason.INVALID_GROUP_ID, new GroupRequest.Commit("", "", "", 0, 0, List.of()));
+        assertRejected(ErrorReason.UNKNOWN_MEMBER, coordinator.commit("", 0, 0, "t", 0, 1));
+        assertEquals(ErrorReason.UNKNOWN_PARTITION, partitionError(commitWithMetadata(4, "")));
+        assertEquals(ErrorReason.OFFSET_METADATA_TOO_LARGE, partitionError(commitWithMetadata(0, "x".repeat(4_097))));
+        assertNull(partitionError(commitWithMetadata(0, "x".repeat(4_096))));
+        assertRejected(ErrorReason.INVALID_GROUP_ID, new GroupRequest.Commit("", "", "", 0, 0, List.of()));
     }
 
-    private static GroupRequest timed(int sessionMs, int heartbeatMs) {
+    private static GroupRequest joinWithTimeouts(int sessionMs, int heartbeatMs) {
         return new GroupRequest.Heartbeat(
                 GROUP, "x", 0, "", Subscription.ofTopics(List.of("t")), null, 0, sessionMs, heartbeatMs, 0, "", "", "");
     }
 
-    private GroupRequest.Commit own(int partition, String metadata) {
+    private GroupRequest.Commit commitWithMetadata(int partition, String metadata) {
         return new GroupRequest.Commit(
                 GROUP,
                 "a",
@@ -339,7 +340,7 @@ class GroupDecisionsTest {
         assertEquals(6, offset(1));
         coordinator.handle(join("a", "t"));
         coordinator.handle(new GroupRequest.ExpireOffsets(GROUP, committedAt + 10 * retentionMs));
-        assertEquals(6, offset(1), "not while it has members");
+        assertEquals(6, offset(1), "offsets do not expire while the group has members");
         coordinator.handle(leave("a"));
         long emptyAt = coordinator.state.lastTimeMs();
         coordinator.handle(new GroupRequest.ExpireOffsets(GROUP, emptyAt + retentionMs - 1));
@@ -354,9 +355,9 @@ class GroupDecisionsTest {
         coordinator.handle(join("a", "t"));
         assertNull(commit("a", 0, 1));
         GroupRequest remove = new GroupRequest.RemoveOffsets(GROUP, List.of(key(0)));
-        assertEquals(ErrorReason.GROUP_SUBSCRIBED_TO_TOPIC, partFailure(remove));
+        assertEquals(ErrorReason.GROUP_SUBSCRIBED_TO_TOPIC, partitionError(remove));
         coordinator.handle(leave("a"));
-        assertNull(partFailure(remove));
+        assertNull(partitionError(remove));
         assertTrue(coordinator.group().offsets().isEmpty());
     }
 
@@ -374,10 +375,10 @@ class GroupDecisionsTest {
     @Test
     void rejectsOversizedCommits() {
         var offset = new GroupRequest.Commit.Offset("t", null, 0, 1, -1, "m".repeat(GroupSettings.MAX_METADATA_BYTES));
-        assertRefused(
+        assertRejected(
                 ErrorReason.INVALID_REQUEST,
                 new GroupRequest.Commit(GROUP, "", "", 0, 0, Collections.nCopies(10_001, offset)));
-        assertRefused(
+        assertRejected(
                 ErrorReason.OFFSET_METADATA_TOO_LARGE,
                 new GroupRequest.Commit(GROUP, "", "", 0, 0, Collections.nCopies(257, offset)));
     }
@@ -387,7 +388,7 @@ class GroupDecisionsTest {
         coordinator.handle(join("a", "t"));
         var reset = new GroupRequest.SetOffsets(
                 GROUP, new TreeMap<>(Map.of(key(0), new CommittedOffset(7, -1, "", 0, 0, 0))));
-        assertRefused(ErrorReason.GROUP_NOT_EMPTY, reset);
+        assertRejected(ErrorReason.GROUP_NOT_EMPTY, reset);
         coordinator.handle(leave("a"));
         coordinator.handle(reset);
         assertEquals(7, offset(0));
@@ -415,18 +416,19 @@ class GroupDecisionsTest {
         assertEquals(epoch + 1, coordinator.group().epoch());
     }
 
-    private void assertRefused(ErrorReason reason, GroupRequest request) {
-        FailureException refused = assertThrows(FailureException.class, () -> coordinator.handle(request));
-        assertEquals(reason, refused.failure().reason(), refused.getMessage());
+    private void assertRejected(ErrorReason reason, GroupRequest request) {
+        FailureException error = assertThrows(FailureException.class, () -> coordinator.handle(request));
+        assertEquals(reason, error.failure().reason(), error.getMessage());
     }
 
-    private ErrorReason partFailure(GroupRequest request) throws FailureException {
+    private ErrorReason partitionError(GroupRequest request) throws FailureException {
         Failure failure = coordinator.handle(request).partFailures().getFirst();
         return failure == null ? null : failure.reason();
     }
 
     private ErrorReason commit(String member, int partition, long offset) throws FailureException {
-        return partFailure(coordinator.commit(member, coordinator.member(member).epoch(), 0, "t", partition, offset));
+        return partitionError(
+                coordinator.commit(member, coordinator.member(member).epoch(), 0, "t", partition, offset));
     }
 
     private long offset(int partition) {

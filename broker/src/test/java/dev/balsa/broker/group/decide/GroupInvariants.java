@@ -18,7 +18,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** What holds after every step, whatever happened. */
+/** Invariants checked after every step of the model test. */
 final class GroupInvariants {
     private GroupInvariants() {}
 
@@ -26,14 +26,17 @@ final class GroupInvariants {
         Group after = coordinator.state.group(TestCoordinator.GROUP);
         if (after != null) {
             eachPartitionHasOneOwnerAndOneTarget(after, context);
-            everythingIsAssignedOrOnItsWay(after, context);
+            targetCoversAllPartitions(after, context);
             if (before != null) {
-                assertTrue(after.epoch() >= before.epoch(), context + ": the epoch went back");
-                whatStaysIsNotTouched(before, after, context);
+                assertTrue(after.epoch() >= before.epoch(), context + ": the group epoch decreased");
+                unmovedPartitionsAreUntouched(before, after, context);
             }
         }
         assertEquals(coordinator.state, coordinator.follower, context + ": the follower differs");
-        assertEquals(coordinator.state, reloaded(coordinator.state), context + ": rows lose something");
+        assertEquals(
+                coordinator.state,
+                reloaded(coordinator.state),
+                context + ": the state does not survive a round trip through rows");
     }
 
     private static void eachPartitionHasOneOwnerAndOneTarget(Group group, String context) {
@@ -53,29 +56,29 @@ final class GroupInvariants {
         }
         for (Map.Entry<String, Member> entry : group.members().entrySet()) {
             for (PartitionKey partition : entry.getValue().awaited()) {
-                assertTrue(owners.containsKey(partition), context + ": free and not handed over: " + partition);
+                assertTrue(owners.containsKey(partition), context + ": free but not assigned: " + partition);
             }
         }
     }
 
-    private static void everythingIsAssignedOrOnItsWay(Group group, String context) {
+    private static void targetCoversAllPartitions(Group group, String context) {
         int targets = 0;
         for (Map.Entry<String, Member> entry : group.members().entrySet()) {
             targets += entry.getValue().target().size();
         }
-        int wanted =
+        int expected =
                 group.topics().values().stream().mapToInt(Integer::intValue).sum();
-        assertEquals(wanted, targets, context + ": partitions without anybody to read them");
+        assertEquals(expected, targets, context + ": partitions missing from the target assignment");
     }
 
-    /** A partition that is to stay where it is keeps the epoch it was given in: nobody told its owner to stop. */
-    private static void whatStaysIsNotTouched(Group before, Group after, String context) {
+    /** A partition that does not move keeps its assignment epoch and is never revoked. */
+    private static void unmovedPartitionsAreUntouched(Group before, Group after, String context) {
         for (Member now : after.members().values()) {
             Member then = before.member(now.id());
             if (then == null) {
                 continue;
             }
-            assertTrue(now.epoch() >= then.epoch(), context + ": a member's epoch went back");
+            assertTrue(now.epoch() >= then.epoch(), context + ": a member epoch decreased");
             now.assigned().forEach((partition, since) -> {
                 Long sinceThen = then.assigned().get(partition);
                 assertTrue(

@@ -21,8 +21,8 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 /**
- * Members that join, leave, crash and come back, over a network that loses, repeats and reorders, while topics grow, come and go.
- * After every step the invariants hold; once it is calm, everything is read by somebody, and nobody reads what another one does.
+ * Randomized test in which members join, leave and crash, topics change, and the network drops, duplicates and reorders
+ * requests. The invariants must hold after every step, and each partition must end with exactly one consumer.
  */
 class GroupModelTest {
     private static final int SEEDS = 60;
@@ -36,17 +36,17 @@ class GroupModelTest {
     private final List<GroupRequest> network = new ArrayList<>();
     private Map<PartitionKey, Long> highest = new HashMap<>();
     private String context = "";
-    private int made;
+    private int lastMemberId;
 
     @Test
-    void nothingIsSharedLostOrTouchedWithoutNeed() {
+    void assignmentsStayExclusiveCompleteAndStable() {
         for (long seed = 1; seed <= SEEDS; seed++) {
             begin(seed);
             for (int step = 0; step < STEPS; step++) {
                 context = "seed " + seed + " step " + step;
                 step();
             }
-            comeToRest();
+            stabilize();
         }
     }
 
@@ -61,7 +61,7 @@ class GroupModelTest {
     private void step() {
         switch (random.nextInt(30)) {
             case 0 -> join();
-            case 1 -> pick(this::startOver);
+            case 1 -> pick(this::restart);
             case 2 -> pick(this::leave);
             case 3 -> pick(this::expire);
             case 4 -> changeTopics();
@@ -77,15 +77,15 @@ class GroupModelTest {
             return;
         }
         String instance = random.nextInt(3) == 0 ? "i" + random.nextInt(3) : "";
-        SimulatedMember member = new SimulatedMember("m" + ++made, instance, subscription());
+        SimulatedMember member = new SimulatedMember("m" + ++lastMemberId, instance, subscription());
         members.add(member);
         network.add(member.heartbeat(assignor()));
     }
 
-    /** Its process was killed and started again, or it was told that it is no member any more. */
-    private void startOver(SimulatedMember member) {
+    /** Replaces a member that was restarted or fenced. */
+    private void restart(SimulatedMember member) {
         member.dead = true;
-        SimulatedMember next = new SimulatedMember("m" + ++made, member.instanceId, member.subscription);
+        SimulatedMember next = new SimulatedMember("m" + ++lastMemberId, member.instanceId, member.subscription);
         members.add(next);
         network.add(next.heartbeat(assignor()));
     }
@@ -121,7 +121,7 @@ class GroupModelTest {
         network.add(new GroupRequest.Leave(TestCoordinator.GROUP, member.id, member.epoch, keep, "closed"));
     }
 
-    /** The coordinator hears nothing of it; it may be dead, or only cut off and still reading. */
+    /** The member times out; it may be dead, or partitioned and still consuming. */
     private void expire(SimulatedMember member) {
         member.dead = random.nextBoolean();
         Cause cause = random.nextBoolean() ? Cause.SESSION_EXPIRED : Cause.REBALANCE_TIMEOUT;
@@ -180,17 +180,17 @@ class GroupModelTest {
         try {
             coordinator.handle(request);
             if (request instanceof GroupRequest.Heartbeat beat && random.nextInt(5) > 0) {
-                answer(beat.memberId());
+                respond(beat.memberId());
             }
         } catch (FailureException e) {
-            refused(request, e);
+            onRejected(request, e);
         }
         GroupInvariants.check(before, coordinator, context);
         offsetsDoNotRegress();
-        readersAreOwners();
+        consumersAreOwners();
     }
 
-    private void answer(String memberId) {
+    private void respond(String memberId) {
         Group group = coordinator.group();
         Member known = group.member(memberId);
         for (SimulatedMember member : members) {
@@ -200,13 +200,13 @@ class GroupModelTest {
                         group.offsets().entrySet()) {
                     committed.put(entry.getKey(), entry.getValue().offset());
                 }
-                member.answered(known.epoch(), new TreeSet<>(known.assigned().keySet()), committed)
+                member.onResponse(known.epoch(), new TreeSet<>(known.assigned().keySet()), committed)
                         .forEach(this::deliver);
             }
         }
     }
 
-    private void refused(GroupRequest request, FailureException e) {
+    private void onRejected(GroupRequest request, FailureException e) {
         ErrorReason reason = e.failure().reason();
         if (!(request instanceof GroupRequest.Heartbeat beat)) {
             return;
@@ -220,11 +220,11 @@ class GroupModelTest {
                 Member known = group == null ? null : group.member(member.id);
                 assertTrue(
                         known == null || member.epoch < known.joinEpoch(),
-                        context + ": fenced though it says nothing but what it was told: " + e.getMessage());
+                        context + ": a well-behaved member was fenced: " + e.getMessage());
                 assertTrue(
                         reason == ErrorReason.UNKNOWN_MEMBER || reason == ErrorReason.FENCED_MEMBER_EPOCH,
                         context + ": " + e.getMessage());
-                startOver(member);
+                restart(member);
             }
         }
     }
@@ -243,8 +243,8 @@ class GroupModelTest {
         }
     }
 
-    /** Of those that the coordinator counts as members, nobody reads what it does not count as theirs. */
-    private void readersAreOwners() {
+    /** Current members consume only partitions that the coordinator records as theirs. */
+    private void consumersAreOwners() {
         Group group = coordinator.state.group(TestCoordinator.GROUP);
         if (group == null) {
             return;
@@ -253,14 +253,14 @@ class GroupModelTest {
             Member known = group.member(member.id);
             if (known != null && !known.away() && !member.dead && member.epoch >= known.joinEpoch()) {
                 for (PartitionKey partition : member.owned) {
-                    assertTrue(known.ownedSince(partition) != null, context + ": reads what it was not given");
+                    assertTrue(known.ownedSince(partition) != null, context + ": consumes an unassigned partition");
                 }
             }
         }
     }
 
-    private void comeToRest() {
-        context = context + ", at rest";
+    private void stabilize() {
+        context = context + ", stabilizing";
         network.clear();
         Group left = coordinator.state.group(TestCoordinator.GROUP);
         if (left != null) {
@@ -276,7 +276,7 @@ class GroupModelTest {
             for (SimulatedMember member : List.copyOf(members)) {
                 if (!member.dead) {
                     deliver(member.heartbeat(""));
-                    answer(member.id);
+                    respond(member.id);
                 }
             }
         }
@@ -284,7 +284,7 @@ class GroupModelTest {
         if (group == null) {
             return;
         }
-        assertTrue(group.isReconciled(), context + ": partitions are still under way: " + group);
+        assertTrue(group.isReconciled(), context + ": the assignment has not converged: " + group);
         assertTrue(!group.isRebalancing(), context + ": the last rebalance did not end");
         for (SimulatedMember member : members) {
             Member known = group.member(member.id);

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** A client as the contract asks it to be, without a network. */
+/** A model of a group member that follows the protocol. */
 final class SimulatedMember {
     final String id;
     final String instanceId;
@@ -32,18 +32,19 @@ final class SimulatedMember {
     }
 
     /**
-     * Takes an answer, which may be older than what it knows.
+     * Handles a heartbeat response, which may be stale.
      *
-     * @return what it commits for the partitions it gives up, to be sent before it confirms
+     * @return the commits for revoked partitions, to be sent before confirming the revocation
      */
-    List<GroupRequest> answered(long newEpoch, SortedSet<PartitionKey> assignment, Map<PartitionKey, Long> committed) {
-        List<GroupRequest> last = new ArrayList<>();
+    List<GroupRequest> onResponse(
+            long newEpoch, SortedSet<PartitionKey> assignment, Map<PartitionKey, Long> committed) {
+        List<GroupRequest> commits = new ArrayList<>();
         if (newEpoch <= epoch) {
-            return last;
+            return commits;
         }
         for (PartitionKey partition : owned) {
             if (!assignment.contains(partition)) {
-                last.add(commit(partition));
+                commits.add(commit(partition));
                 positions.remove(partition);
             }
         }
@@ -54,7 +55,7 @@ final class SimulatedMember {
         }
         owned = new TreeSet<>(assignment);
         epoch = newEpoch;
-        return last;
+        return commits;
     }
 
     void read(PartitionKey partition, int records) {

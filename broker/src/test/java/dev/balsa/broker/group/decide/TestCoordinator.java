@@ -23,7 +23,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Leader and follower of one partition's groups without a log between them: what is decided is applied at once, at both. */
+/** A coordinator leader and follower without a log: records are applied to both immediately. */
 final class TestCoordinator {
     static final String GROUP = "g";
 
@@ -31,7 +31,7 @@ final class TestCoordinator {
     GroupsState state = GroupsState.EMPTY;
     GroupsState follower = GroupsState.EMPTY;
     long nowMs = 1_000;
-    List<GroupRecord> lastFacts = List.of();
+    List<GroupRecord> lastRecords = List.of();
 
     private final MemoryStateStore memory = new MemoryStateStore();
     private final StoredGroups store = new StoredGroups(memory, TestState.snapshots(), new GroupId(1));
@@ -43,27 +43,27 @@ final class TestCoordinator {
 
     DecisionRound.Result handle(GroupRequest request) throws FailureException {
         DecisionRound round = new DecisionRound(GroupSettings.DEFAULT, state, topics, ++nowMs);
-        DecisionRound.Result answer = round.add(request);
-        take(round);
-        return answer;
+        DecisionRound.Result result = round.add(request);
+        applyRound(round);
+        return result;
     }
 
-    /** Several requests in one round, of which none may be refused. */
-    void together(List<? extends GroupRequest> requests) throws FailureException {
+    /** Handles several requests in one round; none may be rejected. */
+    void handleAll(List<? extends GroupRequest> requests) throws FailureException {
         DecisionRound round = new DecisionRound(GroupSettings.DEFAULT, state, topics, ++nowMs);
         for (GroupRequest request : requests) {
             round.add(request);
         }
-        take(round);
+        applyRound(round);
     }
 
-    private void take(DecisionRound round) {
+    private void applyRound(DecisionRound round) {
         round.finish();
-        lastFacts = round.records();
+        lastRecords = round.records();
         state = round.state();
-        if (!lastFacts.isEmpty()) {
+        if (!lastRecords.isEmpty()) {
             try {
-                GroupRecordBatch received = GroupRecordBatch.decode(new GroupRecordBatch(lastFacts, nowMs).encode());
+                GroupRecordBatch received = GroupRecordBatch.decode(new GroupRecordBatch(lastRecords, nowMs).encode());
                 follower = follower.apply(received.records(), received.timeMs());
                 if (++index % 7 == 0) {
                     store.save(new Checkpoint<>(index, state));
@@ -102,7 +102,7 @@ final class TestCoordinator {
         return beat(id, 0, instance, Subscription.ofTopics(List.of(names)), null, "");
     }
 
-    /** Says that the member reads what it was assigned, and nothing else. */
+    /** A heartbeat that reports exactly the member's assignment as owned. */
     GroupRequest.Heartbeat confirm(String id) {
         return beat(id, member(id).epoch(), "", null, assigned(id), "");
     }

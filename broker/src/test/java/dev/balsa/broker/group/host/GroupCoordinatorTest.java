@@ -1,8 +1,8 @@
 package dev.balsa.broker.group.host;
 
-import static dev.balsa.broker.group.host.CoordinatorWorld.beat;
-import static dev.balsa.broker.group.host.CoordinatorWorld.commit;
-import static dev.balsa.broker.group.host.CoordinatorWorld.reason;
+import static dev.balsa.broker.group.host.CoordinatorFixture.commit;
+import static dev.balsa.broker.group.host.CoordinatorFixture.heartbeat;
+import static dev.balsa.broker.group.host.CoordinatorFixture.reason;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -35,78 +35,79 @@ import org.junit.jupiter.api.Test;
 class GroupCoordinatorTest {
     private static final int SESSION_MS = 45_000;
 
-    private final CoordinatorWorld world = new CoordinatorWorld();
+    private final CoordinatorFixture fixture = new CoordinatorFixture();
 
     @Test
-    void nothingIsAnsweredBeforeItIsCommitted() {
-        world.raft.leadReady(1);
-        CompletableFuture<CoordinatorReply> joining = world.join("a");
+    void respondsOnlyAfterCommit() {
+        fixture.raft.leadReady(1);
+        CompletableFuture<CoordinatorReply> joining = fixture.join("a");
         assertFalse(joining.isDone());
-        world.raft.commitAll();
+        fixture.raft.commitAll();
         assertEquals(
                 4, Objects.requireNonNull(joining.join().member()).assigned().size());
     }
 
     @Test
-    void aNewLeaderAnswersOnlyWhenEverythingOlderIsApplied() {
-        world.raft.lead(1);
-        CompletableFuture<CoordinatorReply> joining = world.join("a");
-        assertEquals(1, world.raft.entries().size(), "it decides nothing yet");
-        world.raft.commitAll();
-        world.raft.commitAll();
+    void newLeaderRespondsOnlyAfterApplyingEarlierTerms() {
+        fixture.raft.lead(1);
+        CompletableFuture<CoordinatorReply> joining = fixture.join("a");
+        assertEquals(1, fixture.raft.entries().size(), "nothing is proposed yet");
+        fixture.raft.commitAll();
+        fixture.raft.commitAll();
         assertNotNull(joining.join().member());
     }
 
     @Test
-    void requestsThatComeWhileRoundsAreUnderWayShareAnEntry() {
-        world.raft.leadReady(1);
+    void batchesRequestsWhileProposalsAreInFlight() {
+        fixture.raft.leadReady(1);
         List<CompletableFuture<CoordinatorReply>> replies = new ArrayList<>();
         for (int i = 0; i < 500; i++) {
-            replies.add(world.submit(commit(i % 4, i), 0));
+            replies.add(fixture.submit(commit(i % 4, i), 0));
         }
-        assertEquals(2, world.raft.proposals());
-        world.raft.commitAll();
-        world.raft.commitAll();
-        assertEquals(3, world.raft.proposals());
+        assertEquals(2, fixture.raft.proposals());
+        fixture.raft.commitAll();
+        fixture.raft.commitAll();
+        assertEquals(3, fixture.raft.proposals());
         replies.forEach(reply -> assertNull(reply.join().partFailures().getFirst()));
-        assertEquals(499, offset(world.look().state(), 3));
+        assertEquals(499, offset(fixture.read().state(), 3));
     }
 
     @Test
-    void aHeartbeatIsHeldUntilThereIsNews() {
-        world.raft.leadReady(1);
-        world.joined("a");
+    void heartbeatLongPollsUntilAssignmentChanges() {
+        fixture.raft.leadReady(1);
+        fixture.joinAndCommit("a");
         long epoch = member("a").epoch();
-        CompletableFuture<CoordinatorReply> older = world.submit(beat("a", epoch, null), 30_000);
-        CompletableFuture<CoordinatorReply> held = world.submit(beat("a", epoch, null), 30_000);
-        assertTrue(older.isDone(), "one of a member at a time");
-        world.tick(1_000);
-        assertFalse(held.isDone());
-        world.joined("b");
-        assertEquals(2, Objects.requireNonNull(held.join().member()).assigned().size());
+        CompletableFuture<CoordinatorReply> older = fixture.submit(heartbeat("a", epoch, null), 30_000);
+        CompletableFuture<CoordinatorReply> longPoll = fixture.submit(heartbeat("a", epoch, null), 30_000);
+        assertTrue(older.isDone(), "one long poll per member");
+        fixture.tick(1_000);
+        assertFalse(longPoll.isDone());
+        fixture.joinAndCommit("b");
+        assertEquals(
+                2, Objects.requireNonNull(longPoll.join().member()).assigned().size());
 
-        long told = member("a").epoch();
-        CompletableFuture<CoordinatorReply> quiet = world.submit(beat("a", told, null), 2_000);
-        world.tick(1_900);
+        long updated = member("a").epoch();
+        CompletableFuture<CoordinatorReply> quiet = fixture.submit(heartbeat("a", updated, null), 2_000);
+        fixture.tick(1_900);
         assertFalse(quiet.isDone());
-        world.tick(200);
+        fixture.tick(200);
         assertTrue(quiet.isDone());
-        assertEquals(told, Objects.requireNonNull(quiet.join().member()).epoch());
+        assertEquals(updated, Objects.requireNonNull(quiet.join().member()).epoch());
 
-        CompletableFuture<CoordinatorReply> patient = world.submit(beat("a", told, null), 10 * SESSION_MS);
-        world.tick(SESSION_MS / 2);
-        assertTrue(patient.isDone(), "while it is held its member is silent");
+        CompletableFuture<CoordinatorReply> capped = fixture.submit(heartbeat("a", updated, null), 10 * SESSION_MS);
+        fixture.tick(SESSION_MS / 2);
+        assertTrue(capped.isDone(), "a long poll must end before the session expires");
     }
 
     @Test
-    void whoIsSilentForASessionIsRemoved() {
-        world.raft.leadReady(1);
-        world.joined("a");
-        world.joined("b");
-        world.tick(SESSION_MS - 1_000);
-        beatNow("a");
-        world.tick(1_500);
-        world.raft.commitAll();
+    void removesMemberAfterSessionTimeout() {
+        fixture.raft.leadReady(1);
+        fixture.joinAndCommit("a");
+        fixture.joinAndCommit("b");
+        fixture.tick(SESSION_MS - 1_000);
+        sendHeartbeat("a");
+        fixture.tick(1_500);
+        fixture.raft.commitAll();
         Group group = group();
         assertNull(group.member("b"));
         assertEquals(4, member("a").target().size());
@@ -115,292 +116,292 @@ class GroupCoordinatorTest {
                 group.history().getFirst().events().getFirst().cause());
     }
 
-    /** Its heartbeats wait behind what finds no majority, or behind others' requests. */
+    /** The heartbeats are queued after requests that cannot commit. */
     @Test
-    void whoIsHeardWhileNothingCommitsIsNotRemoved() {
-        world.raft.leadReady(1);
-        world.joined("a");
-        world.joined("b");
+    void queuedHeartbeatsKeepSessionAlive() {
+        fixture.raft.leadReady(1);
+        fixture.joinAndCommit("a");
+        fixture.joinAndCommit("b");
         long epoch = member("a").epoch();
-        world.submit(CoordinatorWorld.commit(0, 1), 0);
-        world.submit(CoordinatorWorld.commit(1, 1), 0);
+        fixture.submit(CoordinatorFixture.commit(0, 1), 0);
+        fixture.submit(CoordinatorFixture.commit(1, 1), 0);
         for (int ms = 0; ms < SESSION_MS + 4_000; ms += 2_000) {
-            world.submit(beat("a", epoch, null), 0);
-            world.tick(2_000);
+            fixture.submit(heartbeat("a", epoch, null), 0);
+            fixture.tick(2_000);
         }
         for (int i = 0; i < 5; i++) {
-            world.raft.commitAll();
+            fixture.raft.commitAll();
         }
         assertNotNull(group().member("a"));
-        assertNull(group().member("b"), "this one was silent");
+        assertNull(group().member("b"), "member b sent no heartbeat");
     }
 
     @Test
-    void whoDoesNotGiveUpInTimeIsRemoved() {
-        world.raft.leadReady(1);
-        world.joined("a");
-        world.joined("b");
+    void removesMemberAfterRebalanceTimeout() {
+        fixture.raft.leadReady(1);
+        fixture.joinAndCommit("a");
+        fixture.joinAndCommit("b");
         for (int i = 0; i < 31; i++) {
-            beatNow("a");
-            beatNow("b");
-            world.tick(10_000);
-            world.raft.commitAll();
+            sendHeartbeat("a");
+            sendHeartbeat("b");
+            fixture.tick(10_000);
+            fixture.raft.commitAll();
         }
         assertNull(group().member("a"));
         assertEquals(4, member("b").assigned().size());
     }
 
-    /** Others come and go all the time, and each change is one for this member too. */
+    /** Other members keep joining and leaving, which changes this member's assignment each time. */
     @Test
-    void whoDoesNotGiveUpInTimeIsRemovedHoweverOftenItIsToldOtherThings() {
-        world.raft.leadReady(1);
-        world.joined("a");
-        world.joined("b");
+    void assignmentChangesDoNotExtendRebalanceTimeout() {
+        fixture.raft.leadReady(1);
+        fixture.joinAndCommit("a");
+        fixture.joinAndCommit("b");
         for (int i = 0; i < 31; i++) {
-            beatNow("a");
-            beatNow("b");
+            sendHeartbeat("a");
+            sendHeartbeat("b");
             List<String> others = List.of("c" + i, "d" + i, "e" + i);
-            others.forEach(world::joined);
-            world.tick(10_000);
-            world.raft.commitAll();
+            others.forEach(fixture::joinAndCommit);
+            fixture.tick(10_000);
+            fixture.raft.commitAll();
             for (String other : others) {
-                world.submit(new GroupRequest.Leave(CoordinatorWorld.GROUP, other, 0, false, ""), 0);
-                world.raft.commitAll();
+                fixture.submit(new GroupRequest.Leave(CoordinatorFixture.GROUP, other, 0, false, ""), 0);
+                fixture.raft.commitAll();
             }
         }
         assertNull(group().member("a"));
     }
 
     @Test
-    void aFrozenProcessExpiresNobody() {
-        world.raft.leadReady(1);
-        world.joined("a");
-        world.clock.advanceMs(10 * SESSION_MS);
-        world.raft.tick(world.clock);
-        world.tick(1_000);
-        world.raft.commitAll();
+    void processPauseExpiresNoMembers() {
+        fixture.raft.leadReady(1);
+        fixture.joinAndCommit("a");
+        fixture.clock.advanceMs(10 * SESSION_MS);
+        fixture.raft.tick(fixture.clock);
+        fixture.tick(1_000);
+        fixture.raft.commitAll();
         assertNotNull(group().member("a"));
     }
 
     @Test
-    void aLeaderThatIsNotSureExpiresNobody() {
-        world.raft.leadReady(1);
-        world.joined("a");
-        world.raft.mayServeReads(false);
-        world.raft.confirmsReads(false);
-        world.tick(2 * SESSION_MS);
+    void leaderWithoutQuorumExpiresNoMembers() {
+        fixture.raft.leadReady(1);
+        fixture.joinAndCommit("a");
+        fixture.raft.mayServeReads(false);
+        fixture.raft.confirmsReads(false);
+        fixture.tick(2 * SESSION_MS);
         assertNotNull(group().member("a"));
-        CompletableFuture<CoordinatorReply> unsure =
-                world.submit(beat("a", member("a").epoch(), null), 0);
-        assertEquals("open", reason(unsure), "a member must not be told that it lives by who may be deposed");
-        world.raft.mayServeReads(true);
-        world.tick(50);
-        world.raft.quorumHeard();
-        assertTrue(unsure.isDone());
+        CompletableFuture<CoordinatorReply> unconfirmed =
+                fixture.submit(heartbeat("a", member("a").epoch(), null), 0);
+        assertEquals("open", reason(unconfirmed), "a possibly deposed leader must not confirm membership");
+        fixture.raft.mayServeReads(true);
+        fixture.tick(50);
+        fixture.raft.acknowledgeHeartbeat();
+        assertTrue(unconfirmed.isDone());
     }
 
     @Test
-    void aNewLeaderKeepsEverythingAndGivesWholeSessions() {
-        world.raft.leadReady(1);
-        world.joined("a");
-        world.tick(SESSION_MS - 1_000);
+    void newLeaderKeepsStateAndResetsSessionTimers() {
+        fixture.raft.leadReady(1);
+        fixture.joinAndCommit("a");
+        fixture.tick(SESSION_MS - 1_000);
         GroupsState before = state();
-        world.raft.follow(2, 2);
-        world.raft.leadReady(3);
-        int entries = world.raft.entries().size();
-        world.tick(SESSION_MS - 1_000);
-        assertEquals(entries, world.raft.entries().size(), "a change of leader writes nothing");
+        fixture.raft.follow(2, 2);
+        fixture.raft.leadReady(3);
+        int entries = fixture.raft.entries().size();
+        fixture.tick(SESSION_MS - 1_000);
+        assertEquals(entries, fixture.raft.entries().size(), "a change of leader writes nothing");
         assertEquals(before, state());
-        world.tick(2_000);
-        world.raft.commitAll();
+        fixture.tick(2_000);
+        fixture.raft.commitAll();
         assertNull(group().member("a"));
     }
 
     @Test
-    void whatWasNotCommittedIsForgottenWithTheLeadership() {
-        world.raft.leadReady(1);
-        world.joined("a");
-        CompletableFuture<CoordinatorReply> appended = world.join("b");
-        CompletableFuture<CoordinatorReply> held =
-                world.submit(beat("a", member("a").epoch(), null), 0);
-        world.raft.cutFrom(world.raft.entries().size());
-        world.raft.follow(2, 2);
+    void leadershipLossDiscardsUncommittedState() {
+        fixture.raft.leadReady(1);
+        fixture.joinAndCommit("a");
+        CompletableFuture<CoordinatorReply> appended = fixture.join("b");
+        CompletableFuture<CoordinatorReply> longPoll =
+                fixture.submit(heartbeat("a", member("a").epoch(), null), 0);
+        fixture.raft.truncateFrom(fixture.raft.entries().size());
+        fixture.raft.follow(2, 2);
         assertEquals("LEADERSHIP_LOST", reason(appended));
-        assertEquals("LEADERSHIP_LOST", reason(held), "it stood on what was not committed");
-        assertEquals("NOT_COORDINATOR", reason(world.join("c")));
-        world.raft.leadReady(3);
+        assertEquals("LEADERSHIP_LOST", reason(longPoll), "the heartbeat depended on uncommitted state");
+        assertEquals("NOT_COORDINATOR", reason(fixture.join("c")));
+        fixture.raft.leadReady(3);
         assertNull(group().member("b"));
-        world.joined("c");
+        fixture.joinAndCommit("c");
         assertEquals(2, group().members().size());
     }
 
     @Test
-    void aRestartFindsWhatWasApplied() {
-        world.raft.leadReady(1);
-        world.joined("a");
-        world.submit(commit(2, 17), 0);
-        world.raft.commitAll();
+    void appliedStateSurvivesRestart() {
+        fixture.raft.leadReady(1);
+        fixture.joinAndCommit("a");
+        fixture.submit(commit(2, 17), 0);
+        fixture.raft.commitAll();
         GroupsState before = state();
-        world.start();
+        fixture.start();
         assertEquals(before, savedState());
     }
 
-    /** The loop carries heartbeats and elections of other groups: it must never wait for the store. */
+    /** The event loop also runs heartbeats and elections of other groups, so it must never block on the store. */
     @Test
-    void aStoreThatStallsKeepsNobodyWaiting() throws IOException {
-        world.raft.leadReady(1);
-        world.joined("a");
+    void stalledStoreDoesNotBlockRequests() throws IOException {
+        fixture.raft.leadReady(1);
+        fixture.joinAndCommit("a");
         GroupsState before = savedState();
-        world.storeStalls();
+        fixture.stallStore();
         for (int i = 0; i < 20; i++) {
-            CompletableFuture<CoordinatorReply> commit = world.submit(commit(0, i), 0);
-            world.raft.commitAll();
-            assertTrue(commit.isDone(), "answered without a write");
+            CompletableFuture<CoordinatorReply> commit = fixture.submit(commit(0, i), 0);
+            fixture.raft.commitAll();
+            assertTrue(commit.isDone(), "completes without a store write");
         }
         assertEquals(before, savedState());
-        assertEquals(19, offset(world.look().state(), 0));
-        int writes = world.memory.writes();
-        world.storeGoesOn();
+        assertEquals(19, offset(fixture.read().state(), 0));
+        int writes = fixture.memory.writes();
+        fixture.resumeStore();
         assertEquals(19, offset(savedState(), 0));
-        assertEquals(writes + 1, world.memory.writes(), "all at once");
+        assertEquals(writes + 1, fixture.memory.writes(), "the writes are coalesced");
     }
 
-    /** Bytes of a state for a peer: those of the moment, however far behind the store is, and the peer's store takes them. */
+    /** A snapshot captures the in-memory state even if the store lags, and the peer persists it. */
     @Test
-    void aPeerGetsTheStateAsItIsInMemory() throws IOException {
-        world.raft.leadReady(1);
-        world.joined("a");
-        world.storeStalls();
-        world.submit(commit(0, 7), 0);
-        world.raft.commitAll();
-        SnapshotMetadata here = anchor();
-        SnapshotReader reader = world.coordinator.listener().snapshots().open(here);
-        world.submit(commit(0, 8), 0);
-        world.raft.commitAll();
+    void snapshotContainsInMemoryState() throws IOException {
+        fixture.raft.leadReady(1);
+        fixture.joinAndCommit("a");
+        fixture.stallStore();
+        fixture.submit(commit(0, 7), 0);
+        fixture.raft.commitAll();
+        SnapshotMetadata snapshot = logPrefix();
+        SnapshotReader reader = fixture.coordinator.listener().snapshots().open(snapshot);
+        fixture.submit(commit(0, 8), 0);
+        fixture.raft.commitAll();
 
-        CoordinatorWorld peer = new CoordinatorWorld();
-        peer.storeStalls();
+        CoordinatorFixture peer = new CoordinatorFixture();
+        peer.stallStore();
         peer.raft.leadReady(1);
         peer.submit(commit(0, 1), 0);
         peer.raft.commitAll();
         peer.raft.tick(peer.clock);
-        send(reader, here, peer.coordinator.listener().snapshots());
-        peer.coordinator.listener().snapshots().install(here);
-        peer.coordinator.listener().onSnapshotInstalled(here);
-        peer.storeGoesOn();
-        GroupsState taken = new StoredGroups(peer.memory, TestState.snapshots(), CoordinatorWorld.ID).load();
-        assertEquals(7, offset(taken, 0), "what was to be written before must not overwrite it");
-        assertNotNull(
-                Objects.requireNonNull(taken.group(CoordinatorWorld.GROUP)).member("a"));
-        assertEquals(7, offset(peer.look().state(), 0));
+        send(reader, snapshot, peer.coordinator.listener().snapshots());
+        peer.coordinator.listener().snapshots().install(snapshot);
+        peer.coordinator.listener().onSnapshotInstalled(snapshot);
+        peer.resumeStore();
+        GroupsState installed = new StoredGroups(peer.memory, TestState.snapshots(), CoordinatorFixture.ID).load();
+        assertEquals(7, offset(installed, 0), "an earlier pending write must not overwrite the snapshot");
+        assertNotNull(Objects.requireNonNull(installed.group(CoordinatorFixture.GROUP))
+                .member("a"));
+        assertEquals(7, offset(peer.read().state(), 0));
     }
 
-    private SnapshotMetadata anchor() {
-        Entry last = world.raft.entries().getLast();
+    private SnapshotMetadata logPrefix() {
+        Entry last = fixture.raft.entries().getLast();
         return new SnapshotMetadata(
-                last.id(), 0, Configuration.EMPTY, world.raft.factory().snapshotContext(last));
+                last.id(), 0, Configuration.EMPTY, fixture.raft.factory().snapshotContext(last));
     }
 
-    private static void send(SnapshotReader reader, SnapshotMetadata at, GroupSnapshots to) throws IOException {
+    private static void send(SnapshotReader reader, SnapshotMetadata snapshot, GroupSnapshots to) throws IOException {
         long position = 0;
         do {
             byte[] bytes = reader.read(100);
-            to.stage(new SnapshotChunk(at, position, bytes, reader.isAtEnd()));
+            to.stage(new SnapshotChunk(snapshot, position, bytes, reader.isAtEnd()));
             position += bytes.length;
         } while (!reader.isAtEnd());
         reader.close();
     }
 
-    /** However they wait: before they are decided, in the log, or on what is in the log. */
+    /** Covers requests that are queued, proposed, or dependent on a proposal. */
     @Test
-    void whatIsOwedIsBoundedByBytesAndForgottenWhenItsTimeIsUp() {
-        world.raft.leadReady(1);
-        CompletableFuture<CoordinatorReply> joining = world.join("a");
+    void pendingRequestsAreBoundedAndExpire() {
+        fixture.raft.leadReady(1);
+        CompletableFuture<CoordinatorReply> joining = fixture.join("a");
         List<CompletableFuture<CoordinatorReply>> beats = new ArrayList<>();
         for (int i = 0; i < 40; i++) {
-            beats.add(world.submit(beat("a", 1, null), 1 << 20, 0));
+            beats.add(fixture.submit(heartbeat("a", 1, null), 1 << 20, 0));
         }
         assertEquals("open", reason(beats.getFirst()));
         assertEquals("THROTTLED", reason(beats.getLast()));
-        world.tick(11_000);
+        fixture.tick(11_000);
         assertEquals("COMMIT_TIMEOUT", reason(beats.getFirst()));
-        assertEquals("open", reason(world.submit(beat("a", 1, null), 1 << 20, 0)), "there is room again");
-        world.raft.commitAll();
+        assertEquals("open", reason(fixture.submit(heartbeat("a", 1, null), 1 << 20, 0)), "the memory was released");
+        fixture.raft.commitAll();
         assertEquals("COMMIT_TIMEOUT", reason(joining));
     }
 
     @Test
-    void aWallClockThatJumpsTakesNoOffsets() {
-        world.raft.leadReady(1);
-        world.submit(commit(0, 7), 0);
-        world.raft.commitAll();
-        world.clock.setWallMs(world.clock.millis() + 30L * 24 * 60 * 60 * 1_000);
-        world.submit(commit(1, 8), 0);
-        world.raft.commitAll();
-        world.tick(65_000);
-        world.raft.commitAll();
-        assertEquals(7, offset(world.look().state(), 0));
+    void wallClockJumpExpiresNoOffsets() {
+        fixture.raft.leadReady(1);
+        fixture.submit(commit(0, 7), 0);
+        fixture.raft.commitAll();
+        fixture.clock.setWallMs(fixture.clock.millis() + 30L * 24 * 60 * 60 * 1_000);
+        fixture.submit(commit(1, 8), 0);
+        fixture.raft.commitAll();
+        fixture.tick(65_000);
+        fixture.raft.commitAll();
+        assertEquals(7, offset(fixture.read().state(), 0));
     }
 
     @Test
     void aReadWaitsForAMajority() {
-        world.raft.confirmsReads(false);
-        world.raft.leadReady(1);
-        world.joined("a");
-        CompletableFuture<GroupCoordinator.ReadResult> look = world.coordinator.read("g", world.clock.inMs(10_000));
-        world.raft.run();
-        assertFalse(look.isDone());
-        world.tick(50);
-        world.raft.quorumHeard();
-        assertNotNull(look.join().state().group("g"));
-        CompletableFuture<GroupCoordinator.ReadResult> lost = world.coordinator.read("g", world.clock.inMs(10_000));
-        world.raft.run();
-        world.raft.follow(2, 2);
+        fixture.raft.confirmsReads(false);
+        fixture.raft.leadReady(1);
+        fixture.joinAndCommit("a");
+        CompletableFuture<GroupCoordinator.ReadResult> read = fixture.coordinator.read("g", fixture.clock.inMs(10_000));
+        fixture.raft.run();
+        assertFalse(read.isDone());
+        fixture.tick(50);
+        fixture.raft.acknowledgeHeartbeat();
+        assertNotNull(read.join().state().group("g"));
+        CompletableFuture<GroupCoordinator.ReadResult> lost = fixture.coordinator.read("g", fixture.clock.inMs(10_000));
+        fixture.raft.run();
+        fixture.raft.follow(2, 2);
         assertEquals("NOT_COORDINATOR", reason(lost));
     }
 
     @Test
-    void newPartitionsAreAssignedWithoutAStop() {
-        world.raft.leadReady(1);
-        world.joined("a");
+    void assignsNewPartitionsWithoutRevocation() {
+        fixture.raft.leadReady(1);
+        fixture.joinAndCommit("a");
         long epoch = member("a").epoch();
-        CompletableFuture<CoordinatorReply> held = world.submit(beat("a", epoch, null), 30_000);
-        world.topics.onMetadataChange(
-                MetadataDelta.ofLoaded(CoordinatorWorld.image(6).withVersion(9)));
-        world.raft.run();
-        world.raft.commitAll();
-        Member told = Objects.requireNonNull(held.join().member());
-        assertEquals(6, told.assigned().size());
+        CompletableFuture<CoordinatorReply> longPoll = fixture.submit(heartbeat("a", epoch, null), 30_000);
+        fixture.topics.onMetadataChange(
+                MetadataDelta.ofLoaded(CoordinatorFixture.image(6).withVersion(9)));
+        fixture.raft.run();
+        fixture.raft.commitAll();
+        Member updated = Objects.requireNonNull(longPoll.join().member());
+        assertEquals(6, updated.assigned().size());
         assertEquals(9, state().metadataVersion());
     }
 
     @Test
-    void whoKnowsFewerTopicsThanItsPredecessorDecidesNothing() {
-        world.raft.leadReady(1);
-        world.topics.onMetadataChange(
-                MetadataDelta.ofLoaded(CoordinatorWorld.image(6).withVersion(9)));
-        world.joined("a");
-        world.topics.onMetadataChange(
-                MetadataDelta.ofLoaded(CoordinatorWorld.image(4).withVersion(8)));
-        world.raft.follow(2, 2);
-        world.raft.leadReady(3);
-        CompletableFuture<CoordinatorReply> joining = world.join("b");
-        world.raft.commitAll();
+    void leaderWithStaleMetadataWaitsToCatchUp() {
+        fixture.raft.leadReady(1);
+        fixture.topics.onMetadataChange(
+                MetadataDelta.ofLoaded(CoordinatorFixture.image(6).withVersion(9)));
+        fixture.joinAndCommit("a");
+        fixture.topics.onMetadataChange(
+                MetadataDelta.ofLoaded(CoordinatorFixture.image(4).withVersion(8)));
+        fixture.raft.follow(2, 2);
+        fixture.raft.leadReady(3);
+        CompletableFuture<CoordinatorReply> joining = fixture.join("b");
+        fixture.raft.commitAll();
         assertEquals("open", reason(joining));
         assertEquals(6, member("a").assigned().size());
-        world.topics.onMetadataChange(
-                MetadataDelta.ofLoaded(CoordinatorWorld.image(6).withVersion(9)));
-        world.tick(50);
-        world.raft.commitAll();
+        fixture.topics.onMetadataChange(
+                MetadataDelta.ofLoaded(CoordinatorFixture.image(6).withVersion(9)));
+        fixture.tick(50);
+        fixture.raft.commitAll();
         assertTrue(joining.isDone());
         assertEquals(3, member("b").target().size());
     }
 
-    private void beatNow(String member) {
+    private void sendHeartbeat(String member) {
         Member known = group().member(member);
         if (known != null) {
-            world.submit(beat(member, known.epoch(), null), 0);
-            world.raft.commitAll();
+            fixture.submit(heartbeat(member, known.epoch(), null), 0);
+            fixture.raft.commitAll();
         }
     }
 
@@ -408,18 +409,18 @@ class GroupCoordinatorTest {
         return savedState();
     }
 
-    /** What is kept is what is applied. */
+    /** The checkpointed state, which equals the applied state. */
     private GroupsState savedState() {
-        world.raft.tick(world.clock);
+        fixture.raft.tick(fixture.clock);
         try {
-            return new StoredGroups(world.memory, TestState.snapshots(), CoordinatorWorld.ID).load();
+            return new StoredGroups(fixture.memory, TestState.snapshots(), CoordinatorFixture.ID).load();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
     private Group group() {
-        return Objects.requireNonNull(state().group(CoordinatorWorld.GROUP));
+        return Objects.requireNonNull(state().group(CoordinatorFixture.GROUP));
     }
 
     private Member member(String id) {
@@ -428,45 +429,45 @@ class GroupCoordinatorTest {
 
     private static long offset(GroupsState state, int partition) {
         Group group = Objects.requireNonNull(state.group("simple"));
-        return Objects.requireNonNull(group.offsets().get(new PartitionKey(CoordinatorWorld.TOPIC, partition)))
+        return Objects.requireNonNull(group.offsets().get(new PartitionKey(CoordinatorFixture.TOPIC, partition)))
                 .offset();
     }
 
-    /** As during a transfer of leadership that fails. */
+    /** Proposals are rejected, as during a leadership transfer that fails. */
     @Test
-    void newPartitionsThatCouldNotBeGivenOutAreLater() {
-        world.raft.leadReady(1);
-        world.joined("a");
-        world.raft.rejectProposals(RejectReason.TRANSFERRING);
-        world.topics.onMetadataChange(
-                MetadataDelta.ofLoaded(CoordinatorWorld.image(6).withVersion(9)));
-        world.raft.run();
-        world.raft.rejectProposals(null);
-        world.tick(100);
-        world.raft.commitAll();
+    void retriesAssignmentAfterRejectedProposal() {
+        fixture.raft.leadReady(1);
+        fixture.joinAndCommit("a");
+        fixture.raft.rejectProposals(RejectReason.TRANSFERRING);
+        fixture.topics.onMetadataChange(
+                MetadataDelta.ofLoaded(CoordinatorFixture.image(6).withVersion(9)));
+        fixture.raft.run();
+        fixture.raft.rejectProposals(null);
+        fixture.tick(100);
+        fixture.raft.commitAll();
         assertEquals(6, member("a").target().size());
     }
 
     @Test
     void aDeposedLeaderWithAValidLeaseConfirmsNothing() {
-        world.raft.leadReady(1);
-        world.joined("a");
+        fixture.raft.leadReady(1);
+        fixture.joinAndCommit("a");
         long epoch = member("a").epoch();
-        world.submit(commit(0, 7), 0);
-        world.raft.confirmsReads(false);
+        fixture.submit(commit(0, 7), 0);
+        fixture.raft.confirmsReads(false);
         List<CompletableFuture<?>> replies = List.of(
-                world.coordinator.read("g", world.clock.inMs(10_000)),
-                world.submit(beat("a", epoch, null), 0),
-                world.submit(beat("a", epoch + 1, null), 0),
-                world.submit(beat("unknown", epoch, null), 0));
+                fixture.coordinator.read("g", fixture.clock.inMs(10_000)),
+                fixture.submit(heartbeat("a", epoch, null), 0),
+                fixture.submit(heartbeat("a", epoch + 1, null), 0),
+                fixture.submit(heartbeat("unknown", epoch, null), 0));
 
         // The followers acknowledged the offset commit before they elected another leader.
-        world.raft.commitAll();
-        world.tick(200);
-        assertTrue(world.raft.mayServeReads(world.clock.nanos()));
+        fixture.raft.commitAll();
+        fixture.tick(200);
+        assertTrue(fixture.raft.mayServeReads(fixture.clock.nanos()));
         replies.forEach(reply -> assertEquals("open", reason(reply)));
 
-        world.raft.follow(2, 2);
+        fixture.raft.follow(2, 2);
         replies.forEach(reply -> assertEquals("NOT_COORDINATOR", reason(reply)));
     }
 }

@@ -1,0 +1,130 @@
+package dev.balsa.broker.testing;
+
+import dev.balsa.broker.partition.Acks;
+import dev.balsa.broker.partition.CheckedBatch;
+import dev.balsa.broker.partition.PartitionPorts;
+import dev.balsa.broker.partition.PartitionReplica;
+import dev.balsa.broker.partition.PartitionSettings;
+import dev.balsa.broker.partition.ProduceWrite;
+import dev.balsa.broker.partition.ReadOutcome;
+import dev.balsa.broker.partition.ReadRequest;
+import dev.balsa.broker.partition.Replicas;
+import dev.balsa.broker.partition.WritePipeline;
+import dev.balsa.log.entry.EntryFrame;
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.core.RaftSettings;
+import dev.balsa.raft.log.Entry;
+import dev.balsa.raft.membership.Configuration;
+import dev.balsa.raft.runtime.GroupDescriptor;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
+
+/** A single-threaded replica of orders-0 on broker 1, whose clocks and storage the test drives manually. */
+public final class ReplicaFixture {
+    public static final long TIMEOUT_MS = 1_000;
+
+    public final ManualClock clock = new ManualClock();
+    public final TestRetention retention = new TestRetention();
+    public final FakeHost host = new FakeHost();
+    public final MemoryProducerStates states;
+    public final ArrayDeque<Runnable> coldReads = new ArrayDeque<>();
+    public final List<String> leaderships = new ArrayList<>();
+    public final Replicas replicas;
+    public final FakeGroup group;
+    public final PartitionReplica replica;
+
+    public ReplicaFixture() {
+        this(PartitionSettings.DEFAULT);
+    }
+
+    public ReplicaFixture(PartitionSettings settings) {
+        this(settings, new MemoryProducerStates(), List.of());
+    }
+
+    /** A replica with a broker-wide limit on uncommitted bytes. */
+    public ReplicaFixture(long maxUncommittedBytes) {
+        this(PartitionSettings.DEFAULT, new MemoryProducerStates(), List.of(), maxUncommittedBytes);
+    }
+
+    /** A replica that restarts with existing producer state and segments. */
+    public ReplicaFixture(PartitionSettings settings, MemoryProducerStates states, List<Entry> stored) {
+        this(settings, states, stored, Long.MAX_VALUE);
+    }
+
+    private ReplicaFixture(
+            PartitionSettings settings, MemoryProducerStates states, List<Entry> stored, long maxUncommittedBytes) {
+        this.states = states;
+        PartitionPorts ports = new PartitionPorts(
+                clock,
+                clock,
+                states,
+                (group, term, leaderId) -> leaderships.add(group + " term " + term + " leader " + leaderId),
+                coldReads::add,
+                group -> new NoReassignment(),
+                retention.ports(clock));
+        replicas = new Replicas(host, ports, maxUncommittedBytes);
+        FakeLog log = new FakeLog(descriptor(new GroupId(1), "orders", 0));
+        log.store(stored);
+        try {
+            replica = replicas.start(log, settings, RaftSettings.DEFAULT);
+        } catch (IOException e) {
+            throw new AssertionError(e);
+        }
+        group = Objects.requireNonNull(host.group(new GroupId(1)));
+        group.recovered(stored);
+    }
+
+    public static GroupDescriptor descriptor(GroupId group, String topic, int partition) {
+        ReplicaId self = new ReplicaId(1, new UUID(7, 1));
+        return new GroupDescriptor(
+                group, topic, new UUID(9, group.value()), partition, self, Configuration.ofVoters(List.of(self)));
+    }
+
+    public Produced produce(CheckedBatch batch, Acks acks) {
+        return produce(batch, acks, new WritePipeline(), false);
+    }
+
+    public Produced produce(CheckedBatch batch, Acks acks, WritePipeline pipeline, boolean resume) {
+        Produced produced = submit(batch, acks, pipeline, resume);
+        group.run();
+        return produced;
+    }
+
+    /** Submits without running the event loop, so that several writes can be batched. */
+    public Produced submit(CheckedBatch batch, Acks acks, WritePipeline pipeline, boolean resume) {
+        Produced produced = new Produced();
+        replica.produce(new ProduceWrite(batch, acks, 0, clock.inMs(TIMEOUT_MS), pipeline, resume, produced));
+        return produced;
+    }
+
+    public ResultCaptor<ReadOutcome> read(long offset) {
+        return read(offset, 1 << 20);
+    }
+
+    public ResultCaptor<ReadOutcome> read(long offset, int maxBytes) {
+        ResultCaptor<ReadOutcome> result = new ResultCaptor<>();
+        replica.read(new ReadRequest(offset, maxBytes, true, 0, result));
+        group.run();
+        return result;
+    }
+
+    public void runColdReads() {
+        while (!coldReads.isEmpty()) {
+            coldReads.remove().run();
+        }
+        group.run();
+    }
+
+    /** The base offset of each data entry. */
+    public static List<Long> baseOffsets(List<Entry> entries) {
+        return entries.stream()
+                .filter(entry -> EntryFrame.recordCount(entry) > 0)
+                .map(EntryFrame::baseOffset)
+                .toList();
+    }
+}

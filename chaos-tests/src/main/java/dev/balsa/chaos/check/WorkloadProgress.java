@@ -1,0 +1,50 @@
+package dev.balsa.chaos.check;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Counts successful operations per workload. A workload whose requests were all rejected would otherwise pass every
+ * check.
+ */
+final class WorkloadProgress {
+    /** A workload with fewer successful operations makes the run inconclusive. */
+    private static final long MIN_SUCCESSES = 10;
+
+    private final Map<Integer, Successes> byProcess = new HashMap<>();
+    private final Map<String, Successes> byName = new TreeMap<>();
+
+    private static final class Successes {
+        private long all;
+        private long afterFirstFault;
+    }
+
+    void joined(int process, String load) {
+        byProcess.put(process, byName.computeIfAbsent(load, name -> new Successes()));
+    }
+
+    void succeeded(int process, boolean isAfterFault) {
+        Successes successes = byProcess.get(process);
+        if (successes != null) {
+            successes.all++;
+            successes.afterFirstFault += isAfterFault ? 1 : 0;
+        }
+    }
+
+    /** Returns the reasons why the run is inconclusive. */
+    List<String> voidReasons(boolean hasFaults) {
+        List<String> reasons = new ArrayList<>();
+        byName.forEach((load, successes) -> {
+            if (successes.all < MIN_SUCCESSES) {
+                reasons.add(successes.all + " operations of workload " + load + " succeeded, but at least "
+                        + MIN_SUCCESSES + " are required");
+            } else if (hasFaults && successes.afterFirstFault == 0) {
+                reasons.add("no operation of workload " + load + " succeeded after the first fault");
+            }
+        });
+        return reasons;
+    }
+}

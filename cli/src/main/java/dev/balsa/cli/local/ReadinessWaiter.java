@@ -1,0 +1,133 @@
+package dev.balsa.cli.local;
+
+import dev.balsa.cli.CommandFailure;
+import dev.balsa.cli.ExitCode;
+import dev.balsa.cli.Terminal;
+import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
+import io.grpc.health.v1.HealthCheckRequest;
+import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
+import io.grpc.health.v1.HealthGrpc;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+/** Waits until every broker of a local cluster is ready, and reports why one failed to start. */
+final class ReadinessWaiter {
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final int CONNECT_MS = 1_000;
+    private static final int LOG_LINES_SHOWN = 8;
+
+    private final LocalCluster cluster;
+    private final Terminal terminal;
+    private final BrokerLauncher launcher;
+
+    ReadinessWaiter(LocalCluster cluster, Terminal terminal, BrokerLauncher launcher) {
+        this.cluster = cluster;
+        this.terminal = terminal;
+        this.launcher = launcher;
+    }
+
+    void await(Duration timeout) throws IOException {
+        long deadlineNanos = System.nanoTime() + timeout.toNanos();
+        for (int id : cluster.layout().brokerIds()) {
+            await(id, deadlineNanos);
+            terminal.progress(
+                    "broker " + id + " is ready on " + cluster.layout().endpoint(id));
+        }
+    }
+
+    private void await(int brokerId, long deadlineNanos) throws IOException {
+        // Probe with a plain socket first: on a small machine, loading gRPC here delays the brokers' startup.
+        while (!isListening(brokerId)) {
+            checkProgress(brokerId, deadlineNanos);
+            LockSupport.parkNanos(POLL_NANOS);
+        }
+        ManagedChannel channel = NettyChannelBuilder.forTarget(cluster.layout().endpoint(brokerId))
+                .usePlaintext()
+                .disableRetry()
+                .build();
+        try {
+            while (!isReady(channel)) {
+                checkProgress(brokerId, deadlineNanos);
+                LockSupport.parkNanos(POLL_NANOS);
+                channel.resetConnectBackoff();
+            }
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+
+    /** Watches all brokers while waiting for one, since that one cannot become ready without a quorum. */
+    private void checkProgress(int brokerId, long deadlineNanos) throws IOException {
+        for (int id : cluster.layout().brokerIds()) {
+            if (cluster.running(id).isPresent()) {
+                continue;
+            }
+            if (launcher.hasStarted(id)) {
+                throw new CommandFailure(
+                        ExitCode.FAILED,
+                        "broker " + id + " exited during startup" + lastLines(id),
+                        "read " + cluster.process(id).log());
+            }
+            // Its previous process was still exiting when this command began.
+            launcher.start(id);
+        }
+        if (System.nanoTime() - deadlineNanos > 0) {
+            throw new CommandFailure(
+                    ExitCode.UNAVAILABLE,
+                    "broker " + brokerId + " did not become ready in time",
+                    "wait and run balsa up again, or read "
+                            + cluster.process(brokerId).log());
+        }
+    }
+
+    private boolean isListening(int brokerId) {
+        String endpoint = cluster.layout().endpoint(brokerId);
+        int colon = endpoint.lastIndexOf(':');
+        try (Socket probe = new Socket()) {
+            probe.connect(
+                    new InetSocketAddress(
+                            endpoint.substring(0, colon), Integer.parseInt(endpoint.substring(colon + 1))),
+                    CONNECT_MS);
+            return true;
+        } catch (IOException e) {
+            // Not listening yet.
+            return false;
+        }
+    }
+
+    private static boolean isReady(ManagedChannel channel) {
+        try {
+            return HealthGrpc.newBlockingStub(channel)
+                            .withDeadlineAfter(1, TimeUnit.SECONDS)
+                            .check(HealthCheckRequest.newBuilder()
+                                    .setService("readiness")
+                                    .build())
+                            .getStatus()
+                    == ServingStatus.SERVING;
+        } catch (StatusRuntimeException e) {
+            // Not ready yet; the caller checks whether the process is alive.
+            return false;
+        }
+    }
+
+    private String lastLines(int brokerId) throws IOException {
+        Path log = cluster.process(brokerId).log();
+        if (!Files.exists(log)) {
+            return "";
+        }
+        List<String> lines = Files.readAllLines(log);
+        return ":" + System.lineSeparator() + "  "
+                + String.join(
+                        System.lineSeparator() + "  ",
+                        lines.subList(Math.max(0, lines.size() - LOG_LINES_SHOWN), lines.size()));
+    }
+}
