@@ -36,6 +36,9 @@ public final class LabCluster implements AutoCloseable {
     private static final int CONTROLLERS = 3;
     private static final long SHORT_TIMEOUT_MS = 2_000;
 
+    /** A health check waits up to three seconds for slow replicas. */
+    private static final long HEALTH_TIMEOUT_MS = 5_000;
+
     private final LabSettings settings;
     private final BrokerNetwork network;
 
@@ -217,7 +220,7 @@ public final class LabCluster implements AutoCloseable {
     private void await(String what, long timeoutMs, Predicate<ClusterDescription> condition) throws IOException {
         long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
         String last = "no response";
-        try (BalsaAdmin admin = admin()) {
+        try (BalsaAdmin admin = admin(HEALTH_TIMEOUT_MS)) {
             while (System.nanoTime() - deadlineNanos < 0) {
                 ClusterDescription now = describe(admin);
                 if (now != null) {
