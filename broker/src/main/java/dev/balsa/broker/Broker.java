@@ -1,12 +1,12 @@
 package dev.balsa.broker;
 
-import dev.balsa.broker.config.Endpoint;
 import dev.balsa.broker.disk.DiskMonitor;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataPublisher;
 import dev.balsa.broker.transport.GrpcPeerTransport;
+import dev.balsa.common.net.Endpoint;
 import dev.balsa.raft.ReplicaId;
 import java.io.IOException;
 import java.util.List;

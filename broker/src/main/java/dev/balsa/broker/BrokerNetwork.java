@@ -1,10 +1,10 @@
 package dev.balsa.broker;
 
-import dev.balsa.broker.config.Endpoint;
 import dev.balsa.broker.grpc.limits.ClientConnections;
 import dev.balsa.broker.peer.CallChannels;
 import dev.balsa.broker.transport.RaftChannels;
 import dev.balsa.broker.transport.TransportSettings;
+import dev.balsa.common.net.Endpoint;
 import io.grpc.ServerBuilder;
 import java.io.IOException;
 import java.util.concurrent.Executor;

@@ -2,10 +2,9 @@ package dev.balsa.broker;
 
 import dev.balsa.broker.bootstrap.Prober;
 import dev.balsa.broker.config.ControllerVoter;
-import dev.balsa.broker.config.Endpoint;
 import dev.balsa.broker.metadata.MetadataSource;
-import dev.balsa.broker.transport.PeerAddress;
 import dev.balsa.broker.transport.PeerAddresses;
+import dev.balsa.common.net.Endpoint;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -32,8 +31,8 @@ final class ClusterAddresses implements PeerAddresses {
     }
 
     @Override
-    public Map<Integer, PeerAddress> current() {
-        Map<Integer, PeerAddress> addresses = new TreeMap<>();
+    public Map<Integer, Endpoint> current() {
+        Map<Integer, Endpoint> addresses = new TreeMap<>();
         for (ControllerVoter controller : controllers) {
             put(addresses, controller.brokerId(), controller.endpoint());
         }
@@ -45,15 +44,13 @@ final class ClusterAddresses implements PeerAddresses {
 
     /** host:port, empty when unknown or when another node listens there. */
     String endpoint(int brokerId) {
-        PeerAddress address = current().get(brokerId);
-        return address == null || prober.isMisdirected(brokerId)
-                ? ""
-                : new Endpoint(address.host(), address.port()).toString();
+        Endpoint address = current().get(brokerId);
+        return address == null || prober.isMisdirected(brokerId) ? "" : address.toString();
     }
 
-    private static void put(Map<Integer, PeerAddress> addresses, int id, Endpoint endpoint) {
+    private static void put(Map<Integer, Endpoint> addresses, int id, Endpoint endpoint) {
         if (endpoint.port() != 0) {
-            addresses.put(id, new PeerAddress(endpoint.host(), endpoint.port()));
+            addresses.put(id, endpoint);
         }
     }
 }

@@ -1,6 +1,6 @@
 package dev.balsa.broker;
 
-import dev.balsa.broker.config.Endpoint;
+import dev.balsa.common.net.Endpoint;
 import io.grpc.Server;
 import io.grpc.ServerBuilder;
 import java.io.IOException;

@@ -2,12 +2,12 @@ package dev.balsa.broker;
 
 import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.api.ClientMemory;
-import dev.balsa.broker.config.Endpoint;
 import dev.balsa.broker.grpc.ClientServices;
 import dev.balsa.broker.grpc.MaintenanceService;
 import dev.balsa.broker.grpc.limits.ClientConnections;
 import dev.balsa.broker.peer.PositionService;
 import dev.balsa.broker.transport.TransportSettings;
+import dev.balsa.common.net.Endpoint;
 import dev.balsa.raft.runtime.MultiRaftHost;
 import io.grpc.Server;
 import io.grpc.ServerBuilder;

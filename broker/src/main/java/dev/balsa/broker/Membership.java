@@ -7,7 +7,7 @@ import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionAssignment;
-import dev.balsa.broker.transport.PeerAddress;
+import dev.balsa.common.net.Endpoint;
 import dev.balsa.log.JournaledLogStore;
 import dev.balsa.proto.internal.v1.DirectoryStart;
 import dev.balsa.proto.internal.v1.NodeState;
@@ -125,7 +125,7 @@ final class Membership implements RollbackDetector.Host, AutoCloseable {
     }
 
     @Override
-    public Map<Integer, PeerAddress> addresses() {
+    public Map<Integer, Endpoint> addresses() {
         return addresses.current();
     }
 

@@ -1,6 +1,5 @@
 package dev.balsa.broker;
 
-import dev.balsa.broker.config.Endpoint;
 import dev.balsa.broker.grpc.ClientListeners;
 import dev.balsa.broker.grpc.limits.ClientConnections;
 import dev.balsa.broker.peer.CallChannels;
@@ -10,6 +9,7 @@ import dev.balsa.broker.transport.NettyRaftChannels;
 import dev.balsa.broker.transport.PeerListeners;
 import dev.balsa.broker.transport.RaftChannels;
 import dev.balsa.broker.transport.TransportSettings;
+import dev.balsa.common.net.Endpoint;
 import io.grpc.ServerBuilder;
 import java.io.IOException;
 import java.util.concurrent.Executor;

@@ -1,5 +1,6 @@
 package dev.balsa.bench.compare;
 
+import dev.balsa.bench.Await;
 import dev.balsa.chaos.cluster.ProcessCluster;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.NewTopic;
@@ -44,7 +45,7 @@ final class BalsaCluster implements Cluster {
     public void createTopic(String name, int partitions, Map<String, String> options) throws IOException {
         try (BalsaAdmin admin = admin()) {
             admin.createTopic(new NewTopic(name, partitions, BROKERS));
-            Await.until(
+            Await.untilRemote(
                     "a leader for every partition of " + name,
                     TIMEOUT,
                     () -> admin.describeTopic(name).partitions().stream().allMatch(one -> one.leader() >= 0));

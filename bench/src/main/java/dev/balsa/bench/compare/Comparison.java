@@ -1,5 +1,6 @@
 package dev.balsa.bench.compare;
 
+import dev.balsa.bench.Await;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;

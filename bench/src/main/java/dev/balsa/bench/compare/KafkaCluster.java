@@ -1,5 +1,6 @@
 package dev.balsa.bench.compare;
 
+import dev.balsa.bench.Await;
 import dev.balsa.bench.WorkDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -71,7 +72,7 @@ public final class KafkaCluster implements Cluster {
             start(id);
         }
         try (Admin admin = admin()) {
-            Await.until("three Kafka brokers", TIMEOUT, () -> brokersSeenBy(admin) == BROKERS);
+            Await.untilRemote("three Kafka brokers", TIMEOUT, () -> brokersSeenBy(admin) == BROKERS);
         }
     }
 
@@ -106,7 +107,8 @@ public final class KafkaCluster implements Cluster {
     /** Waits until all brokers are registered and in the ISR of every partition of the topic. */
     public void awaitInSync(String topic) throws IOException {
         try (Admin admin = admin()) {
-            Await.until("Kafka in sync", TIMEOUT, () -> brokersSeenBy(admin) == BROKERS && hasLeaders(admin, topic));
+            Await.untilRemote(
+                    "Kafka in sync", TIMEOUT, () -> brokersSeenBy(admin) == BROKERS && hasLeaders(admin, topic));
         }
     }
 
@@ -181,7 +183,7 @@ public final class KafkaCluster implements Cluster {
             admin.createTopics(List.of(new NewTopic(name, partitions, (short) BROKERS).configs(configs)))
                     .all()
                     .get(60, TimeUnit.SECONDS);
-            Await.until("leader for every partition of " + name, TIMEOUT, () -> hasLeaders(admin, name));
+            Await.untilRemote("leader for every partition of " + name, TIMEOUT, () -> hasLeaders(admin, name));
         } catch (ExecutionException | java.util.concurrent.TimeoutException e) {
             throw new IOException("failed to create Kafka topic " + name, e);
         } catch (InterruptedException e) {
@@ -223,7 +225,7 @@ public final class KafkaCluster implements Cluster {
     public void deleteTopic(String name) throws IOException {
         try (Admin admin = admin()) {
             admin.deleteTopics(List.of(name)).all().get(60, TimeUnit.SECONDS);
-            Await.until("deletion of the files of " + name, TIMEOUT, () -> !hasFiles(name));
+            Await.untilRemote("deletion of the files of " + name, TIMEOUT, () -> !hasFiles(name));
         } catch (ExecutionException | java.util.concurrent.TimeoutException e) {
             throw new IOException("Kafka did not delete topic " + name, e);
         } catch (InterruptedException e) {

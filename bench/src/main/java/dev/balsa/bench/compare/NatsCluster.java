@@ -1,5 +1,6 @@
 package dev.balsa.bench.compare;
 
+import dev.balsa.bench.Await;
 import dev.balsa.bench.WorkDirectory;
 import io.nats.client.Connection;
 import io.nats.client.JetStreamApiException;
@@ -60,7 +61,7 @@ final class NatsCluster implements Cluster {
                     .start());
         }
         // Stream creation succeeds once the servers have formed a cluster.
-        Await.until("three NATS servers (their logs are in " + directory + ")", TIMEOUT, () -> {
+        Await.untilRemote("three NATS servers (their logs are in " + directory + ")", TIMEOUT, () -> {
             try {
                 createTopic("first", 1, Map.of());
                 return true;

@@ -1,11 +1,11 @@
 package dev.balsa.bench.compare;
 
+import dev.balsa.common.net.GrpcChannels;
 import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ServerCalls;
@@ -149,9 +149,8 @@ record Probes(
                         .build())
                 .build()
                 .start();
-        ManagedChannel channel = NettyChannelBuilder.forAddress("127.0.0.1", server.getPort())
-                .usePlaintext()
-                .build();
+        ManagedChannel channel =
+                GrpcChannels.builder("127.0.0.1:" + server.getPort()).build();
         try {
             byte[] request = new byte[100];
             long[] nanos = new long[pace.rounds()];

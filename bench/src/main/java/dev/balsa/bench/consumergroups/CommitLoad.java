@@ -1,5 +1,6 @@
 package dev.balsa.bench.consumergroups;
 
+import dev.balsa.bench.Await;
 import dev.balsa.proto.v1.CommitOffsetsRequest;
 import dev.balsa.proto.v1.CommitOffsetsResponse;
 import dev.balsa.proto.v1.OffsetCommit;

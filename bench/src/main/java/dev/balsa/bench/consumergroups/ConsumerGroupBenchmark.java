@@ -1,5 +1,6 @@
 package dev.balsa.bench.consumergroups;
 
+import dev.balsa.bench.Await;
 import dev.balsa.bench.WorkDirectory;
 import dev.balsa.chaos.cluster.ProcessCluster;
 import dev.balsa.client.admin.BalsaAdmin;

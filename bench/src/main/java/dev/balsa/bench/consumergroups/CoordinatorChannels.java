@@ -1,12 +1,12 @@
 package dev.balsa.bench.consumergroups;
 
+import dev.balsa.common.net.GrpcChannels;
 import dev.balsa.proto.v1.FindCoordinatorRequest;
 import dev.balsa.proto.v1.GroupServiceGrpc;
 import dev.balsa.proto.v1.LeaderHint;
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,10 +36,7 @@ final class CoordinatorChannels implements AutoCloseable {
         List<ManagedChannel> open = channels.computeIfAbsent(to, ignored -> {
             List<ManagedChannel> made = new ArrayList<>();
             for (int i = 0; i < CONNECTIONS; i++) {
-                made.add(NettyChannelBuilder.forTarget("dns:///" + to)
-                        .usePlaintext()
-                        .directExecutor()
-                        .build());
+                made.add(GrpcChannels.builder(to).directExecutor().build());
             }
             return made;
         });

@@ -1,5 +1,6 @@
 package dev.balsa.bench.figures;
 
+import dev.balsa.bench.Await;
 import dev.balsa.bench.WorkDirectory;
 import dev.balsa.chaos.cluster.ProcessCluster;
 import dev.balsa.client.BalsaException;

@@ -1,5 +1,6 @@
 package dev.balsa.bench.figures;
 
+import dev.balsa.bench.Await;
 import dev.balsa.chaos.cluster.ProcessCluster;
 import dev.balsa.chaos.remote.BrokerFaults;
 import dev.balsa.chaos.remote.FaultApi;

@@ -1,6 +1,6 @@
 package dev.balsa.bench.leaderkills;
 
-import dev.balsa.bench.compare.Await;
+import dev.balsa.bench.Await;
 import dev.balsa.chaos.cluster.ProcessCluster;
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.admin.BalsaAdmin;
@@ -110,7 +110,7 @@ final class BalsaUnderTest implements ClusterUnderTest {
                 }
             }
             // Query the broker itself: the controller considers it alive until its session expires.
-            Await.until("broker " + broker + " in sync", TIMEOUT, () -> {
+            Await.untilRemote("broker " + broker + " in sync", TIMEOUT, () -> {
                 Map<Integer, Long> caughtUp = committed(probe, broker);
                 return committed.entrySet().stream()
                         .allMatch(end -> caughtUp.getOrDefault(end.getKey(), -1L) >= end.getValue());
@@ -132,7 +132,7 @@ final class BalsaUnderTest implements ClusterUnderTest {
     }
 
     private void awaitHealthy() throws IOException {
-        Await.until("healthy cluster", TIMEOUT, this::isHealthy);
+        Await.untilRemote("healthy cluster", TIMEOUT, this::isHealthy);
     }
 
     private boolean isHealthy() {

@@ -1,7 +1,7 @@
 package dev.balsa.bench.leaderkills;
 
+import dev.balsa.bench.Await;
 import dev.balsa.bench.WorkDirectory;
-import dev.balsa.bench.compare.Await;
 import dev.balsa.bench.compare.KafkaCluster;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -108,12 +108,12 @@ public final class LeaderKills {
     }
 
     private int controller() throws IOException {
-        Await.until("active controller", TIMEOUT, () -> cluster.controller() > 0);
+        Await.untilRemote("active controller", TIMEOUT, () -> cluster.controller() > 0);
         return cluster.controller();
     }
 
     private int leaderOf(int partition) throws IOException {
-        Await.until(
+        Await.untilRemote(
                 "leader of partition " + partition,
                 TIMEOUT,
                 () -> cluster.leaders().containsKey(partition));
@@ -133,7 +133,7 @@ public final class LeaderKills {
         }
         // In-flight responses may still arrive after the process has stopped.
         long faultNanos = System.nanoTime();
-        Await.until("acknowledgement of every partition", TIMEOUT, () -> allAckedAfter(faultNanos));
+        Await.untilRemote("acknowledgement of every partition", TIMEOUT, () -> allAckedAfter(faultNanos));
         Await.pause(STEADY_PERIOD);
         Trial trial = collectGaps(kind(isFreeze, isController), victim, leaders);
         if (isFreeze) {

@@ -1,13 +1,12 @@
 package dev.balsa.bench.restart;
 
+import dev.balsa.common.net.GrpcChannels;
 import dev.balsa.proto.v1.ClusterServiceGrpc;
 import dev.balsa.proto.v1.GetMetadataRequest;
 import dev.balsa.proto.v1.ListReplicasRequest;
 import dev.balsa.proto.v1.MetadataServiceGrpc;
 import dev.balsa.proto.v1.ReplicaStatus;
 import dev.balsa.proto.v1.TopicMetadata;
-import io.grpc.Grpc;
-import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
@@ -32,7 +31,7 @@ final class ReplicaProbe implements AutoCloseable {
     private final ManagedChannel channel;
 
     ReplicaProbe(String endpoint) {
-        this.channel = Grpc.newChannelBuilder(endpoint, InsecureChannelCredentials.create())
+        this.channel = GrpcChannels.builder(endpoint)
                 .maxInboundMessageSize(MAX_RESPONSE_BYTES)
                 .build();
     }

@@ -1,8 +1,7 @@
 package dev.balsa.broker.bootstrap;
 
-import dev.balsa.broker.config.Endpoint;
-import dev.balsa.broker.transport.PeerAddress;
 import dev.balsa.broker.transport.PeerAdmission;
+import dev.balsa.common.net.Endpoint;
 import dev.balsa.log.file.DiskFull;
 import dev.balsa.proto.internal.v1.DirectoryHistory;
 import dev.balsa.proto.internal.v1.NodeState;
@@ -39,7 +38,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
     /** The detector's view of the rest of the node. */
     public interface Host {
         /** Returns the peer addresses from configuration and metadata. */
-        Map<Integer, PeerAddress> addresses();
+        Map<Integer, Endpoint> addresses();
 
         /** Returns the voters of every Raft group that has a log on this node. */
         Collection<List<ReplicaId>> voterSets();
@@ -122,9 +121,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
     @Override
     public NavigableMap<Integer, List<String>> targets() {
         NavigableMap<Integer, List<String>> targets = new TreeMap<>();
-        host.addresses()
-                .forEach((id, address) ->
-                        targets.put(id, List.of(new Endpoint(address.host(), address.port()).toString())));
+        host.addresses().forEach((id, address) -> targets.put(id, List.of(address.toString())));
         announced.forEach((id, endpoint) -> targets.merge(
                 id,
                 List.of(endpoint),

@@ -1,5 +1,6 @@
 package dev.balsa.broker.config;
 
+import dev.balsa.common.config.ConfigKey;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,5 +1,8 @@
 package dev.balsa.broker.config;
 
+import dev.balsa.common.config.ConfigKey;
+import dev.balsa.common.config.ConfigType;
+import dev.balsa.common.net.Endpoint;
 import java.util.List;
 import java.util.Optional;
 

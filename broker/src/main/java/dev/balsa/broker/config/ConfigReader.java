@@ -1,5 +1,7 @@
 package dev.balsa.broker.config;
 
+import dev.balsa.common.config.ConfigKey;
+import dev.balsa.common.config.Suggestion;
 import java.io.IOException;
 import java.io.Reader;
 import java.nio.charset.CharacterCodingException;
@@ -11,6 +13,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.TreeMap;
@@ -28,7 +31,7 @@ public final class ConfigReader {
     public ConfigReader() {
         for (ConfigKey<?> key : BrokerKeys.ALL) {
             keys.put(key.name(), key);
-            values.set(key, key.defaultText(), ConfigSource.DEFAULT);
+            values.set(key, Objects.requireNonNull(key.defaultText()), ConfigSource.DEFAULT);
         }
     }
 
@@ -112,7 +115,7 @@ public final class ConfigReader {
         try {
             values.set(key, text.strip(), source);
         } catch (IllegalArgumentException e) {
-            problems.add(errorPrefix + name + ": " + e.getMessage() + "; allowed: " + key.range());
+            problems.add(errorPrefix + e.getMessage());
         }
     }
 }

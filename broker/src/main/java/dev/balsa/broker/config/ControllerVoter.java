@@ -1,5 +1,6 @@
 package dev.balsa.broker.config;
 
+import dev.balsa.common.net.Endpoint;
 import dev.balsa.raft.ReplicaId;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,11 +1,11 @@
 package dev.balsa.broker.controller;
 
-import dev.balsa.broker.config.Suggestion;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.topic.TopicName;
 import dev.balsa.broker.topic.TopicOption;
+import dev.balsa.common.config.Suggestion;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -1,7 +1,6 @@
 package dev.balsa.broker.peer;
 
 import dev.balsa.broker.api.BrokerIdentity;
-import dev.balsa.broker.config.Endpoint;
 import dev.balsa.broker.controller.BrokerLiveness;
 import dev.balsa.broker.controller.CommandReply;
 import dev.balsa.broker.controller.CommandResult;
@@ -20,6 +19,7 @@ import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.session.BrokerStats;
 import dev.balsa.broker.topic.TopicName;
+import dev.balsa.common.net.Endpoint;
 import dev.balsa.proto.internal.v1.AllocateProducerIdsRequest;
 import dev.balsa.proto.internal.v1.AllocateProducerIdsResponse;
 import dev.balsa.proto.internal.v1.BrokerHeartbeatRequest;

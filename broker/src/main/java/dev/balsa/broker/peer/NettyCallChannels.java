@@ -1,8 +1,8 @@
 package dev.balsa.broker.peer;
 
 import dev.balsa.broker.transport.EventLoops;
+import dev.balsa.common.net.GrpcChannels;
 import io.grpc.ManagedChannel;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.util.concurrent.TimeUnit;
 
 /** Opens TCP channels on the broker's shared event loops. */
@@ -19,8 +19,7 @@ public final class NettyCallChannels implements CallChannels {
 
     @Override
     public ManagedChannel open(String endpoint) {
-        return NettyChannelBuilder.forTarget("dns:///" + endpoint)
-                .usePlaintext()
+        return GrpcChannels.builder(endpoint)
                 .eventLoopGroup(loops.group())
                 .channelType(loops.clientType())
                 .directExecutor()

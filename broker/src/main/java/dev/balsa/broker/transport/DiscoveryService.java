@@ -1,7 +1,7 @@
 package dev.balsa.broker.transport;
 
 import dev.balsa.broker.config.ControllerVoter;
-import dev.balsa.broker.config.Endpoint;
+import dev.balsa.common.net.Endpoint;
 import dev.balsa.proto.internal.v1.DirectoryHistory;
 import dev.balsa.proto.internal.v1.DirectoryStart;
 import dev.balsa.proto.internal.v1.DiscoveryServiceGrpc;

@@ -2,6 +2,7 @@ package dev.balsa.broker.transport;
 
 import dev.balsa.broker.leadership.Leadership;
 import dev.balsa.broker.leadership.LeadershipTable;
+import dev.balsa.common.net.Endpoint;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.runtime.GroupMessage;
 import dev.balsa.raft.runtime.MonotonicClock;
@@ -81,7 +82,7 @@ public final class GrpcPeerTransport implements PeerTransport {
         if (isClosed || peerListener == null) {
             return;
         }
-        Map<Integer, PeerAddress> current = addresses.current();
+        Map<Integer, Endpoint> current = addresses.current();
         for (int brokerId : Set.copyOf(links.keySet())) {
             if (!current.containsKey(brokerId)) {
                 PeerLink removed = links.remove(brokerId);

@@ -1,7 +1,8 @@
 package dev.balsa.broker.transport;
 
+import dev.balsa.common.net.Endpoint;
+import dev.balsa.common.net.GrpcChannels;
 import io.grpc.ManagedChannel;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import java.util.concurrent.TimeUnit;
 
@@ -19,9 +20,8 @@ public final class NettyRaftChannels implements RaftChannels {
     }
 
     @Override
-    public ManagedChannel open(PeerAddress address) {
-        return NettyChannelBuilder.forAddress(address.host(), address.port())
-                .usePlaintext()
+    public ManagedChannel open(Endpoint address) {
+        return GrpcChannels.builder(address)
                 .eventLoopGroup(loops.group())
                 .channelType(loops.clientType())
                 .directExecutor()

@@ -1,5 +1,7 @@
 package dev.balsa.broker.transport;
 
+import dev.balsa.common.net.Backoff;
+import dev.balsa.common.net.Endpoint;
 import dev.balsa.proto.internal.v1.PeerFrame;
 import dev.balsa.proto.internal.v1.PeerHello;
 import dev.balsa.raft.GroupId;
@@ -49,7 +51,8 @@ final class OutboundConnection implements PeerStream.Listener {
     private final SerialTasks tasks = new SerialTasks();
 
     private State state = State.WAITING;
-    private @Nullable PeerAddress address;
+    private int retries;
+    private @Nullable Endpoint address;
     private @Nullable PeerStream stream;
     private long attempt;
     private boolean isPeerSeen;
@@ -66,7 +69,8 @@ final class OutboundConnection implements PeerStream.Listener {
         this.ports = ports;
         this.listener = listener;
         this.nextWarningNanos = ports.clock().nanos() + FIRST_WARNING_NANOS;
-        this.backoff = new Backoff(settings.reconnectMin(), settings.reconnectMax(), ports.random());
+        this.backoff = new Backoff(
+                settings.reconnectMin().toMillis(), settings.reconnectMax().toMillis(), ports.random());
         int maxBytes = type == ConnectionType.DATA ? settings.dataQueueBytes() : settings.controlQueueBytes();
         this.queue = new FrameQueue(settings, ports.leaderships(), ports.self().brokerId(), maxBytes);
     }
@@ -116,13 +120,13 @@ final class OutboundConnection implements PeerStream.Listener {
     }
 
     /** Connects to this address from now on; null if the broker has none. */
-    void useAddress(@Nullable PeerAddress current) {
+    void useAddress(@Nullable Endpoint current) {
         tasks.submit(() -> {
             if (state == State.CLOSED || Objects.equals(address, current)) {
                 return;
             }
             address = current;
-            backoff.reset();
+            retries = 0;
             closeAndRetry("the peer's address changed", DisconnectReason.OTHER);
         });
     }
@@ -140,7 +144,7 @@ final class OutboundConnection implements PeerStream.Listener {
     void retryNow() {
         tasks.submit(() -> {
             if (state == State.WAITING) {
-                backoff.reset();
+                retries = 0;
                 connect();
             } else {
                 // The attempt in flight may still target the peer's previous process.
@@ -215,7 +219,7 @@ final class OutboundConnection implements PeerStream.Listener {
     // Called only from serial tasks
 
     private void connect() {
-        PeerAddress target = address;
+        Endpoint target = address;
         if (target == null) {
             return;
         }
@@ -231,7 +235,7 @@ final class OutboundConnection implements PeerStream.Listener {
         state = State.UP;
         isUp = true;
         isPeerSeen = false;
-        backoff.reset();
+        retries = 0;
         lastRejection = "";
         lastSentNanos = ports.clock().nanos();
         LOG.log(Level.INFO, () -> "The " + type + " connection to broker " + peerId + " at " + address + " is up");
@@ -306,9 +310,9 @@ final class OutboundConnection implements PeerStream.Listener {
     private void scheduleConnect() {
         if (isPeerSeen) {
             isPeerSeen = false;
-            backoff.reset();
+            retries = 0;
         }
-        long pauseNanos = backoff.nextPauseNanos();
+        long pauseNanos = backoff.equalJitterNanos(retries++);
         if (pauseNanos == 0) {
             connect();
             return;

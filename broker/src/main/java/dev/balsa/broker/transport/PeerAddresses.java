@@ -1,5 +1,6 @@
 package dev.balsa.broker.transport;
 
+import dev.balsa.common.net.Endpoint;
 import java.util.Map;
 
 /**
@@ -9,5 +10,5 @@ import java.util.Map;
 @FunctionalInterface
 public interface PeerAddresses {
     /** Broker id to address; this broker's own entry is ignored. */
-    Map<Integer, PeerAddress> current();
+    Map<Integer, Endpoint> current();
 }

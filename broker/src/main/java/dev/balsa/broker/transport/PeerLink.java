@@ -1,5 +1,6 @@
 package dev.balsa.broker.transport;
 
+import dev.balsa.common.net.Endpoint;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.runtime.GroupMessage;
 import dev.balsa.raft.runtime.PeerListener;
@@ -40,7 +41,7 @@ final class PeerLink implements OutboundConnection.Listener {
         return control.isUp() && data.isUp();
     }
 
-    void useAddress(@Nullable PeerAddress address) {
+    void useAddress(@Nullable Endpoint address) {
         control.useAddress(address);
         data.useAddress(address);
     }

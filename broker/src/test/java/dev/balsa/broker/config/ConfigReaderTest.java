@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.common.config.ConfigKey;
+import dev.balsa.common.net.Endpoint;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -54,7 +56,7 @@ class ConfigReaderTest {
         Set<String> variables = new HashSet<>();
         for (ConfigKey<?> key : BrokerKeys.ALL) {
             assertTrue(names.add(key.name()), key.name());
-            assertTrue(variables.add(key.environmentName()), key.environmentName());
+            assertTrue(variables.add(EnvironmentNames.of(key.name())), EnvironmentNames.of(key.name()));
         }
     }
 

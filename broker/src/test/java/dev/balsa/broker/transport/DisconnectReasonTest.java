@@ -2,6 +2,7 @@ package dev.balsa.broker.transport;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.balsa.common.net.Endpoint;
 import dev.balsa.proto.internal.v1.PeerHello;
 import io.grpc.Status;
 import java.io.IOException;
@@ -39,7 +40,7 @@ class DisconnectReasonTest {
     private PeerStream connect(int port) {
         RaftChannels channels = new NettyRaftChannels(TransportSettings.DEFAULT, loops);
         PeerStream connection =
-                new PeerStream(channels.open(new PeerAddress("127.0.0.1", port)), new PeerStream.Listener() {
+                new PeerStream(channels.open(new Endpoint("127.0.0.1", port)), new PeerStream.Listener() {
                     @Override
                     public void onHello(PeerStream from, PeerHello hello) {}
 
@@ -88,7 +89,7 @@ class DisconnectReasonTest {
             CompletableFuture<PeerHello> response = new CompletableFuture<>();
             RaftChannels channels = new NettyRaftChannels(TransportSettings.DEFAULT, loops);
             PeerStream connection = new PeerStream(
-                    channels.open(new PeerAddress("127.0.0.1", socket.getLocalPort())), new PeerStream.Listener() {
+                    channels.open(new Endpoint("127.0.0.1", socket.getLocalPort())), new PeerStream.Listener() {
                         @Override
                         public void onHello(PeerStream from, PeerHello hello) {
                             response.complete(hello);

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.leadership.Leadership;
+import dev.balsa.common.net.Endpoint;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.log.Entry;
@@ -163,7 +164,7 @@ class GrpcPeerTransportTest {
         TestBroker one = broker(1);
         try (ServerSocket silent = new ServerSocket()) {
             silent.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
-            one.addPeer(2, new PeerAddress("127.0.0.1", silent.getLocalPort()));
+            one.addPeer(2, new Endpoint("127.0.0.1", silent.getLocalPort()));
             try (Socket control = silent.accept();
                     Socket data = silent.accept()) {
                 // Exceed the attempt timeout: the kernel accepts but no response comes, as with a paused process.

@@ -1,6 +1,7 @@
 package dev.balsa.broker.transport;
 
 import dev.balsa.broker.leadership.LeadershipTable;
+import dev.balsa.common.net.Endpoint;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.message.RaftMessage;
@@ -29,7 +30,7 @@ final class TestBroker implements PeerListener, AutoCloseable {
 
     final int id;
     final PeerIdentity identity;
-    final Map<Integer, PeerAddress> addresses = new ConcurrentHashMap<>();
+    final Map<Integer, Endpoint> addresses = new ConcurrentHashMap<>();
     final LeadershipTable leaderships;
     final GrpcPeerTransport transport;
     final Queue<GroupMessage> received = new ConcurrentLinkedQueue<>();
@@ -77,11 +78,11 @@ final class TestBroker implements PeerListener, AutoCloseable {
         return server.getPort();
     }
 
-    PeerAddress address() {
-        return new PeerAddress("127.0.0.1", port());
+    Endpoint address() {
+        return new Endpoint("127.0.0.1", port());
     }
 
-    void addPeer(int brokerId, PeerAddress address) {
+    void addPeer(int brokerId, Endpoint address) {
         addresses.put(brokerId, address);
         transport.onAddressesChanged();
     }

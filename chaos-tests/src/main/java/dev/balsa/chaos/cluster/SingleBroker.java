@@ -6,11 +6,10 @@ import dev.balsa.broker.Node;
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ConfigReader;
 import dev.balsa.broker.config.PortBlock;
+import dev.balsa.common.net.GrpcChannels;
 import dev.balsa.log.file.FileIo;
 import dev.balsa.proto.v1.CreateTopicRequest;
 import dev.balsa.proto.v1.TopicServiceGrpc;
-import io.grpc.Grpc;
-import io.grpc.InsecureChannelCredentials;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
@@ -97,8 +96,7 @@ public final class SingleBroker implements AutoCloseable {
     }
 
     public void createTopic(String name, int partitions) throws IOException {
-        var channel = Grpc.newChannelBuilder(bootstrap(), InsecureChannelCredentials.create())
-                .build();
+        var channel = GrpcChannels.builder(bootstrap()).build();
         try {
             TopicServiceGrpc.newBlockingStub(channel)
                     .withDeadlineAfter(20, TimeUnit.SECONDS)

@@ -1,6 +1,5 @@
 package dev.balsa.chaos.lab;
 
-import dev.balsa.broker.config.Endpoint;
 import dev.balsa.chaos.Shell;
 import dev.balsa.chaos.disk.BrokerDisk;
 import dev.balsa.chaos.disk.FaultPage;
@@ -12,6 +11,7 @@ import dev.balsa.chaos.plan.Misconfiguration;
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.ClusterDescription;
+import dev.balsa.common.net.Endpoint;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;

@@ -3,6 +3,7 @@ package dev.balsa.chaos.remote;
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.BrokerDescription;
+import dev.balsa.common.net.GrpcChannels;
 import dev.balsa.proto.fault.v1alpha1.ActiveFault;
 import dev.balsa.proto.fault.v1alpha1.Fault;
 import dev.balsa.proto.fault.v1alpha1.FaultServiceGrpc;
@@ -10,8 +11,6 @@ import dev.balsa.proto.fault.v1alpha1.HealFaultsRequest;
 import dev.balsa.proto.fault.v1alpha1.InjectFaultRequest;
 import dev.balsa.proto.fault.v1alpha1.ListFaultsRequest;
 import dev.balsa.proto.fault.v1alpha1.ListFaultsResponse;
-import io.grpc.Grpc;
-import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -117,9 +116,7 @@ public final class FaultApi implements AutoCloseable {
             throw new IllegalArgumentException("there is no broker " + broker + "; there are " + endpoints.keySet());
         }
         ManagedChannel channel = channels.computeIfAbsent(
-                broker,
-                id -> Grpc.newChannelBuilder(endpoint, InsecureChannelCredentials.create())
-                        .build());
+                broker, id -> GrpcChannels.builder(endpoint).build());
         try {
             return call.apply(
                     FaultServiceGrpc.newBlockingStub(channel).withDeadlineAfter(DEADLINE_MS, TimeUnit.MILLISECONDS));

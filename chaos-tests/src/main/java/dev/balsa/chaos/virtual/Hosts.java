@@ -1,6 +1,6 @@
 package dev.balsa.chaos.virtual;
 
-import dev.balsa.broker.config.Endpoint;
+import dev.balsa.common.net.Endpoint;
 
 /** Names and numbers of simulated hosts. A broker's host number is its id; clients start at {@link #FIRST_CLIENT}. */
 final class Hosts {

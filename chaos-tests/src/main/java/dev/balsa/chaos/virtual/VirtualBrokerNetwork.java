@@ -1,11 +1,11 @@
 package dev.balsa.chaos.virtual;
 
 import dev.balsa.broker.BrokerNetwork;
-import dev.balsa.broker.config.Endpoint;
 import dev.balsa.broker.grpc.limits.ClientConnections;
 import dev.balsa.broker.peer.CallChannels;
 import dev.balsa.broker.transport.RaftChannels;
 import dev.balsa.broker.transport.TransportSettings;
+import dev.balsa.common.net.Endpoint;
 import io.grpc.ServerBuilder;
 import java.time.Duration;
 import java.util.concurrent.Executor;

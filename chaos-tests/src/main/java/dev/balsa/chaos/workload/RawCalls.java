@@ -1,9 +1,9 @@
 package dev.balsa.chaos.workload;
 
+import dev.balsa.common.net.GrpcChannels;
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,8 +27,7 @@ final class RawCalls implements AutoCloseable {
     /** @param bootstrap the brokers to use, as {@code host:port,...} */
     RawCalls(String bootstrap, int first) {
         for (String endpoint : bootstrap.split(",", -1)) {
-            channels.add(NettyChannelBuilder.forTarget(endpoint)
-                    .usePlaintext()
+            channels.add(GrpcChannels.builder(endpoint)
                     .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MS)
                     // Otherwise gRPC's reconnect backoff could avoid a recovered broker for a minute.
                     .idleTimeout(5, TimeUnit.SECONDS)

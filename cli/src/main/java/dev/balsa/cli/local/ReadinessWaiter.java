@@ -3,12 +3,12 @@ package dev.balsa.cli.local;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Terminal;
+import dev.balsa.common.net.GrpcChannels;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.health.v1.HealthGrpc;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -50,8 +50,7 @@ final class ReadinessWaiter {
             checkProgress(brokerId, deadlineNanos);
             LockSupport.parkNanos(POLL_NANOS);
         }
-        ManagedChannel channel = NettyChannelBuilder.forTarget(cluster.layout().endpoint(brokerId))
-                .usePlaintext()
+        ManagedChannel channel = GrpcChannels.builder(cluster.layout().endpoint(brokerId))
                 .disableRetry()
                 .build();
         try {

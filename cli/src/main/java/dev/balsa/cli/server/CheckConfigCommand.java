@@ -2,11 +2,11 @@ package dev.balsa.cli.server;
 
 import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.BrokerKeys;
-import dev.balsa.broker.config.ConfigKey;
 import dev.balsa.broker.config.ConfigSource;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Table;
 import dev.balsa.cli.Terminal;
+import dev.balsa.common.config.ConfigKey;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;

@@ -1,12 +1,12 @@
 package dev.balsa.client.admin;
 
-import static dev.balsa.client.config.Option.count;
-import static dev.balsa.client.config.Option.label;
-import static dev.balsa.client.config.Option.range;
-import static dev.balsa.client.config.Option.requiredList;
+import static dev.balsa.client.config.ClientKeys.count;
+import static dev.balsa.client.config.ClientKeys.label;
+import static dev.balsa.client.config.ClientKeys.range;
+import static dev.balsa.client.config.ClientKeys.requiredList;
 
-import dev.balsa.client.config.Option;
 import dev.balsa.client.config.OptionTable;
+import dev.balsa.common.config.ConfigKey;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,7 +33,7 @@ public final class AdminOptions {
     /** Selects the admin options from a producer or consumer configuration, to avoid warnings about unknown keys. */
     public static <V> Map<String, V> selectFrom(Map<String, V> options) {
         Map<String, V> shared = new HashMap<>(options);
-        shared.keySet().retainAll(TABLE.options().stream().map(Option::name).toList());
+        shared.keySet().retainAll(TABLE.options().stream().map(ConfigKey::name).toList());
         return shared;
     }
 }

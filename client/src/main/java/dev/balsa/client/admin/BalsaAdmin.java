@@ -3,9 +3,9 @@ package dev.balsa.client.admin;
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.config.OptionValues;
+import dev.balsa.client.net.BootstrapServers;
 import dev.balsa.client.net.BrokerFailure;
 import dev.balsa.client.net.ChannelFactory;
-import dev.balsa.client.net.Endpoint;
 import dev.balsa.client.net.NettyChannelFactory;
 import dev.balsa.proto.v1.AddPartitionsRequest;
 import dev.balsa.proto.v1.AlterTopicRequest;
@@ -65,7 +65,7 @@ public final class BalsaAdmin implements AutoCloseable {
     BalsaAdmin(Map<?, ?> options, ChannelFactory channels, RandomGenerator random) {
         OptionValues values = AdminOptions.TABLE.read(options);
         values.logWarnings(LOG);
-        Endpoint.checkAll(AdminOptions.BOOTSTRAP_SERVERS, values.list(AdminOptions.BOOTSTRAP_SERVERS));
+        BootstrapServers.checkAll(AdminOptions.BOOTSTRAP_SERVERS, values.list(AdminOptions.BOOTSTRAP_SERVERS));
         this.calls = new BrokerCalls(values, channels, random);
     }
 

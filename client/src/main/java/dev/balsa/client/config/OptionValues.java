@@ -48,7 +48,7 @@ public final class OptionValues {
         return (String) value(name);
     }
 
-    @SuppressWarnings("unchecked") // A TextList option is always parsed into a list of strings.
+    @SuppressWarnings("unchecked") // A list option is always parsed into a list of strings.
     public List<String> list(String name) {
         return (List<String>) value(name);
     }

@@ -7,9 +7,9 @@ import dev.balsa.client.TopicPartition;
 import dev.balsa.client.config.ConfigException;
 import dev.balsa.client.config.OptionValues;
 import dev.balsa.client.group.Subscription;
+import dev.balsa.client.net.BootstrapServers;
 import dev.balsa.client.net.ChannelFactory;
 import dev.balsa.client.net.ClientClock;
-import dev.balsa.client.net.Endpoint;
 import dev.balsa.client.net.NettyChannelFactory;
 import dev.balsa.client.serialization.Deserializer;
 import java.time.Duration;
@@ -89,8 +89,9 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
 
     private static OptionValues validateBootstrap(OptionValues values) {
         List<String> bootstrap = values.list(ConsumerOptions.BOOTSTRAP_SERVERS);
-        Endpoint.checkAll(ConsumerOptions.BOOTSTRAP_SERVERS, bootstrap);
-        Endpoint.requireAnyResolvable(ConsumerOptions.BOOTSTRAP_SERVERS, bootstrap, Endpoint::isResolvable, LOG);
+        BootstrapServers.checkAll(ConsumerOptions.BOOTSTRAP_SERVERS, bootstrap);
+        BootstrapServers.requireAnyResolvable(
+                ConsumerOptions.BOOTSTRAP_SERVERS, bootstrap, BootstrapServers::isResolvable, LOG);
         return values;
     }
 

@@ -1,10 +1,10 @@
 package dev.balsa.client.consumer;
 
-import dev.balsa.client.net.Backoff;
 import dev.balsa.client.net.ClientClock;
 import dev.balsa.client.net.MetadataCache;
 import dev.balsa.client.net.MetadataRefresher;
 import dev.balsa.client.net.UnaryCalls;
+import dev.balsa.common.net.Backoff;
 
 /** Dependencies shared by the consumer's components. */
 record ConsumerContext(

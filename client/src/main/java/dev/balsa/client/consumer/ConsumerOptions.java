@@ -1,17 +1,18 @@
 package dev.balsa.client.consumer;
 
-import static dev.balsa.client.config.Option.choice;
-import static dev.balsa.client.config.Option.count;
-import static dev.balsa.client.config.Option.flag;
-import static dev.balsa.client.config.Option.instance;
-import static dev.balsa.client.config.Option.label;
-import static dev.balsa.client.config.Option.range;
-import static dev.balsa.client.config.Option.requiredList;
-import static dev.balsa.client.config.Option.text;
+import static dev.balsa.client.config.ClientKeys.choice;
+import static dev.balsa.client.config.ClientKeys.count;
+import static dev.balsa.client.config.ClientKeys.flag;
+import static dev.balsa.client.config.ClientKeys.instance;
+import static dev.balsa.client.config.ClientKeys.label;
+import static dev.balsa.client.config.ClientKeys.range;
+import static dev.balsa.client.config.ClientKeys.requiredList;
+import static dev.balsa.client.config.ClientKeys.text;
 
-import dev.balsa.client.config.Option;
+import dev.balsa.client.config.ClientKeys;
 import dev.balsa.client.config.OptionTable;
 import dev.balsa.client.serialization.Deserializer;
+import dev.balsa.common.config.ConfigKey;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -59,7 +60,7 @@ public final class ConsumerOptions {
 
     private ConsumerOptions() {}
 
-    private static List<Option> connection() {
+    private static List<ConfigKey<?>> connection() {
         return List.of(
                 requiredList(BOOTSTRAP_SERVERS, "comma-separated host:port list of brokers for the initial connection"),
                 choice(
@@ -83,7 +84,7 @@ public final class ConsumerOptions {
                 instance(VALUE_DESERIALIZER, Deserializer.class, "deserializer for values"));
     }
 
-    private static List<Option> groups() {
+    private static List<ConfigKey<?>> groups() {
         return List.of(
                 text(GROUP_ID, "name of the group that shares partitions and keeps committed offsets"),
                 text(
@@ -98,11 +99,10 @@ public final class ConsumerOptions {
                 text(
                         GROUP_REMOTE_ASSIGNOR,
                         "name of the server-side assignor; if unset, partition.assignment.strategy applies"),
-                new Option(
+                new ConfigKey<>(
                         PARTITION_ASSIGNMENT_STRATEGY,
-                        new Option.Type.TextList(),
+                        ClientKeys.LIST,
                         "range",
-                        false,
                         "server-side assignor: range, roundrobin, sticky or uniform; only the first entry is used"),
                 count(SESSION_TIMEOUT_MS, 45_000, 1, "time without a heartbeat after which a member is removed"),
                 count(HEARTBEAT_INTERVAL_MS, 3_000, 1, "time between heartbeats; less than session.timeout.ms"),
@@ -113,7 +113,7 @@ public final class ConsumerOptions {
                         "maximum time between polls before the member leaves its group"));
     }
 
-    private static List<Option> positions() {
+    private static List<ConfigKey<?>> positions() {
         return List.of(
                 flag(
                         ENABLE_AUTO_COMMIT,
@@ -121,11 +121,10 @@ public final class ConsumerOptions {
                         "periodically commit the offsets returned by poll(); requires group.id and defaults to "
                                 + "false without it"),
                 count(AUTO_COMMIT_INTERVAL_MS, 5_000, 0, "time between automatic commits, as long as poll() is called"),
-                new Option(
+                new ConfigKey<>(
                         AUTO_OFFSET_RESET,
-                        new Option.Type.Text(true),
+                        ClientKeys.NON_EMPTY,
                         "latest",
-                        false,
                         "start position if there is no valid offset: earliest, latest, none or by_duration:<ISO-8601>"),
                 choice(
                         ISOLATION_LEVEL,
@@ -134,7 +133,7 @@ public final class ConsumerOptions {
                         "has no effect, since transactions are not supported"));
     }
 
-    private static List<Option> fetching() {
+    private static List<ConfigKey<?>> fetching() {
         return List.of(
                 count(MAX_POLL_RECORDS, 500, 1, "maximum number of records returned by one poll()"),
                 count(
@@ -156,7 +155,7 @@ public final class ConsumerOptions {
                 flag(CHECK_CRCS, true, "verify the checksum of every batch"));
     }
 
-    private static List<Option> failures() {
+    private static List<ConfigKey<?>> failures() {
         return List.of(
                 count(REQUEST_TIMEOUT_MS, 30_000, 0, "maximum time to wait for a response"),
                 count(DEFAULT_API_TIMEOUT_MS, 60_000, 0, "timeout of calls that take no timeout argument"),

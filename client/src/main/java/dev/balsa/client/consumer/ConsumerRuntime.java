@@ -2,7 +2,6 @@ package dev.balsa.client.consumer;
 
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.group.MemberOptions;
-import dev.balsa.client.net.Backoff;
 import dev.balsa.client.net.BrokerChannels;
 import dev.balsa.client.net.ChannelFactory;
 import dev.balsa.client.net.ClientClock;
@@ -10,6 +9,7 @@ import dev.balsa.client.net.Inbox;
 import dev.balsa.client.net.MetadataCache;
 import dev.balsa.client.net.MetadataRefresher;
 import dev.balsa.client.net.UnaryCalls;
+import dev.balsa.common.net.Backoff;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;

@@ -3,7 +3,7 @@ package dev.balsa.client.consumer;
 import dev.balsa.client.config.ConfigException;
 import dev.balsa.client.config.OptionValues;
 import dev.balsa.client.group.MemberOptions;
-import dev.balsa.client.net.Endpoint;
+import dev.balsa.client.net.BootstrapServers;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -61,7 +61,8 @@ record ConsumerSettings(
         String clientId = values.text(ConsumerOptions.CLIENT_ID);
         String name = clientId.isEmpty() ? generatedClientId : clientId;
         return new ConsumerSettings(
-                Endpoint.checkAll(ConsumerOptions.BOOTSTRAP_SERVERS, values.list(ConsumerOptions.BOOTSTRAP_SERVERS)),
+                BootstrapServers.checkAll(
+                        ConsumerOptions.BOOTSTRAP_SERVERS, values.list(ConsumerOptions.BOOTSTRAP_SERVERS)),
                 values.text(ConsumerOptions.METADATA_RECOVERY_STRATEGY).equals(ConsumerOptions.REBOOTSTRAP),
                 name,
                 member(values, name, log),

@@ -1,10 +1,10 @@
 package dev.balsa.client.group;
 
-import dev.balsa.client.net.Backoff;
 import dev.balsa.client.net.BrokerFailure;
 import dev.balsa.client.net.Leader;
 import dev.balsa.client.net.UnaryCalls;
 import dev.balsa.client.net.UnaryCalls.Outcome;
+import dev.balsa.common.net.Backoff;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.util.ArrayList;

@@ -1,10 +1,10 @@
 package dev.balsa.client.group;
 
-import dev.balsa.client.net.Backoff;
 import dev.balsa.client.net.BrokerFailure;
 import dev.balsa.client.net.Leader;
 import dev.balsa.client.net.UnaryCalls;
 import dev.balsa.client.net.UnaryCalls.Outcome;
+import dev.balsa.common.net.Backoff;
 import dev.balsa.proto.v1.FindCoordinatorRequest;
 import dev.balsa.proto.v1.FindCoordinatorResponse;
 import dev.balsa.proto.v1.GroupServiceGrpc;

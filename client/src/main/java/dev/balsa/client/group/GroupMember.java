@@ -2,12 +2,12 @@ package dev.balsa.client.group;
 
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.group.MembershipView.State;
-import dev.balsa.client.net.Backoff;
 import dev.balsa.client.net.BrokerChannels;
 import dev.balsa.client.net.BrokerFailure;
 import dev.balsa.client.net.ClientClock;
 import dev.balsa.client.net.Inbox;
 import dev.balsa.client.net.UnaryCalls;
+import dev.balsa.common.net.Backoff;
 import io.grpc.Status;
 import java.util.Collection;
 import java.util.Map;

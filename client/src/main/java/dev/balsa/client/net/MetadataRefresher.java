@@ -2,6 +2,7 @@ package dev.balsa.client.net;
 
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.net.UnaryCalls.Outcome;
+import dev.balsa.common.net.Backoff;
 import dev.balsa.proto.v1.GetMetadataRequest;
 import dev.balsa.proto.v1.GetMetadataResponse;
 import dev.balsa.proto.v1.MetadataServiceGrpc;

@@ -1,6 +1,7 @@
 package dev.balsa.client.net;
 
 import dev.balsa.common.net.FrameAlignedAllocator;
+import dev.balsa.common.net.GrpcChannels;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.buffer.PooledByteBufAllocator;
@@ -69,9 +70,8 @@ public final class NettyChannelFactory implements ChannelFactory {
     }
 
     private NettyChannelBuilder builder(String endpoint) {
-        Endpoint parsed = Endpoint.parse(endpoint);
-        return NettyChannelBuilder.forAddress(parsed.host(), parsed.port())
-                .usePlaintext()
+
+        return GrpcChannels.builder(endpoint)
                 // gRPC's retries buffer sent messages and are unaware of leaders and sequence numbers.
                 .disableRetry()
                 .flowControlWindow(FLOW_CONTROL_WINDOW_BYTES)

@@ -7,11 +7,11 @@ import dev.balsa.client.SerializationException;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.config.ConfigException;
 import dev.balsa.client.config.OptionValues;
+import dev.balsa.client.net.BootstrapServers;
 import dev.balsa.client.net.BrokerChannels;
 import dev.balsa.client.net.BrokerFailure;
 import dev.balsa.client.net.ChannelFactory;
 import dev.balsa.client.net.ClientClock;
-import dev.balsa.client.net.Endpoint;
 import dev.balsa.client.net.Inbox;
 import dev.balsa.client.net.MetadataCache;
 import dev.balsa.client.net.NettyChannelFactory;
@@ -92,8 +92,9 @@ public final class BalsaProducer<K, V> implements AutoCloseable {
 
     private static OptionValues validateBootstrap(OptionValues values) {
         List<String> bootstrap = values.list(ProducerOptions.BOOTSTRAP_SERVERS);
-        Endpoint.checkAll(ProducerOptions.BOOTSTRAP_SERVERS, bootstrap);
-        Endpoint.requireAnyResolvable(ProducerOptions.BOOTSTRAP_SERVERS, bootstrap, Endpoint::isResolvable, LOG);
+        BootstrapServers.checkAll(ProducerOptions.BOOTSTRAP_SERVERS, bootstrap);
+        BootstrapServers.requireAnyResolvable(
+                ProducerOptions.BOOTSTRAP_SERVERS, bootstrap, BootstrapServers::isResolvable, LOG);
         return values;
     }
 

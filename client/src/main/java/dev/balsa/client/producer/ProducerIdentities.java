@@ -1,10 +1,10 @@
 package dev.balsa.client.producer;
 
-import dev.balsa.client.net.Backoff;
 import dev.balsa.client.net.BrokerFailure;
 import dev.balsa.client.net.MetadataRefresher;
 import dev.balsa.client.net.UnaryCalls;
 import dev.balsa.client.net.UnaryCalls.Outcome;
+import dev.balsa.common.net.Backoff;
 import dev.balsa.proto.v1.InitProducerRequest;
 import dev.balsa.proto.v1.InitProducerResponse;
 import dev.balsa.proto.v1.ProduceServiceGrpc;

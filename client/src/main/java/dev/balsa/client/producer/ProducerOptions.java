@@ -1,17 +1,17 @@
 package dev.balsa.client.producer;
 
-import static dev.balsa.client.config.Option.choice;
-import static dev.balsa.client.config.Option.count;
-import static dev.balsa.client.config.Option.flag;
-import static dev.balsa.client.config.Option.instance;
-import static dev.balsa.client.config.Option.label;
-import static dev.balsa.client.config.Option.range;
-import static dev.balsa.client.config.Option.requiredList;
-import static dev.balsa.client.config.Option.text;
+import static dev.balsa.client.config.ClientKeys.choice;
+import static dev.balsa.client.config.ClientKeys.count;
+import static dev.balsa.client.config.ClientKeys.flag;
+import static dev.balsa.client.config.ClientKeys.instance;
+import static dev.balsa.client.config.ClientKeys.label;
+import static dev.balsa.client.config.ClientKeys.range;
+import static dev.balsa.client.config.ClientKeys.requiredList;
+import static dev.balsa.client.config.ClientKeys.text;
 
-import dev.balsa.client.config.Option;
 import dev.balsa.client.config.OptionTable;
 import dev.balsa.client.serialization.Serializer;
+import dev.balsa.common.config.ConfigKey;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -62,7 +62,7 @@ public final class ProducerOptions {
 
     private ProducerOptions() {}
 
-    private static List<Option> connection() {
+    private static List<ConfigKey<?>> connection() {
         return List.of(
                 requiredList(BOOTSTRAP_SERVERS, "comma-separated host:port list of brokers for the initial connection"),
                 choice(
@@ -96,7 +96,7 @@ public final class ProducerOptions {
                         "whether to fall back to bootstrap.servers when no known broker responds"));
     }
 
-    private static List<Option> batching() {
+    private static List<ConfigKey<?>> batching() {
         return List.of(
                 range(
                         BUFFER_MEMORY,
@@ -133,7 +133,7 @@ public final class ProducerOptions {
                 range(COMPRESSION_ZSTD_LEVEL, 3, -131_072, 22, "zstd compression level"));
     }
 
-    private static List<Option> failures() {
+    private static List<ConfigKey<?>> failures() {
         return List.of(
                 flag(
                         ENABLE_IDEMPOTENCE,
@@ -171,7 +171,7 @@ public final class ProducerOptions {
                 text(TRANSACTIONAL_ID, "not supported: this client has no transactions"));
     }
 
-    private static List<Option> records() {
+    private static List<ConfigKey<?>> records() {
         return List.of(
                 instance(KEY_SERIALIZER, Serializer.class, "serializer for keys"),
                 instance(VALUE_SERIALIZER, Serializer.class, "serializer for values"),

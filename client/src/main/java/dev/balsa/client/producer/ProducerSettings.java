@@ -2,7 +2,7 @@ package dev.balsa.client.producer;
 
 import dev.balsa.client.config.ConfigException;
 import dev.balsa.client.config.OptionValues;
-import dev.balsa.client.net.Endpoint;
+import dev.balsa.client.net.BootstrapServers;
 import dev.balsa.common.compression.CompressionLevels;
 import dev.balsa.common.record.CompressionType;
 import java.util.List;
@@ -51,7 +51,8 @@ record ProducerSettings(
         Acks acks = Acks.ofOption(values.text(ProducerOptions.ACKS));
         int maxRequestBytes = atMost(values, ProducerOptions.MAX_REQUEST_SIZE, MAX_BATCH_BYTES, log);
         return new ProducerSettings(
-                Endpoint.checkAll(ProducerOptions.BOOTSTRAP_SERVERS, values.list(ProducerOptions.BOOTSTRAP_SERVERS)),
+                BootstrapServers.checkAll(
+                        ProducerOptions.BOOTSTRAP_SERVERS, values.list(ProducerOptions.BOOTSTRAP_SERVERS)),
                 values.text(ProducerOptions.CLIENT_ID),
                 acks,
                 values.longValue(ProducerOptions.BUFFER_MEMORY),

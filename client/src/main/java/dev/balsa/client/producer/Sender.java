@@ -1,7 +1,6 @@
 package dev.balsa.client.producer;
 
 import dev.balsa.client.TopicPartition;
-import dev.balsa.client.net.Backoff;
 import dev.balsa.client.net.BrokerChannels;
 import dev.balsa.client.net.BrokerFailure;
 import dev.balsa.client.net.ClientClock;
@@ -10,6 +9,7 @@ import dev.balsa.client.net.MetadataCache;
 import dev.balsa.client.net.MetadataRefresher;
 import dev.balsa.client.net.UnaryCalls;
 import dev.balsa.common.compression.Compressors;
+import dev.balsa.common.net.Backoff;
 import dev.balsa.common.record.PayloadCompressor;
 import java.util.HashMap;
 import java.util.LinkedHashSet;

@@ -1,10 +1,10 @@
 package dev.balsa.client.producer;
 
-import dev.balsa.client.net.Backoff;
 import dev.balsa.client.net.BrokerFailure;
 import dev.balsa.client.net.ClientClock;
 import dev.balsa.client.net.MetadataCache;
 import dev.balsa.client.net.MetadataRefresher;
+import dev.balsa.common.net.Backoff;
 import dev.balsa.common.record.PayloadCompressor;
 import java.util.Optional;
 

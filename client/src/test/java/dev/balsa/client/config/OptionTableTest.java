@@ -7,10 +7,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.client.consumer.ConsumerOptions;
 import dev.balsa.client.producer.ProducerOptions;
+import dev.balsa.common.config.ConfigKey;
+import java.math.BigInteger;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -19,6 +23,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests the defaults and validation of every option. */
 class OptionTableTest {
+    private static final Pattern BOUNDS = Pattern.compile("(-?[0-9]+) to ([0-9]+)");
+
     private static Map<String, Object> given(String name, Object value) {
         Map<String, Object> given = new HashMap<>();
         given.put("bootstrap.servers", "localhost:9092");
@@ -33,7 +39,7 @@ class OptionTableTest {
 
     @ParameterizedTest
     @MethodSource("options")
-    void errorNamesInvalidOption(OptionTable table, Option option) {
+    void errorNamesInvalidOption(OptionTable table, ConfigKey<?> option) {
         for (Object bad : bad(option)) {
             ConfigException rejected =
                     assertThrows(ConfigException.class, () -> table.read(given(option.name(), bad)), "value " + bad);
@@ -41,29 +47,33 @@ class OptionTableTest {
         }
     }
 
-    private static List<Object> bad(Option option) {
-        if (option.type() instanceof Option.Type.Range range) {
-            return range.max() == Long.MAX_VALUE
-                    ? List.of(range.min() - 1, "x", "1.5", "")
-                    : List.of(range.min() - 1, range.max() + 1, "x", "1.5", "");
-        } else if (option.type() instanceof Option.Type.Flag) {
-            return List.of("yes", "1", "");
-        } else if (option.type() instanceof Option.Type.Choice) {
-            return List.of("neither", "");
-        } else if (option.type() instanceof Option.Type.TextList) {
-            return List.of("", " , ");
-        } else if (option.type() instanceof Option.Type.Instance) {
-            return List.of("no.such.Class", "java.lang.String", 7);
+    private static List<Object> bad(ConfigKey<?> option) {
+        Matcher range = BOUNDS.matcher(option.range());
+        if (range.matches()) {
+            return List.of(
+                    Long.parseLong(range.group(1)) - 1,
+                    new BigInteger(range.group(2)).add(BigInteger.ONE),
+                    "x",
+                    "1.5",
+                    "");
         }
-        return option.type() instanceof Option.Type.Text text && text.nonEmpty() ? List.of(" ") : List.of();
+        return switch (option.range()) {
+            case "any string" -> List.of();
+            case "a non-empty string" -> List.of(" ");
+            case "a comma-separated list" -> List.of("", " , ");
+            case "true or false" -> List.of("yes", "1", "");
+            case "a class name, class or instance" -> List.of("no.such.Class", "java.lang.String", 7);
+            default -> List.of("neither", "");
+        };
     }
 
     @ParameterizedTest
     @MethodSource("options")
-    void acceptsBoundaryValues(OptionTable table, Option option) {
-        if (option.type() instanceof Option.Type.Range range) {
-            assertDoesNotThrow(() -> table.read(given(option.name(), range.min())));
-            assertDoesNotThrow(() -> table.read(given(option.name(), Long.toString(range.max()))));
+    void acceptsBoundaryValues(OptionTable table, ConfigKey<?> option) {
+        Matcher range = BOUNDS.matcher(option.range());
+        if (range.matches()) {
+            assertDoesNotThrow(() -> table.read(given(option.name(), Long.valueOf(range.group(1)))));
+            assertDoesNotThrow(() -> table.read(given(option.name(), range.group(2))));
         }
         assertTrue(option.doc().length() > 10, option.name());
     }

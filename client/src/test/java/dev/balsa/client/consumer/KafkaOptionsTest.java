@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.client.config.ConfigException;
-import dev.balsa.client.config.Option;
 import dev.balsa.client.config.OptionValues;
 import dev.balsa.client.group.MemberOptions;
+import dev.balsa.common.config.ConfigKey;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -181,18 +181,18 @@ class KafkaOptionsTest {
     @ParameterizedTest
     @MethodSource("rows")
     void defaultsMatchKafkaUnlessListed(Row row) {
-        Option ours = ConsumerOptions.TABLE.options().stream()
+        ConfigKey<?> ours = ConsumerOptions.TABLE.options().stream()
                 .filter(option -> option.name().equals(row.name()))
                 .findAny()
                 .orElseThrow();
         ConfigDef.ConfigKey theirs = ConsumerConfig.configDef().configKeys().get(row.name());
         assertNotNull(theirs, row.name());
         if (!row.otherDefault().isEmpty()) {
-            assertEquals(row.otherDefault(), ours.defaultValue());
-        } else if (ours.defaultValue() == null) {
+            assertEquals(row.otherDefault(), ours.defaultText());
+        } else if (ours.defaultText() == null) {
             assertTrue(!theirs.hasDefault() || theirs.defaultValue == null, row.name());
         } else {
-            assertEquals(String.valueOf(theirs.defaultValue), ours.defaultValue());
+            assertEquals(String.valueOf(theirs.defaultValue), ours.defaultText());
         }
     }
 
@@ -200,7 +200,7 @@ class KafkaOptionsTest {
     void everyOptionHasARow() {
         Set<String> rows = new TreeSet<>(rows().map(Row::name).toList());
         Set<String> options = new TreeSet<>(
-                ConsumerOptions.TABLE.options().stream().map(Option::name).toList());
+                ConsumerOptions.TABLE.options().stream().map(ConfigKey::name).toList());
         assertEquals(options, rows);
     }
 

@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.client.config.ConfigException;
-import dev.balsa.client.config.Option;
 import dev.balsa.client.config.OptionValues;
-import dev.balsa.client.net.Endpoint;
+import dev.balsa.client.net.BootstrapServers;
+import dev.balsa.common.config.ConfigKey;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -151,18 +151,18 @@ class KafkaOptionsTest {
     @ParameterizedTest
     @MethodSource("rows")
     void defaultsMatchKafkaUnlessListed(Row row) {
-        Option ours = ProducerOptions.TABLE.options().stream()
+        ConfigKey<?> ours = ProducerOptions.TABLE.options().stream()
                 .filter(option -> option.name().equals(row.name()))
                 .findAny()
                 .orElseThrow();
         ConfigDef.ConfigKey theirs = ProducerConfig.configDef().configKeys().get(row.name());
         assertNotNull(theirs, row.name());
         if (!row.otherDefault().isEmpty()) {
-            assertEquals(row.otherDefault(), ours.defaultValue());
-        } else if (ours.defaultValue() == null) {
+            assertEquals(row.otherDefault(), ours.defaultText());
+        } else if (ours.defaultText() == null) {
             assertTrue(!theirs.hasDefault() || theirs.defaultValue == null, row.name());
         } else {
-            assertEquals(String.valueOf(theirs.defaultValue), ours.defaultValue());
+            assertEquals(String.valueOf(theirs.defaultValue), ours.defaultText());
         }
     }
 
@@ -170,7 +170,7 @@ class KafkaOptionsTest {
     void everyOptionHasARow() {
         Set<String> rows = new TreeSet<>(rows().map(Row::name).toList());
         Set<String> options = new TreeSet<>(
-                ProducerOptions.TABLE.options().stream().map(Option::name).toList());
+                ProducerOptions.TABLE.options().stream().map(ConfigKey::name).toList());
         assertEquals(options, rows);
     }
 
@@ -231,12 +231,13 @@ class KafkaOptionsTest {
     void requiresOneResolvableBootstrapHost() {
         Logger log = LoggerFactory.getLogger(KafkaOptionsTest.class);
         List<String> addresses = List.of("gone:1", "here:2");
-        assertDoesNotThrow(() -> Endpoint.requireAnyResolvable("bootstrap.servers", addresses, "here"::equals, log));
+        assertDoesNotThrow(
+                () -> BootstrapServers.requireAnyResolvable("bootstrap.servers", addresses, "here"::equals, log));
         ConfigException rejected = assertThrows(
                 ConfigException.class,
-                () -> Endpoint.requireAnyResolvable("bootstrap.servers", addresses, host -> false, log));
+                () -> BootstrapServers.requireAnyResolvable("bootstrap.servers", addresses, host -> false, log));
         assertTrue(String.valueOf(rejected.getMessage()).contains("gone:1"), rejected.getMessage());
-        assertTrue(Endpoint.isResolvable("127.0.0.1"));
+        assertTrue(BootstrapServers.isResolvable("127.0.0.1"));
     }
 
     @Test

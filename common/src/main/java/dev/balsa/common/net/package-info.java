@@ -1,9 +1,4 @@
-/**
- * Copy-avoiding transport code shared by clients and brokers.
- *
- * <p>Depends on gRPC's Netty transport and protobuf, but not on message contents. Users of the generated types alone do
- * not need Netty.
- */
+/** Networking shared by clients and brokers: addresses, channels, backoff and copy-avoiding marshalling. */
 @NullMarked
 package dev.balsa.common.net;
 

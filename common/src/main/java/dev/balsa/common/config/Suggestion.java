@@ -1,4 +1,4 @@
-package dev.balsa.broker.config;
+package dev.balsa.common.config;
 
 import java.util.Collection;
 import java.util.Optional;
@@ -13,13 +13,18 @@ public final class Suggestion {
         String best = null;
         int bestDistance = allowed + 1;
         for (String candidate : known) {
-            int distance = distance(name, candidate);
+            int distance = lacksLastWord(name, candidate) ? 1 : distance(name, candidate);
             if (distance < bestDistance) {
                 best = candidate;
                 bestDistance = distance;
             }
         }
         return Optional.ofNullable(best);
+    }
+
+    /** Matches, for example, {@code linger} against {@code linger.ms}. */
+    private static boolean lacksLastWord(String name, String candidate) {
+        return candidate.startsWith(name + ".") && candidate.lastIndexOf('.') == name.length();
     }
 
     /** Returns the Levenshtein distance. */

@@ -1,4 +1,4 @@
-package dev.balsa.broker.config;
+package dev.balsa.common.net;
 
 /**
  * A network address.

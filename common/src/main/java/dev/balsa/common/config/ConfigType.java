@@ -1,34 +1,40 @@
-package dev.balsa.broker.config;
+package dev.balsa.common.config;
 
+import dev.balsa.common.net.Endpoint;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * Parses and validates the value of an option.
  *
  * @param range describes the valid values
- * @param parser throws {@link IllegalArgumentException} for invalid text
+ * @param parser throws {@link IllegalArgumentException} for an invalid value
  */
-record ConfigType<T>(String range, Parser<T> parser) {
-    @FunctionalInterface
-    interface Parser<T> {
-        T parse(String text);
+public record ConfigType<T>(String range, Function<Object, T> parser) {
+    /** A type that parses the string form of a value, without surrounding whitespace. */
+    public static <T> ConfigType<T> ofText(String range, Function<String, T> parser) {
+        return new ConfigType<>(range, value -> parser.apply(value.toString().strip()));
     }
 
-    static ConfigType<Integer> number(int min, int max) {
-        return new ConfigType<>(min + " to " + max, text -> checkRange(parseLong(text), min, max));
+    public static ConfigType<Long> longNumber(long min, long max) {
+        return ofText(min + " to " + max, text -> checkRange(parseLong(text), min, max));
+    }
+
+    public static ConfigType<Integer> number(int min, int max) {
+        return ofText(min + " to " + max, text -> (int) checkRange(parseLong(text), min, max));
     }
 
     /** A size in bytes, with an optional KiB, MiB or GiB suffix. */
-    static ConfigType<Integer> bytes(int min, int max) {
-        return new ConfigType<>(
-                min + " to " + max + " bytes, also as KiB, MiB or GiB", text -> checkRange(parseBytes(text), min, max));
+    public static ConfigType<Integer> bytes(int min, int max) {
+        return ofText(min + " to " + max + " bytes, also as KiB, MiB or GiB", text ->
+                (int) checkRange(parseBytes(text), min, max));
     }
 
-    static ConfigType<String> text(int maxLength) {
-        return new ConfigType<>("up to " + maxLength + " characters", text -> {
+    public static ConfigType<String> text(int maxLength) {
+        return ofText("up to " + maxLength + " characters", text -> {
             if (text.length() > maxLength || text.chars().anyMatch(Character::isISOControl)) {
                 throw new IllegalArgumentException(
                         "the value must have at most " + maxLength + " characters, all printable");
@@ -37,33 +43,33 @@ record ConfigType<T>(String range, Parser<T> parser) {
         });
     }
 
-    static ConfigType<Boolean> flag() {
-        return new ConfigType<>("true or false", text -> switch (text.toLowerCase(Locale.ROOT)) {
+    public static ConfigType<Boolean> flag() {
+        return ofText("true or false", text -> switch (text.toLowerCase(Locale.ROOT)) {
             case "true" -> true;
             case "false" -> false;
-            default -> throw new IllegalArgumentException("is neither true nor false");
+            default -> throw new IllegalArgumentException("'" + text + "' is neither true nor false");
         });
     }
 
-    static ConfigType<Endpoint> endpoint() {
-        return new ConfigType<>("host:port", Endpoint::parse);
+    public static ConfigType<Endpoint> endpoint() {
+        return ofText("host:port", Endpoint::parse);
     }
 
     /** Also accepts the empty string. */
-    static <T> ConfigType<Optional<T>> optional(ConfigType<T> type) {
-        return new ConfigType<>(
+    public static <T> ConfigType<Optional<T>> optional(ConfigType<T> type) {
+        return ofText(
                 type.range() + ", or empty",
                 text -> text.isEmpty()
                         ? Optional.empty()
-                        : Optional.of(type.parser().parse(text)));
+                        : Optional.of(type.parser().apply(text)));
     }
 
     /** A comma-separated list without duplicates. */
-    static <T> ConfigType<List<T>> list(ConfigType<T> type) {
-        return new ConfigType<>(type.range() + ", separated by commas", text -> {
+    public static <T> ConfigType<List<T>> list(ConfigType<T> type) {
+        return ofText(type.range() + ", separated by commas", text -> {
             List<T> values = new ArrayList<>();
             for (String part : text.isEmpty() ? new String[0] : text.split(",", -1)) {
-                T value = type.parser().parse(part.strip());
+                T value = type.parser().apply(part.strip());
                 if (values.contains(value)) {
                     throw new IllegalArgumentException("'" + part.strip() + "' is listed twice");
                 }
@@ -73,13 +79,24 @@ record ConfigType<T>(String range, Parser<T> parser) {
         });
     }
 
+    /** One of the given lower-case words, in any case. */
+    public static ConfigType<String> choice(List<String> words) {
+        return ofText(String.join(" or ", words), text -> {
+            String word = text.toLowerCase(Locale.ROOT);
+            if (!words.contains(word)) {
+                throw new IllegalArgumentException("'" + text + "' is not supported");
+            }
+            return word;
+        });
+    }
+
     /** One of the names of an enum, in lower case. */
-    static <E extends Enum<E>> ConfigType<E> choice(Class<E> type) {
+    public static <E extends Enum<E>> ConfigType<E> choice(Class<E> type) {
         List<String> names = new ArrayList<>();
         for (E constant : type.getEnumConstants()) {
             names.add(nameOf(constant));
         }
-        return new ConfigType<>(String.join(" or ", names), text -> {
+        return ofText(String.join(" or ", names), text -> {
             for (E constant : type.getEnumConstants()) {
                 if (nameOf(constant).equals(text)) {
                     return constant;
@@ -93,11 +110,11 @@ record ConfigType<T>(String range, Parser<T> parser) {
         return constant.name().toLowerCase(Locale.ROOT);
     }
 
-    private static int checkRange(long value, int min, int max) {
+    private static long checkRange(long value, long min, long max) {
         if (value < min || value > max) {
             throw new IllegalArgumentException(value + " is not in " + min + " to " + max);
         }
-        return (int) value;
+        return value;
     }
 
     private static long parseLong(String text) {

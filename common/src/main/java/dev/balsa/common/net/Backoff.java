@@ -1,0 +1,50 @@
+package dev.balsa.common.net;
+
+import java.util.concurrent.TimeUnit;
+import java.util.random.RandomGenerator;
+
+/** Capped exponential backoff with jitter, so that callers that fail together do not retry together. */
+public final class Backoff {
+    private static final double JITTER = 0.2;
+    private static final int MAX_DOUBLINGS = 30;
+
+    private final long initialMs;
+    private final long maxMs;
+    private final RandomGenerator random;
+
+    /** The initial delay is capped at {@code maxMs}. */
+    public Backoff(long initialMs, long maxMs, RandomGenerator random) {
+        this.initialMs = Math.min(initialMs, maxMs);
+        this.maxMs = maxMs;
+        this.random = random;
+    }
+
+    /** Returns 80 to 120% of the delay after this many consecutive failures, starting at 1. */
+    public long delayMs(int failures) {
+        return jittered(exponentialMs(failures));
+    }
+
+    /** Returns 50 to 100% of the delay, so it never exceeds the maximum; 0 if there was no failure. */
+    public long equalJitterNanos(int failures) {
+        long half = TimeUnit.MILLISECONDS.toNanos(exponentialMs(failures)) / 2;
+        return failures == 0 ? 0 : half + random.nextLong(half + 1);
+    }
+
+    private long exponentialMs(int failures) {
+        long doubled = initialMs << Math.min(MAX_DOUBLINGS, Math.max(0, failures - 1));
+        return Math.min(maxMs, Math.max(initialMs, doubled));
+    }
+
+    /** Returns 80 to 120% of the given delay. */
+    public long jittered(long delayMs) {
+        return Math.max(0, Math.round(delayMs * (1 - JITTER + 2 * JITTER * random.nextDouble())));
+    }
+
+    public long initialMs() {
+        return initialMs;
+    }
+
+    public long maxMs() {
+        return maxMs;
+    }
+}
