@@ -130,6 +130,26 @@ class GroupCommandsTest {
     }
 
     @Test
+    void recordsThatCannotBeWrittenAreNotCommitted() {
+        PrintStream original = System.out;
+        PrintStream closed = new PrintStream(new ByteArrayOutputStream(), true, StandardCharsets.UTF_8);
+        closed.close();
+        System.setOut(closed);
+        try {
+            assertEquals(
+                    ExitCode.FAILED,
+                    balsa("consume", TOPIC, "--from", "earliest", "--until-end").exitCode());
+            assertEquals(
+                    ExitCode.FAILED,
+                    balsa("consume", TOPIC, "--group", "readers", "--from", "earliest", "-n", "20")
+                            .exitCode());
+        } finally {
+            System.setOut(original);
+        }
+        assertEquals(20, consume(20).size());
+    }
+
+    @Test
     void aGroupIsListedDescribedMeasuredResetAndDeleted() throws Exception {
         balsa("group", "list").ok().shows("GROUP");
         List<String> everything = new ArrayList<>(offsets(0, 0, 10));

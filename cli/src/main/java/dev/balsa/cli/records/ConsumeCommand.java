@@ -8,7 +8,6 @@ import dev.balsa.client.TopicPartition;
 import dev.balsa.client.consumer.BalsaConsumer;
 import dev.balsa.client.consumer.ConsumerRecord;
 import dev.balsa.client.serialization.ByteArrayDeserializer;
-import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
@@ -36,7 +35,6 @@ import picocli.CommandLine.Parameters;
         })
 public final class ConsumeCommand implements Callable<Integer> {
     private static final Duration POLL = Duration.ofMillis(500);
-    private static final int OUTPUT_BYTES = 1 << 16;
 
     @Mixin
     private Terminal terminal = new Terminal();
@@ -93,7 +91,7 @@ public final class ConsumeCommand implements Callable<Integer> {
         StartPosition start = StartPosition.parse(from);
         List<TopicPartition> partitions = PartitionLookup.find(connection, topic, partition);
         options.putIfAbsent("auto.offset.reset", "none");
-        OutputStream out = new BufferedOutputStream(System.out, OUTPUT_BYTES);
+        OutputStream out = new StandardOutput();
         try (BalsaConsumer<byte[], byte[]> consumer =
                 new BalsaConsumer<>(options, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
             consumer.assign(partitions);

@@ -7,7 +7,6 @@ import dev.balsa.client.consumer.ConsumerRecord;
 import dev.balsa.client.consumer.OffsetAndMetadata;
 import dev.balsa.client.consumer.WakeupException;
 import dev.balsa.client.serialization.ByteArrayDeserializer;
-import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
@@ -20,7 +19,6 @@ import java.util.concurrent.TimeUnit;
 /** Consumes as a group member, prints the records and commits their offsets. */
 final class GroupConsumer {
     private static final Duration POLL = Duration.ofMillis(500);
-    private static final int OUTPUT_BYTES = 1 << 16;
     private static final long POLL_RECORDS = 500;
     private static final long LEAVE_TIMEOUT_SECONDS = 5;
 
@@ -58,7 +56,7 @@ final class GroupConsumer {
 
     private static long copy(BalsaConsumer<byte[], byte[]> consumer, RecordFormat template, long maxRecords)
             throws IOException {
-        OutputStream out = new BufferedOutputStream(System.out, OUTPUT_BYTES);
+        OutputStream out = new StandardOutput();
         long written = 0;
         try {
             while (written < maxRecords) {

@@ -1,5 +1,6 @@
 package dev.balsa.broker.group.decide;
 
+import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
 import dev.balsa.broker.error.ErrorReason;
@@ -34,6 +35,7 @@ final class Subscriptions {
             if (pattern.length() > GroupSettings.MAX_PATTERN_CHARS) {
                 throw new PatternSyntaxException("it has " + pattern.length() + " characters");
             }
+            checkExpansion(pattern);
             int steps = Pattern.compile(pattern).programSize();
             if (steps > GroupSettings.MAX_PATTERN_STEPS) {
                 throw new PatternSyntaxException(
@@ -86,5 +88,24 @@ final class Subscriptions {
             }
         }
         return covered;
+    }
+
+    /** Bounds the program size before compiling, since counted repetitions are expanded. Overestimates by treating all groups as nested. */
+    private static void checkExpansion(String pattern) {
+        double size = pattern.length();
+        double factor = 1;
+        Matcher repetition =
+                Pattern.compile("([a-z0-9.\\]]?)\\{(?:\\d+,)?(\\d+),?\\}").matcher(pattern);
+        while (repetition.find()) {
+            double count = Math.max(1, Double.parseDouble(repetition.group(2)));
+            if (repetition.group(1).isEmpty()) {
+                factor *= count;
+            } else {
+                size += count;
+            }
+        }
+        if (size * factor > 100_000) {
+            throw new PatternSyntaxException("its repetition counts are too large");
+        }
     }
 }

@@ -37,6 +37,14 @@ class GroupDecisionsTest {
     private final TestCoordinator coordinator = new TestCoordinator(new FixedTopics().with("t", 4));
 
     @Test
+    void boundsRepetitionCountsBeforeCompilingAPattern() throws FailureException {
+        Subscriptions.checkPattern("t-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
+        FailureException rejected =
+                assertThrows(FailureException.class, () -> Subscriptions.checkPattern("(ab){100}(cd){100}"));
+        assertTrue(rejected.getMessage().contains("repetition counts"), rejected.getMessage());
+    }
+
+    @Test
     void revokesOnlyMovedPartitionsAndAssignsAfterConfirmation() throws FailureException {
         coordinator.handle(join("a", "t"));
         long before = coordinator.member("a").assigned().get(coordinator.partition("t", 0));
