@@ -178,7 +178,7 @@ class GroupCommandsTest {
                 .ok();
         assertEquals(offsets(1, 6, 10), consume(4));
         balsa("group", "reset-offsets", "readers", "--to", "somewhere", "--yes")
-                .failsWith(ExitCode.USAGE, "no place to set offsets to");
+                .failsWith(ExitCode.USAGE, "not a valid reset target");
 
         balsa("group", "delete", "readers").failsWith(ExitCode.USAGE, "--yes");
         balsa("group", "describe", "readers").ok();
@@ -220,8 +220,8 @@ class GroupCommandsTest {
     @Test
     void consumeRejectsOptionsIncompatibleWithGroup() {
         balsa("consume", TOPIC, "--group", "readers", "--partition", "0")
-                .failsWith(ExitCode.USAGE, "members of a group");
+                .failsWith(ExitCode.USAGE, "cannot be combined");
         balsa("consume", TOPIC, "--group", "readers", "--from", "17")
-                .failsWith(ExitCode.USAGE, "no beginning for a group");
+                .failsWith(ExitCode.USAGE, "not a valid start position");
     }
 }

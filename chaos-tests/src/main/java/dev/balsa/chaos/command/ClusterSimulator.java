@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** Implements {@code balsa simulate --cluster}. */
 final class ClusterSimulator implements ClusterSimulation {
@@ -38,10 +39,15 @@ final class ClusterSimulator implements ClusterSimulation {
     private static int runSeeds(Request request, VirtualOptions options, Terminal terminal)
             throws InterruptedException {
         long startedNanos = System.nanoTime();
+        AtomicInteger completed = new AtomicInteger();
         VirtualSeeds.Summary summary =
                 VirtualSeeds.run(request.from(), request.seeds(), request.threads(), options, result -> {
                     if (request.verbose() || !result.passed()) {
                         terminal.progress(result.toString());
+                    }
+                    int count = completed.incrementAndGet();
+                    if (count % 25 == 0) {
+                        terminal.progress(count + " of " + request.seeds() + " seeds");
                     }
                 });
         double seconds = (System.nanoTime() - startedNanos) / 1e9;

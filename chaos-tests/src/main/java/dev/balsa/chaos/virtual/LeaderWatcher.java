@@ -26,7 +26,7 @@ final class LeaderWatcher extends VirtualClient {
         super(context, number);
     }
 
-    /** Returns the last known controller, or 0. */
+    /** Returns the last known leader, or 0. */
     int leader(String partition) {
         return leaders.getOrDefault(partition, 0);
     }

@@ -20,7 +20,7 @@ final class PerfTopic {
             names = "--partitions",
             paramLabel = "N",
             defaultValue = "6",
-            description = "Replication factor if the topic is created (default: ${DEFAULT-VALUE}).")
+            description = "Number of partitions if the topic is created (default: ${DEFAULT-VALUE}).")
     private int partitions = 6;
 
     @Option(
