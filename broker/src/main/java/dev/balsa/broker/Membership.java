@@ -53,11 +53,12 @@ final class Membership implements RollbackDetector.Host, AutoCloseable {
                     .setClusterId(storage.identity().clusterId())
                     .addAllInitialControllers(storage.identity().initialControllers())
                     .build();
+            // Not the current position: checkpoints written since recovery would hide a short rollback.
             DirectoryStart start = DirectoryStart.newBuilder()
                     .setId(ports.seeds().getAsLong())
                     .setTimeMs(ports.wallClock().millis())
                     .addAllPositions(stores.stream()
-                            .map(JournaledLogStore::journalPosition)
+                            .map(JournaledLogStore::recoveredJournalPosition)
                             .toList())
                     .build();
             histories = HistoryStore.open(

@@ -59,6 +59,7 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
     private final StoreLayout layout;
     private final SegmentPool pool;
     private final Journal journal;
+    private final long recoveredPosition;
     private final MonotonicClock clock;
     private final RecoveryReport report;
 
@@ -96,6 +97,7 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
         this.layout = opened.layout();
         this.pool = opened.pool();
         this.journal = opened.journal();
+        this.recoveredPosition = journal.position();
         this.report = opened.report();
         this.tailBytes = opened.tailBytes();
         this.reserve = new SpaceReserve(io, layout.root(), settings.reserveBytes() / 2);
@@ -396,6 +398,11 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
     /** Returns the number of the last durable journal frame. Only restoring an older copy lowers it. Any thread. */
     public long journalPosition() {
         return journal.position();
+    }
+
+    /** Returns the {@link #journalPosition} that recovery found, before background work appended any frame. Any thread. */
+    public long recoveredJournalPosition() {
+        return recoveredPosition;
     }
 
     /** Returns the distinct voter sets that the logs had when the store was opened. Any thread. */
