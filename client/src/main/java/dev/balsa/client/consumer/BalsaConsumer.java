@@ -6,11 +6,20 @@ import dev.balsa.client.InterruptedClientException;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.config.ConfigException;
 import dev.balsa.client.config.OptionValues;
+import dev.balsa.client.group.MemberOptions;
 import dev.balsa.client.group.Subscription;
 import dev.balsa.client.net.BootstrapServers;
 import dev.balsa.client.net.ChannelFactory;
 import dev.balsa.client.net.ClientClock;
+import dev.balsa.common.net.Backoff;
+import dev.balsa.client.net.BrokerChannels;
+import dev.balsa.client.net.ChannelFactory;
+import dev.balsa.client.net.ClientClock;
+import dev.balsa.client.net.Inbox;
+import dev.balsa.client.net.MetadataCache;
+import dev.balsa.client.net.MetadataRefresher;
 import dev.balsa.client.net.NettyChannelFactory;
+import dev.balsa.client.net.UnaryCalls;
 import dev.balsa.client.serialization.Deserializer;
 import java.time.Duration;
 import java.util.Collection;
@@ -22,6 +31,7 @@ import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
@@ -48,15 +58,33 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
     private static final int MAX_INBOUND_BYTES = Fetcher.MAX_RESPONSE_BYTES + (9 << 20);
 
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);
+    private static final long LEAVE_TIMEOUT_MS = 10_000;
+    private static final AtomicLong CLIENT_ID_SEQUENCE = new AtomicLong();
+
+    /** The mutually exclusive ways of selecting partitions. */
+    private enum Mode {
+        NONE,
+        TOPICS,
+        PATTERN,
+        PARTITIONS
+    }
 
     private final ThreadGuard guard = new ThreadGuard();
-    private final ConsumerRuntime runtime;
+    private final ConsumerMetrics metrics = new ConsumerMetrics();
     private final ConsumerSettings settings;
     private final ClientClock clock;
+    private final RecordCollector<K, V> collector;
+    private final BrokerChannels dataChannels;
+    private final BrokerChannels controlChannels;
+    private final MetadataCache metadata;
     private final Assignment assignment;
     private final ConsumerEventLoop loop;
-    private final SubscriptionMode mode = new SubscriptionMode();
-    private final RecordCollector<K, V> collector;
+    private final OffsetSearch search;
+    private final Positions positions;
+    /** Null without {@code group.id}. */
+    private final @Nullable GroupSession group;
+
+    private Mode mode = Mode.NONE;
 
     /**
      * Creates a consumer that uses the configured {@code key.deserializer} and {@code value.deserializer}.
@@ -104,12 +132,48 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
             RandomGenerator random) {
         values.logWarnings(LOG);
         this.clock = clock;
-        this.settings = ConsumerSettings.of(values, ConsumerRuntime.nextName(), LOG);
+        this.settings = ConsumerSettings.of(values, "consumer-" + CLIENT_ID_SEQUENCE.incrementAndGet(), LOG);
         this.collector = RecordCollector.of(values, keyDeserializer, valueDeserializer);
-        this.runtime = ConsumerRuntime.of(
-                settings, channelFactory, clock, random, () -> UUID.randomUUID().toString());
-        this.assignment = runtime.assignment();
-        this.loop = runtime.loop();
+
+        Inbox inbox = new Inbox();
+        this.dataChannels = new BrokerChannels(channelFactory);
+        this.controlChannels = new BrokerChannels(channelFactory);
+        this.metadata = new MetadataCache();
+        Backoff backoff = new Backoff(settings.retryBackoffMs(), settings.retryBackoffMaxMs(), random);
+        MetadataRefresher refresher = new MetadataRefresher(
+                new UnaryCalls(controlChannels, inbox),
+                metadata,
+                settings.bootstrap(),
+                settings.rebootstrap(),
+                settings.metadataMaxAgeMs(),
+                backoff,
+                random,
+                changed -> {});
+        ConsumerContext context = new ConsumerContext(
+                settings, clock, metadata, refresher, new UnaryCalls(dataChannels, inbox), backoff, metrics);
+        this.assignment = new Assignment();
+        this.loop = new ConsumerEventLoop(inbox, clock, refresher, assignment);
+        OffsetLookups lookups = new OffsetLookups(context);
+        Fetcher fetcher = new Fetcher(context, lookups, assignment, settings.reset());
+        this.search = new OffsetSearch(context, lookups, loop);
+        this.positions = new Positions(context, assignment, lookups, fetcher, search, loop);
+        loop.add(fetcher::step);
+        MemberOptions member = settings.member();
+        this.group = member == null
+                ? null
+                : GroupSession.of(
+                        member,
+                        context,
+                        new GroupSession.Network(
+                                controlChannels,
+                                inbox,
+                                random,
+                                () -> UUID.randomUUID().toString()),
+                        assignment,
+                        fetcher,
+                        loop);
+        // Must run after the fetcher, which starts lookups.
+        loop.add(lookups::step);
     }
 
     /** Subscribes without a listener; see {@link #subscribe(Collection, ConsumerRebalanceListener)}. */
@@ -129,13 +193,13 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
             if (topics.stream().anyMatch(String::isBlank)) {
                 throw new IllegalArgumentException("a topic's name must not be blank");
             }
-            GroupSession group = group("subscribe");
+            GroupSession session = requireGroup("subscribe");
             if (topics.isEmpty()) {
                 releaseAll(CLOSE_TIMEOUT);
                 return;
             }
-            mode.enter(SubscriptionMode.Mode.TOPICS);
-            group.rebalancer().subscribe(new Subscription(Set.copyOf(topics), ""), listener);
+            enterMode(Mode.TOPICS);
+            session.rebalancer().subscribe(new Subscription(Set.copyOf(topics), ""), listener);
         });
     }
 
@@ -157,19 +221,17 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
             if (pattern.pattern().isEmpty()) {
                 throw new IllegalArgumentException("the pattern is empty");
             }
-            GroupSession group = group("subscribe");
-            mode.enter(SubscriptionMode.Mode.PATTERN);
+            GroupSession session = requireGroup("subscribe");
+            enterMode(Mode.PATTERN);
             boolean ignoreCase = (pattern.flags() & Pattern.CASE_INSENSITIVE) != 0;
-            group.rebalancer()
+            session.rebalancer()
                     .subscribe(new Subscription(Set.of(), (ignoreCase ? "(?i)" : "") + pattern.pattern()), listener);
         });
     }
 
     /** Returns the topics subscribed to by name. */
     public Set<String> subscription() {
-        return get(() -> runtime.group() == null
-                ? Set.of()
-                : runtime.group().rebalancer().topics());
+        return get(() -> group == null ? Set.of() : group.rebalancer().topics());
     }
 
     /**
@@ -184,9 +246,35 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
                 releaseAll(CLOSE_TIMEOUT);
                 return;
             }
-            mode.enter(SubscriptionMode.Mode.PARTITIONS);
-            runtime.assign(partitions);
+            enterMode(Mode.PARTITIONS);
+            replaceAssignment(partitions);
         });
+    }
+
+    private void replaceAssignment(Collection<TopicPartition> partitions) {
+        Set<TopicPartition> requested = Set.copyOf(partitions);
+        List<AssignedPartition> removed = assignment.all().stream()
+                .filter(partition -> !requested.contains(partition.partition()))
+                .toList();
+        if (group != null) {
+            group.autoCommit().commitBeforeRevoke(removed, settings.apiTimeoutMs());
+        }
+        removed.forEach(positions::drop);
+        for (TopicPartition partition : partitions) {
+            if (assignment.find(partition) == null) {
+                assignment.add(positions.initialize(partition, group != null));
+            }
+        }
+    }
+
+    /** @throws IllegalStateException if another mode is active */
+    private void enterMode(Mode requested) {
+        if (mode != Mode.NONE && mode != requested) {
+            throw new IllegalStateException(
+                    "topic subscription, pattern subscription and manual assignment are mutually exclusive; "
+                            + "call unsubscribe() first");
+        }
+        mode = requested;
     }
 
     public Set<TopicPartition> assignment() {
@@ -201,11 +289,16 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
         run(() -> releaseAll(Duration.ofMillis(settings.apiTimeoutMs())));
     }
 
+    /** Waits up to the timeout for commits, then leaves the group and clears the assignment. */
     private void releaseAll(Duration timeout) {
         try {
-            runtime.releaseAll(timeout);
+            if (group != null) {
+                group.commitBeforeLeaving(loop, assignment, timeout);
+                group.rebalancer().leave("unsubscribed by the application", false, LEAVE_TIMEOUT_MS);
+            }
         } finally {
-            mode.leave();
+            mode = Mode.NONE;
+            List.copyOf(assignment.all()).forEach(positions::drop);
         }
     }
 
@@ -224,15 +317,34 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
      */
     public ConsumerRecords<K, V> poll(Duration timeout) {
         return get(() -> {
-            mode.requireAny();
-            return new ConsumerRecords<>(runtime.runPoll(() -> collect(timeout)));
+            if (mode == Mode.NONE) {
+                throw new IllegalStateException(
+                        "nothing is assigned or subscribed to; call subscribe() or assign() first");
+            }
+            metrics.onPollStart(clock.nowMs());
+            if (group != null) {
+                group.rebalancer().onPollStart();
+            }
+            int returned = 0;
+            try {
+                ConsumerRecords<K, V> records = new ConsumerRecords<>(collect(timeout));
+                returned = records.count();
+                return records;
+            } finally {
+                // Prefetch while the application processes these records.
+                sendPending();
+                if (group != null) {
+                    group.rebalancer().onPollEnd();
+                }
+                metrics.onPollEnd(returned, assignment.all().size(), largestLag());
+            }
         });
     }
 
     private Map<TopicPartition, List<ConsumerRecord<K, V>>> collect(Duration timeout) {
         Map<TopicPartition, List<ConsumerRecord<K, V>>> records = new LinkedHashMap<>();
         loop.await(timeout, () -> {
-            if (!runtime.prepareToRead()) {
+            if (!prepareToRead()) {
                 return false;
             }
             records.putAll(collector.collect(assignment.all()));
@@ -244,6 +356,35 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
         return records;
     }
 
+    /** Runs commit callbacks, auto-commit and rebalancing. Returns whether poll may return records. */
+    private boolean prepareToRead() {
+        if (group == null) {
+            return true;
+        }
+        group.committer().invokeCallbacks();
+        // Must precede any change to positions or the assignment.
+        group.autoCommit().step(clock.nowMs());
+        group.rebalancer().step();
+        return group.rebalancer().mayRead();
+    }
+
+    /** Sends pending requests without blocking. */
+    private void sendPending() {
+        long nowMs = clock.nowMs();
+        // A second pass sends the requests queued by the first.
+        if (loop.step(nowMs) <= nowMs) {
+            loop.step(nowMs);
+        }
+    }
+
+    private long largestLag() {
+        long largest = 0;
+        for (AssignedPartition partition : assignment.all()) {
+            largest = Math.max(largest, partition.lag().orElse(0));
+        }
+        return largest;
+    }
+
     /** Commits all positions: everything that poll has returned; see {@link #commitSync(Map, Duration)}. */
     public void commitSync() {
         commitSync(Duration.ofMillis(settings.apiTimeoutMs()));
@@ -251,7 +392,7 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
 
     /** Commits all positions; see {@link #commitSync(Map, Duration)}. */
     public void commitSync(Duration timeout) {
-        run(() -> group("commit").committer().commit(Assignment.consumed(assignment.all()), timeout));
+        run(() -> requireGroup("commit").committer().commit(Assignment.consumed(assignment.all()), timeout));
     }
 
     /** Commits these offsets; see {@link #commitSync(Map, Duration)}. */
@@ -271,7 +412,7 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
      * @throws WakeupException if {@link #wakeup} was called; the commit is not cancelled
      */
     public void commitSync(Map<TopicPartition, OffsetAndMetadata> offsets, Duration timeout) {
-        run(() -> group("commit").committer().commit(offsets, timeout));
+        run(() -> requireGroup("commit").committer().commit(offsets, timeout));
     }
 
     /** Commits all positions asynchronously, ignoring the result. */
@@ -295,8 +436,8 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
 
     private void commitInBackground(
             Map<TopicPartition, OffsetAndMetadata> offsets, @Nullable OffsetCommitCallback callback) {
-        group("commit").committer().submit(offsets, callback, false, settings.requestTimeoutMs());
-        runtime.sendPending();
+        requireGroup("commit").committer().submit(offsets, callback, false, settings.requestTimeoutMs());
+        sendPending();
     }
 
     /** Returns the committed offsets; see {@link #committed(Set, Duration)}. */
@@ -312,7 +453,7 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
      */
     public Map<TopicPartition, @Nullable OffsetAndMetadata> committed(
             Set<TopicPartition> partitions, Duration timeout) {
-        return get(() -> group("committed offsets").committed().find(partitions, timeout));
+        return get(() -> requireGroup("committed offsets").committed().find(partitions, timeout));
     }
 
     /**
@@ -322,7 +463,7 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
      * @throws IllegalStateException if the partition is not assigned
      */
     public void seek(TopicPartition partition, long offset) {
-        run(() -> runtime.positions().seek(assignment.get(partition), offset));
+        run(() -> positions.seek(assignment.get(partition), offset));
     }
 
     /** Sets the offset of the next record to return, ignoring the metadata. */
@@ -335,12 +476,12 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
      * partitions.
      */
     public void seekToBeginning(Collection<TopicPartition> partitions) {
-        run(() -> runtime.positions().seek(partitions, new OffsetQuery.Earliest()));
+        run(() -> positions.seek(partitions, new OffsetQuery.Earliest()));
     }
 
     /** Seeks to the end offset, resolved lazily by the next poll. An empty collection means all assigned partitions. */
     public void seekToEnd(Collection<TopicPartition> partitions) {
-        run(() -> runtime.positions().seek(partitions, new OffsetQuery.Latest()));
+        run(() -> positions.seek(partitions, new OffsetQuery.Latest()));
     }
 
     /** Returns the offset of the next record to be polled, blocking until it is known. */
@@ -355,7 +496,7 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
      * @throws ClientTimeoutException on timeout
      */
     public long position(TopicPartition partition, Duration timeout) {
-        return get(() -> runtime.positions().await(assignment.get(partition), timeout));
+        return get(() -> positions.await(assignment.get(partition), timeout));
     }
 
     /**
@@ -373,7 +514,7 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
 
     /** Returns the log start offset of each partition. */
     public Map<TopicPartition, Long> beginningOffsets(Collection<TopicPartition> partitions, Duration timeout) {
-        return get(() -> runtime.search().find(all(partitions, new OffsetQuery.Earliest()), timeout));
+        return get(() -> search.find(all(partitions, new OffsetQuery.Earliest()), timeout));
     }
 
     /** Returns the high watermark of each partition: the offset after its last committed record. */
@@ -383,7 +524,7 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
 
     /** Returns the high watermark of each partition: the offset after its last committed record. */
     public Map<TopicPartition, Long> endOffsets(Collection<TopicPartition> partitions, Duration timeout) {
-        return get(() -> runtime.search().find(all(partitions, new OffsetQuery.Latest()), timeout));
+        return get(() -> search.find(all(partitions, new OffsetQuery.Latest()), timeout));
     }
 
     private static Map<TopicPartition, OffsetQuery> all(Collection<TopicPartition> partitions, OffsetQuery query) {
@@ -403,7 +544,7 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
      */
     public Map<TopicPartition, @Nullable OffsetAndTimestamp> offsetsForTimes(
             Map<TopicPartition, Long> timestampsMs, Duration timeout) {
-        return get(() -> runtime.search().findTimes(timestampsMs, timeout));
+        return get(() -> search.findTimes(timestampsMs, timeout));
     }
 
     /** Suspends consumption of these partitions until {@link #resume}. Buffered records are kept. */
@@ -428,7 +569,7 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
      * @throws InvalidGroupIdException if {@code group.id} is not set
      */
     public ConsumerGroupMetadata groupMetadata() {
-        return get(() -> group("group metadata").metadata());
+        return get(() -> requireGroup("group metadata").metadata());
     }
 
     /**
@@ -439,7 +580,7 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
      * <p>Cheap, thread-safe and usable after {@link #close}.
      */
     public Map<String, Double> metrics() {
-        return runtime.metrics().snapshot(clock.nowMs());
+        return metrics.snapshot(clock.nowMs());
     }
 
     /** Aborts the current or next blocking call with {@link WakeupException}. Thread-safe. */
@@ -464,15 +605,40 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
         guard.acquireEvenIfClosed();
         try {
             if (!guard.close()) {
-                runtime.close(ConsumerEventLoop.millis(timeout));
+                shutDown(ConsumerEventLoop.millis(timeout));
             }
         } finally {
             guard.release();
         }
     }
 
-    private GroupSession group(String operation) {
-        GroupSession group = runtime.group();
+    private void shutDown(long timeoutMs) {
+        long deadlineMs = clock.nowMs() + timeoutMs;
+        try {
+            if (group != null) {
+                leave(group, deadlineMs);
+            }
+        } finally {
+            metadata.close();
+            dataChannels.close();
+            controlChannels.close();
+        }
+    }
+
+    private void leave(GroupSession session, long deadlineMs) {
+        try {
+            session.commitBeforeLeaving(loop, assignment, Duration.ofMillis(deadlineMs - clock.nowMs()));
+        } finally {
+            session.rebalancer().leave("closed by the application", true, Math.max(1, remainingMs(deadlineMs)));
+            session.rebalancer().awaitLeft(remainingMs(deadlineMs));
+        }
+    }
+
+    private long remainingMs(long deadlineMs) {
+        return Math.max(0, deadlineMs - clock.nowMs());
+    }
+
+    private GroupSession requireGroup(String operation) {
         if (group == null) {
             throw new InvalidGroupIdException(operation + " needs a group: set option " + ConsumerOptions.GROUP_ID
                     + " when creating the consumer");

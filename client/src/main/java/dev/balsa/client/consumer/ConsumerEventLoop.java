@@ -44,10 +44,6 @@ final class ConsumerEventLoop {
         tasks.add(task);
     }
 
-    void remove(Task task) {
-        tasks.remove(task);
-    }
-
     /** Includes these topics in metadata requests until {@link #untrackTopics}. */
     void trackTopics(Set<String> topics) {
         extraTopics.addAll(topics);

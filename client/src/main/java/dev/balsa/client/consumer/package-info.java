@@ -3,7 +3,7 @@
  * client.group}). A bounded amount of prefetched data waits in an inbox until the next {@code poll}.
  *
  * <ul>
- *   <li>{@code BalsaConsumer}: public API; {@code ConsumerRuntime}: wiring; {@code ConsumerEventLoop}: drives blocking
+ *   <li>{@code BalsaConsumer}: public API and wiring; {@code ConsumerEventLoop}: drives blocking
  *       calls
  *   <li>{@code Fetcher}: fetch requests and responses
  *   <li>{@code Assignment}, {@code AssignedPartition}, {@code BatchCursor}: per-partition positions and buffers

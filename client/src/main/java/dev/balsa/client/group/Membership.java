@@ -13,7 +13,6 @@ import dev.balsa.proto.v1.GroupServiceGrpc;
 import dev.balsa.proto.v1.LeaveGroupRequest;
 import io.grpc.Status;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -346,10 +345,5 @@ final class Membership {
             }
             done.run();
         });
-    }
-
-    /** Returns the assigned partitions, for tests and diagnostics. */
-    Set<TopicPartition> assigned() {
-        return assignment.keySet();
     }
 }

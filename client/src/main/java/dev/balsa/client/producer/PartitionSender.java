@@ -112,7 +112,7 @@ final class PartitionSender {
             // unknown outcome.
             return null;
         }
-        if (SentRequest.count(inFlight) >= context.settings().maxInFlight() || !hasIdentity()) {
+        if (inFlightRequests() >= context.settings().maxInFlight() || !hasIdentity()) {
             return null;
         }
         long dueMs = queue.dueMs(nowMs, inFlight.isEmpty());
@@ -319,7 +319,7 @@ final class PartitionSender {
 
     /** Handles the loss of a stream, which leaves the outcome of its batches unknown. */
     void onStreamClosed(ProduceStream stream, BrokerFailure failure, long nowMs) {
-        if (!SentRequest.isAnyOn(stream, inFlight)) {
+        if (!hasInFlightOn(stream)) {
             return;
         }
         lastFailure = failure;
@@ -489,5 +489,27 @@ final class PartitionSender {
                 batch = queue.takeOpen(Long.MAX_VALUE)) {
             complete(batch, new Result.Failed(failure.toException(true)));
         }
+    }
+
+    /** Counts the requests that carry the in-flight batches. Batches of one request are adjacent. */
+    private int inFlightRequests() {
+        int count = 0;
+        SentRequest last = null;
+        for (ProducerBatch batch : inFlight) {
+            SentRequest request = batch.sentIn();
+            count += request == last ? 0 : 1;
+            last = request;
+        }
+        return count;
+    }
+
+    private boolean hasInFlightOn(ProduceStream stream) {
+        for (ProducerBatch batch : inFlight) {
+            SentRequest request = batch.sentIn();
+            if (request != null && request.stream() == stream) {
+                return true;
+            }
+        }
+        return false;
     }
 }

@@ -20,26 +20,8 @@ final class SentRequest {
         this.waiting = slots.size();
     }
 
-    /** Counts the requests that carry a partition's in-flight batches. Batches of one request are adjacent. */
-    static int count(Iterable<ProducerBatch> inFlight) {
-        int count = 0;
-        SentRequest last = null;
-        for (ProducerBatch batch : inFlight) {
-            SentRequest request = batch.sentIn();
-            count += request == last ? 0 : 1;
-            last = request;
-        }
-        return count;
-    }
-
-    static boolean isAnyOn(ProduceStream stream, Iterable<ProducerBatch> inFlight) {
-        for (ProducerBatch batch : inFlight) {
-            SentRequest request = batch.sentIn();
-            if (request != null && request.stream == stream) {
-                return true;
-            }
-        }
-        return false;
+    ProduceStream stream() {
+        return stream;
     }
 
     long sentAtMs() {

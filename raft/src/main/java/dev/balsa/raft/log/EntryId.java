@@ -7,11 +7,6 @@ package dev.balsa.raft.log;
 public record EntryId(long index, int term) {
     public static final EntryId ZERO = new EntryId(0, 0);
 
-    /** Raft's "at least as up-to-date" order for elections (paper, section 5.4.1). */
-    public boolean isAtLeastAsUpToDateAs(EntryId other) {
-        return term != other.term ? term > other.term : index >= other.index;
-    }
-
     @Override
     public String toString() {
         return index + "@" + term;

@@ -13,7 +13,6 @@ import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.core.RejectReason;
 import dev.balsa.raft.core.Role;
-import dev.balsa.raft.log.DiskState;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
@@ -45,8 +44,7 @@ final class HostedGroup implements RaftGroup {
     private final CommitDelivery delivery;
     private final SnapshotInstaller installer;
     private final SnapshotReads snapshotReads;
-    private final TermRepair termRepair;
-    private final LeadershipShedding shedding;
+    private final DiskStateMonitor diskMonitor;
     private final long appliedAtStart;
     private final GroupListener listener;
     private final PendingCalls calls = new PendingCalls();
@@ -81,8 +79,7 @@ final class HostedGroup implements RaftGroup {
                 this, core, loop.blockingIo(), loop.settings().deliveryBytes(), entries, applied);
         this.installer = new SnapshotInstaller(this, loop.blockingIo(), delivery);
         this.snapshotReads = new SnapshotReads(this, loop.blockingIo());
-        this.termRepair = new TermRepair(this);
-        this.shedding = new LeadershipShedding(this);
+        this.diskMonitor = new DiskStateMonitor(this);
         this.appliedAtStart = applied.index();
         this.listener = listener.apply(this);
     }
@@ -258,18 +255,11 @@ final class HostedGroup implements RaftGroup {
 
     void start() {
         ticks.begin();
-        pollDiskState();
+        diskMonitor.poll();
         if (appliedAtStart < core.base().id().index()) {
             installer.resume(core.base());
         }
         loop.markDirty(this);
-    }
-
-    /** Uses one reading for both, so that the core gets the repaired terms before it sees a healthy disk. */
-    private void pollDiskState() {
-        DiskState disk = log.diskState();
-        termRepair.onDiskState(disk);
-        shedding.onDiskState(disk);
     }
 
     void step(Input input) {
@@ -354,7 +344,7 @@ final class HostedGroup implements RaftGroup {
     void afterTick(long nowNanos) {
         if (ticks.isMaintenanceDue() && isRunning()) {
             peerReads.tick();
-            pollDiskState();
+            diskMonitor.poll();
             if (!snapshotReads.isIdle()) {
                 snapshotReads.tick(isLeader());
             }

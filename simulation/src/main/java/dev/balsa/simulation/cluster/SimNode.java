@@ -8,8 +8,8 @@ import dev.balsa.raft.core.Proposal;
 import dev.balsa.raft.core.RaftCore;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.core.RaftStatus;
+import dev.balsa.raft.core.RejectReason;
 import dev.balsa.raft.core.Role;
-import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.RecoveredLog;
 import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
@@ -49,7 +49,7 @@ public final class SimNode implements SimDisk.Owner {
     private final Environment.Host config;
     private final Randomness random;
     private final SimDisk disk;
-    private final CommittedEntryReader entryReader;
+    private final SimStateMachine stateMachine;
     private final SimSnapshots snapshots;
     private final SimBackgroundIo storage;
     private final Effects effects = new Effects();
@@ -67,8 +67,6 @@ public final class SimNode implements SimDisk.Owner {
     private boolean diskFailed;
     private int missedTicks;
     private LogImage log;
-    private long appliedIndex;
-    private long stateDigest;
 
     SimNode(SimContext context, int number, ReplicaId id, Configuration initial) {
         this.context = context;
@@ -77,7 +75,7 @@ public final class SimNode implements SimDisk.Owner {
         this.config = context.environment().host();
         this.random = context.stream("host-" + number);
         this.disk = new SimDisk(context, number, initial, this);
-        this.entryReader = new CommittedEntryReader(number, disk);
+        this.stateMachine = new SimStateMachine(context, this, disk);
         this.snapshots = new SimSnapshots(context, number);
         this.storage = new SimBackgroundIo(context, this, disk, snapshots);
         this.log = disk.log().copy();
@@ -133,12 +131,12 @@ public final class SimNode implements SimDisk.Owner {
     }
 
     public long appliedIndex() {
-        return appliedIndex;
+        return stateMachine.appliedIndex();
     }
 
     /** State of the state machine at {@link #appliedIndex}. */
     public long stateDigest() {
-        return stateDigest;
+        return stateMachine.digest();
     }
 
     public void start() {
@@ -150,13 +148,12 @@ public final class SimNode implements SimDisk.Owner {
         effects.clear();
         turnIsDue = false;
         log = disk.log().copy();
-        stateDigest = disk.digestAt(disk.storedIndex());
+        stateMachine.recover();
         if (process > 1 && log.lastIndex() == 0) {
             context.reached(RareState.RESTART_WITH_EMPTY_DISK);
         } else if (disk.storedIndex() > 0) {
             context.reached(RareState.RESTART_WITH_SEGMENTS);
         }
-        appliedIndex = disk.storedIndex();
         core = newCore();
         status = core.status();
         context.trace().record(number, "start", process, status);
@@ -170,12 +167,16 @@ public final class SimNode implements SimDisk.Owner {
 
     private RaftCore newCore() {
         RaftSettings settings = context.environment().settings();
-        int early = number == 0 ? settings.firstElectionTicks() : 0;
-        Randomness scheduledBy = context.stream("core-" + number + "-" + process);
+        int firstElectionTicks = number == 0 ? settings.firstElectionTicks() : 0;
+        Randomness coreRandom = context.stream("core-" + number + "-" + process);
         RecoveredLog recovered = disk.recover();
         try {
             return new RaftCore(
-                    settings.withFirstElectionTicks(early), id, recovered, new SimEntryFactory(), scheduledBy);
+                    settings.withFirstElectionTicks(firstElectionTicks),
+                    id,
+                    recovered,
+                    new SimEntryFactory(),
+                    coreRandom);
         } catch (RuntimeException e) {
             throw new InvariantViolation("no-throw", "n" + number + " cannot start from " + recovered, e);
         }
@@ -254,8 +255,14 @@ public final class SimNode implements SimDisk.Owner {
 
     /** Queues an input, or drops it if the process is down or its inbox is full. */
     public void offer(Input input) {
-        if (isUp() && inbox.size() < MAX_INBOX) {
-            inbox.add(new Arrival.Step(input));
+        if (inbox.size() < MAX_INBOX) {
+            enqueue(new Arrival.Step(input));
+        }
+    }
+
+    private void enqueue(Arrival arrival) {
+        if (isUp()) {
+            inbox.add(arrival);
             scheduleTurn();
         }
     }
@@ -278,44 +285,32 @@ public final class SimNode implements SimDisk.Owner {
 
     @Override
     public void onDurable(List<Persist> writes) {
-        if (isUp()) {
-            inbox.add(new Arrival.Durable(writes));
-            scheduleTurn();
-        }
+        enqueue(new Arrival.Durable(writes));
     }
 
     @Override
     public void onFailed(String cause) {
         diskFailed = true;
         context.trace().record(number, "diskfail", 0, cause);
-        if (isUp()) {
-            inbox.add(new Arrival.Step(new Input.PersistFailed(cause)));
-            scheduleTurn();
-        }
+        enqueue(new Arrival.Step(new Input.PersistFailed(cause)));
     }
 
     @Override
     public void onStored(long index) {
-        if (isUp()) {
-            inbox.add(new Arrival.Step(new Input.Stored(index, Long.MAX_VALUE)));
-            scheduleTurn();
-        }
+        enqueue(new Arrival.Step(new Input.Stored(index, Long.MAX_VALUE)));
     }
 
     /** Simulates retention: deletes entries up to this index that are applied and not pinned. */
     public void removeUpTo(long index) {
         RaftCore running = core;
         if (running != null && isUp()) {
-            disk.removeUpTo(Math.min(index, Math.min(appliedIndex, running.pinnedIndex())));
+            disk.removeUpTo(Math.min(index, Math.min(appliedIndex(), running.pinnedIndex())));
         }
     }
 
     @Override
     public void onLogStartAdvanced(SnapshotMetadata snapshot) {
-        if (isUp()) {
-            inbox.add(new Arrival.Step(new Input.LogStartAdvanced(snapshot)));
-            scheduleTurn();
-        }
+        enqueue(new Arrival.Step(new Input.LogStartAdvanced(snapshot)));
     }
 
     @Override
@@ -378,8 +373,13 @@ public final class SimNode implements SimDisk.Owner {
     }
 
     private void step(RaftCore running, Input input) {
+        // A broker skips the ticks before the due tick, so a timeout among them would fire late.
+        boolean isIdle = input instanceof Input.Tick && running.tick() + 1 < running.dueTick() && effects.isEmpty();
         try {
-            IdleTickChecker.step(running, input, effects);
+            running.step(input, effects);
+            if (isIdle && !effects.isEmpty()) {
+                throw new IllegalStateException("tick " + running.tick() + " precedes the due tick but had effects");
+            }
         } catch (RuntimeException e) {
             throw new InvariantViolation("no-throw", "n" + number + " threw " + e + " on " + input, e);
         }
@@ -453,7 +453,32 @@ public final class SimNode implements SimDisk.Owner {
     }
 
     private void deliverResult(Effects.Result result) {
-        ResultRecorder.record(context, number, result);
+        switch (result) {
+            case Effects.Result.Proposed p -> context.trace().count(number, "proposed", p.firstIndex());
+            case Effects.Result.Rejected r ->
+                context.reached(
+                        r.reason() == RejectReason.OVERLOADED
+                                ? RareState.PROPOSAL_OVERLOADED
+                                : RareState.PROPOSAL_REJECTED);
+            case Effects.Result.ReadReady r -> {
+                context.trace().count(number, "readable", r.index());
+                context.reached(RareState.READ_CONFIRMED);
+            }
+            case Effects.Result.ReadFailed _ -> context.reached(RareState.READ_NOT_CONFIRMED);
+            case Effects.Result.Transferred t -> {
+                context.trace().record(number, "transfer", t.term(), t);
+                context.reached(RareState.LEADERSHIP_TRANSFERRED);
+            }
+            case Effects.Result.TransferFailed t -> {
+                context.trace().record(number, "aborted", t.token(), t);
+                context.reached(RareState.TRANSFER_FAILED);
+            }
+            case Effects.Result.ChangeAppended c -> context.trace().record(number, "change", c.index(), c);
+            case Effects.Result.ChangeRejected c -> {
+                context.trace().record(number, "rejected", c.reason().name().hashCode(), c);
+                context.reached(RareState.CONFIGURATION_REJECTED);
+            }
+        }
         for (ClusterObserver observer : context.observers()) {
             observer.onResult(this, result);
         }
@@ -470,32 +495,21 @@ public final class SimNode implements SimDisk.Owner {
     }
 
     private void apply() {
-        RaftCore running = core;
-        if (running == null) {
-            return;
+        if (core != null) {
+            stateMachine.apply(core);
         }
-        SnapshotMetadata base = running.base();
-        if (base.id().index() > appliedIndex) {
-            if (running.durableIndex() < base.id().index()) {
-                // Install the snapshot only once the log reset is durable.
-                return;
-            }
-            appliedIndex = base.id().index();
-            stateDigest = disk.digestAt(appliedIndex);
-            for (ClusterObserver observer : context.observers()) {
-                observer.onSnapshotInstalled(this, base);
-            }
-        }
-        long applicable = Math.min(running.commitIndex(), running.durableIndex());
-        if (applicable > appliedIndex) {
-            List<Entry> entries = entryReader.entries(running, appliedIndex + 1, applicable);
-            appliedIndex = applicable;
-            if (context.environment().hasState()) {
-                entries.forEach(entry -> stateDigest = StateDigest.after(stateDigest, entry));
-            }
-            for (ClusterObserver observer : context.observers()) {
-                observer.onApplied(this, entries);
-            }
+    }
+
+    /** Lazily formats a write for the trace. */
+    private record WriteText(Persist write) {
+        @Override
+        public String toString() {
+            return "#" + write.seq()
+                    + (write.snapshot() != null ? " install snapshot " + write.snapshot() : "")
+                    + (write.truncateFrom() > 0 ? " truncate from " + write.truncateFrom() : "")
+                    + (write.hardState() != null ? " " + write.hardState() : "")
+                    + (write.entries().isEmpty() ? "" : " " + write.entries())
+                    + (write.sendAfterPersist().isEmpty() ? "" : " then " + write.sendAfterPersist());
         }
     }
 }

@@ -8,7 +8,7 @@ import dev.balsa.raft.log.DiskState;
  * Reports disk state changes to the core and transfers leadership away from an unhealthy disk. If no other voter is
  * eligible, this replica remains leader and serves reads and control entries. Event loop only.
  */
-final class LeadershipShedding {
+final class DiskStateMonitor {
     private static final int INITIAL_DELAY_TICKS = 6;
     private static final int RETRY_TICKS = 20;
     /** Longer backoff after a timed-out transfer, since each attempt blocks proposals. */
@@ -16,28 +16,44 @@ final class LeadershipShedding {
 
     private final HostedGroup group;
     private DiskState disk = DiskState.HEALTHY;
-    private boolean isInProgress;
-    private long nextTick;
+    /** Initially true: corruption found when the log was opened may already be repaired. */
+    private boolean needsTermReload = true;
 
-    LeadershipShedding(HostedGroup group) {
+    private boolean isTransferring;
+    private long nextTransferTick;
+
+    DiskStateMonitor(HostedGroup group) {
         this.group = group;
     }
 
-    void onDiskState(DiskState current) {
+    void poll() {
+        DiskState current = group.log().diskState();
+        // The core needs the repaired terms before a healthy disk makes it eligible to lead.
+        reloadTermsIfRepaired(current);
         if (!current.equals(disk)) {
             if (current.shouldNotLead() && !disk.shouldNotLead()) {
                 // Peers may have the same disk problem. Wait for their next heartbeat responses.
-                nextTick = Math.max(nextTick, group.status().tick() + INITIAL_DELAY_TICKS);
+                nextTransferTick = Math.max(nextTransferTick, group.status().tick() + INITIAL_DELAY_TICKS);
             }
             disk = current;
             group.step(new Input.DiskChanged(current));
         }
         if (disk.shouldNotLead()
-                && !isInProgress
+                && !isTransferring
                 && group.isLeader()
-                && group.status().tick() >= nextTick) {
-            isInProgress = true;
+                && group.status().tick() >= nextTransferTick) {
+            isTransferring = true;
             group.transfer(null, new RetryScheduler());
+        }
+    }
+
+    /** The core assumes an earlier term for entries that were unreadable at startup, and as leader would send it. */
+    private void reloadTermsIfRepaired(DiskState current) {
+        if (current.isCorrupt()) {
+            needsTermReload = true;
+        } else if (needsTermReload) {
+            needsTermReload = false;
+            group.step(new Input.TermsRead(group.log().terms()));
         }
     }
 
@@ -53,8 +69,8 @@ final class LeadershipShedding {
         }
 
         private void scheduleRetry(int pauseTicks) {
-            isInProgress = false;
-            nextTick = group.status().tick() + pauseTicks;
+            isTransferring = false;
+            nextTransferTick = group.status().tick() + pauseTicks;
         }
     }
 }
