@@ -24,7 +24,7 @@ public final class ProduceApi {
     /** Supplies a batch once its partition is known to be led by this broker. */
     public interface Payload {
         /**
-         * @param maxBatchBytes the topic's limit, at which an encoder may stop early
+         * @param maxBatchBytes the batch size limit, at which an encoder may stop early
          * @return one RecordBatch v2, which the caller must not modify afterwards
          */
         ByteBuffer batch(int maxBatchBytes) throws FailureException;

@@ -55,8 +55,8 @@ public record CheckedBatch(
     public static Failure tooLarge(long sizeBytes, int maxBatchBytes) {
         return Failure.of(
                         ErrorReason.RECORD_TOO_LARGE,
-                        "a batch of " + sizeBytes + " bytes is over this topic's limit of " + maxBatchBytes
-                                + " bytes (max.message.bytes); send smaller batches or raise the limit")
+                        "a batch of " + sizeBytes + " bytes exceeds the broker's limit of " + maxBatchBytes
+                                + " bytes; send smaller batches or raise message.max.bytes on all brokers")
                 .with("max_message_bytes", Integer.toString(maxBatchBytes));
     }
 

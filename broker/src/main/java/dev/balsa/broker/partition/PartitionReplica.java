@@ -71,7 +71,7 @@ public final class PartitionReplica {
         this.leadership = new Leadership(partition);
         CommittedProducers producers =
                 new CommittedProducers(settings.maxProducers(), settings.producerExpiryMs(), saved);
-        this.reads = new ReadPath(group, log, partition, leadership, settings, ports);
+        this.reads = new ReadPath(group, log, partition, leadership, settings, ports.clock(), ports.coldReads());
         this.produces = new ProducePath(
                 group, leadership, producers, settings, ports.clock(), reads::startOffset, brokerBudget);
         this.saver = new ProducerStateSaver(group.id(), producers, ports.producerStates(), group::execute);

@@ -61,13 +61,14 @@ final class ReadPath {
             PartitionId partition,
             Leadership leadership,
             PartitionSettings settings,
-            PartitionPorts ports) {
+            MonotonicClock clock,
+            Executor coldReads) {
         this.group = group;
         this.log = log;
         this.partition = partition;
         this.leadership = leadership;
-        this.clock = ports.clock();
-        this.coldReads = ports.coldReads();
+        this.clock = clock;
+        this.coldReads = coldReads;
         this.barriers = new ReadBarriers(group, () -> appliedIndex);
         this.settings = settings;
         this.highWatermark = log.storedOffset();

@@ -50,10 +50,6 @@ final class RecentOffsets {
         return size;
     }
 
-    long firstIndex() {
-        return firstIndex;
-    }
-
     /** Returns the index of the entry containing {@code offset}, or -1 if it is evicted or uncommitted. */
     long indexOf(long offset) {
         if (offset < startOffset) {

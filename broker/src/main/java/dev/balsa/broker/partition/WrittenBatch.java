@@ -1,7 +1,5 @@
 package dev.balsa.broker.partition;
 
-import dev.balsa.common.record.ProducerStamp;
-
 /**
  * The metadata of an appended idempotent batch, as needed to detect and acknowledge a duplicate.
  *
@@ -18,11 +16,6 @@ public record WrittenBatch(
 
     public long lastOffset() {
         return baseOffset + recordCount() - 1;
-    }
-
-    /** Returns the expected base sequence of the next batch. */
-    public int nextSequence() {
-        return ProducerStamp.sequenceAfter(lastSequence, 1);
     }
 
     private int recordCount() {

@@ -43,25 +43,13 @@ public final class DecisionRound {
         this.nowMs = nowMs;
     }
 
-    public GroupSettings settings() {
-        return settings;
-    }
-
     /** Returns the state including this round's records so far. */
     public GroupsState state() {
         return state;
     }
 
-    public long timeMs() {
-        return nowMs;
-    }
-
     public List<GroupRecord> records() {
         return List.copyOf(records);
-    }
-
-    public int recordCount() {
-        return records.size();
     }
 
     /**

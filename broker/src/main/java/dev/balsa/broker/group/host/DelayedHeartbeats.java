@@ -83,10 +83,6 @@ final class DelayedHeartbeats {
         });
     }
 
-    int size() {
-        return delayed.size();
-    }
-
     void failAll(Failure failure) {
         List<Delayed> all = List.copyOf(delayed.values());
         delayed.clear();

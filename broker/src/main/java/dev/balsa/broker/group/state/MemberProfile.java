@@ -20,17 +20,4 @@ public record MemberProfile(
     public boolean isStatic() {
         return !instanceId.isEmpty();
     }
-
-    public MemberProfile withSubscription(Subscription changed) {
-        return new MemberProfile(
-                id,
-                instanceId,
-                clientId,
-                clientHost,
-                changed,
-                assignor,
-                sessionTimeoutMs,
-                heartbeatIntervalMs,
-                rebalanceTimeoutMs);
-    }
 }

@@ -49,10 +49,6 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
         this.maxConnections = maxConnections;
     }
 
-    public int openConnections() {
-        return open.get();
-    }
-
     /** Returns the filter that associates calls with their connection. */
     public ServerTransportFilter filter() {
         return new ServerTransportFilter() {
