@@ -48,7 +48,7 @@ public final class PartitionReplica {
     private final ProducerSnapshots snapshots;
     private final Listener listener = new Listener();
 
-    private volatile PartitionSettings settings;
+    private final PartitionSettings settings;
     private volatile boolean isMember;
 
     private volatile ReplicaView view = ReplicaView.INITIAL;
@@ -104,15 +104,6 @@ public final class PartitionReplica {
     /** Whether the latest locally committed configuration includes this replica. */
     public boolean isMember() {
         return isMember;
-    }
-
-    /** Applies new limits to subsequent requests. */
-    public void configure(PartitionSettings newSettings) {
-        settings = newSettings;
-        group.execute(() -> {
-            produces.configure(newSettings);
-            reads.configure(newSettings);
-        });
     }
 
     /** Appends a batch and responds once it reaches the requested acks level. */

@@ -42,7 +42,7 @@ final class ProducePath {
     private final Supplier<Failure> lost;
     private final WriteQueue queue = new WriteQueue();
 
-    private PartitionSettings settings;
+    private final PartitionSettings settings;
     private long lastToken;
     private @Nullable Proposal inFlight;
     private boolean flushing;
@@ -66,10 +66,6 @@ final class ProducePath {
         this.clock = clock;
         this.lost = leadership::lost;
         this.settings = settings;
-    }
-
-    void configure(PartitionSettings newSettings) {
-        settings = newSettings;
     }
 
     void submit(ProduceWrite write) {

@@ -48,7 +48,7 @@ final class ReadPath {
     private final RecentOffsets recent = new RecentOffsets();
     private final List<CommitWaiter> waiters = new ArrayList<>();
 
-    private PartitionSettings settings;
+    private final PartitionSettings settings;
     private long appliedIndex;
     private int appliedTerm;
     private long highWatermark;
@@ -72,10 +72,6 @@ final class ReadPath {
         this.barriers = new ReadBarriers(group, () -> appliedIndex);
         this.settings = settings;
         this.highWatermark = log.storedOffset();
-    }
-
-    void configure(PartitionSettings newSettings) {
-        settings = newSettings;
     }
 
     long highWatermark() {

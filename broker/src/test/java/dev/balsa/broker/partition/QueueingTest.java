@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.testing.Batches;
@@ -94,11 +95,12 @@ class QueueingTest {
     }
 
     @Test
-    void loweredSizeLimitAppliesToNewBatches() {
-        fixture.group.leadReady(1);
-        fixture.replica.configure(SMALL.withMaxBatchBytes(500));
-        Failure failure = fixture.produce(Batches.large(KIB), Acks.QUORUM).failure();
+    void oversizedBatchErrorNamesTheLimitAndItsOption() {
+        ReplicaFixture limited = new ReplicaFixture(SMALL.withMaxBatchBytes(500));
+        limited.group.leadReady(1);
+        Failure failure = limited.produce(Batches.large(KIB), Acks.QUORUM).failure();
         assertEquals(ErrorReason.RECORD_TOO_LARGE, failure.reason());
+        assertTrue(failure.message().contains(BrokerKeys.MESSAGE_MAX_BYTES.name()), failure.message());
         assertEquals("500", failure.metadata().get("max_message_bytes"));
     }
 

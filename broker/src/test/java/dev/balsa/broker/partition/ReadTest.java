@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.testing.Batches;
-import dev.balsa.broker.testing.NoReassignment;
 import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.broker.testing.ResultCaptor;
 import dev.balsa.common.record.InvalidBatchException;
@@ -15,6 +14,7 @@ import dev.balsa.common.record.RecordBatch;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import org.junit.jupiter.api.Test;
 
@@ -284,23 +284,22 @@ class ReadTest {
     void fullPoolOfColdReadsThrottles() {
         ReplicaFixture full = new ReplicaFixture();
         List<Failure> failures = new ArrayList<>();
-        PartitionPorts ports = new PartitionPorts(
-                full.clock,
-                full.clock,
-                full.states,
-                (group, term, leader) -> {},
-                task -> {
-                    throw new RejectedExecutionException();
-                },
-                group -> new NoReassignment(),
-                full.retention.ports(full.clock));
+        Executor rejecting = task -> {
+            throw new RejectedExecutionException();
+        };
         full.group.leadReady(1);
         full.produce(Batches.plain("a"), Acks.NONE);
         full.group.commitAll();
         Leadership leadership = new Leadership(full.replica.partition());
         leadership.update(full.group.status());
         ReadPath reads = new ReadPath(
-                full.group, full.group.log(), full.replica.partition(), leadership, PartitionSettings.DEFAULT, ports);
+                full.group,
+                full.group.log(),
+                full.replica.partition(),
+                leadership,
+                PartitionSettings.DEFAULT,
+                full.clock,
+                rejecting);
         full.group.entries().forEach(reads::onCommitted);
         reads.offsetForTimestamp(0, offset -> {}, failures::add);
         assertEquals(ErrorReason.THROTTLED, failures.getFirst().reason());
