@@ -11,13 +11,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Layering within the broker: state machines are independent of each other, and gRPC stays at the edge. */
 class BrokerLayersTest {
-    private static final String COMPOSITION_ROOT = "dev.balsa.broker";
+    private static final String COMPOSITION_ROOT = "dev.balsa.broker.server";
     private static final String API = "dev.balsa.broker.api..";
     private static final String GRPC = "dev.balsa.broker.grpc..";
-    private static final String PEER = "dev.balsa.broker.peer..";
+    private static final String PEER = "dev.balsa.broker.peer";
+    private static final String TRANSPORT = "dev.balsa.broker.peer.transport";
     private static final String PROTOCOL = "dev.balsa.broker.protocol..";
     private static final List<String> STATE_MACHINES =
-            List.of("dev.balsa.broker.partition..", "dev.balsa.broker.group..", "dev.balsa.broker.controller..");
+            List.of("dev.balsa.broker.partition..", "dev.balsa.broker.coordinator..", "dev.balsa.broker.controller..");
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2})
@@ -35,12 +36,49 @@ class BrokerLayersTest {
     }
 
     @Test
+    void nothingDependsOnTheCompositionRoot() {
+        noClasses()
+                .that()
+                .resideInAPackage(Product.BROKER)
+                .and()
+                .resideOutsideOfPackage(COMPOSITION_ROOT)
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage(COMPOSITION_ROOT)
+                .check(Product.CLASSES);
+    }
+
+    /** An allowlist, so that a new package is below the state machines unless it is named here. */
+    @Test
+    void onlyUpperLayersDependOnStateMachines() {
+        String[] machines = STATE_MACHINES.toArray(String[]::new);
+        noClasses()
+                .that()
+                .resideInAPackage(Product.BROKER)
+                .and()
+                .resideOutsideOfPackages(machines)
+                .and()
+                .resideOutsideOfPackages(
+                        COMPOSITION_ROOT,
+                        GRPC,
+                        PEER,
+                        API,
+                        "dev.balsa.broker.replica",
+                        "dev.balsa.broker.cluster.health",
+                        "dev.balsa.broker.cluster.recovery")
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage(machines)
+                .check(Product.CLASSES);
+    }
+
+    @Test
     void onlyTheEdgeTouchesGeneratedStubs() {
         noClasses()
                 .that()
                 .resideInAPackage(Product.BROKER)
                 .and()
-                .resideOutsideOfPackages(COMPOSITION_ROOT, GRPC, PEER, "dev.balsa.broker.transport..")
+                .resideOutsideOfPackages(COMPOSITION_ROOT, GRPC, PEER, TRANSPORT)
                 .should()
                 .dependOnClassesThat(areGeneratedStubs())
                 .check(Product.CLASSES);
@@ -54,7 +92,7 @@ class BrokerLayersTest {
                 .resideOutsideOfPackage("dev.balsa.broker.fault..")
                 .and()
                 .haveNameNotMatching(
-                        "dev\\.balsa\\.broker\\.(FaultInjection|grpc\\.FaultService|grpc\\.FaultMessages)(\\$.*)?")
+                        "dev\\.balsa\\.broker\\.(server\\.FaultInjection|grpc\\.FaultService|grpc\\.FaultMessages)(\\$.*)?")
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage("dev.balsa.broker.fault..")
@@ -76,6 +114,7 @@ class BrokerLayersTest {
                         COMPOSITION_ROOT,
                         GRPC,
                         PEER,
+                        TRANSPORT,
                         PROTOCOL)
                 .check(Product.CLASSES);
     }
@@ -89,9 +128,10 @@ class BrokerLayersTest {
                 .resideOutsideOfPackages(COMPOSITION_ROOT, API, GRPC, PEER, PROTOCOL)
                 .should()
                 .dependOnClassesThat()
-                .resideInAnyPackage(API, GRPC)
+                .resideInAnyPackage(API, GRPC, PEER, PROTOCOL)
                 .check(Product.CLASSES);
     }
+
     /**
      * Records and enums of lower layers appear in API signatures. Everything with behavior is reached through the
      * API.

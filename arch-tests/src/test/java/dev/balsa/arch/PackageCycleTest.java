@@ -2,17 +2,24 @@ package dev.balsa.arch;
 
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The packages of a module form layers. */
 class PackageCycleTest {
     @ParameterizedTest
-    @ValueSource(strings = {"wire", "raft", "simulation", "log", "client", "broker", "cli"})
+    @ValueSource(strings = {"wire", "raft", "simulation", "log", "client", "cli"})
     void packagesOfAModuleHaveNoCycle(String module) {
         slices().matching("dev.balsa." + module + ".(*)..")
                 .should()
                 .beFreeOfCycles()
                 .check(Product.CLASSES);
+    }
+
+    /** Checks each subpackage separately, since those of {@code cluster} and {@code peer} belong to different layers. */
+    @Test
+    void brokerPackagesHaveNoCycle() {
+        slices().matching("dev.balsa.broker.(**)").should().beFreeOfCycles().check(Product.CLASSES);
     }
 }

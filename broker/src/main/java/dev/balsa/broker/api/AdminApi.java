@@ -2,11 +2,11 @@ package dev.balsa.broker.api;
 
 import dev.balsa.broker.controller.CommandResult;
 import dev.balsa.broker.controller.ControllerCommand;
+import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.PartitionImage;
+import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.metadata.TopicImage;
-import dev.balsa.broker.topic.PartitionId;
-import dev.balsa.broker.topic.TopicDefaults;
-import dev.balsa.broker.topic.TopicName;
+import dev.balsa.broker.metadata.TopicName;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;

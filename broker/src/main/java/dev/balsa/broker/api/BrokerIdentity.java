@@ -3,7 +3,7 @@ package dev.balsa.broker.api;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.topic.TopicName;
+import dev.balsa.broker.metadata.TopicName;
 
 /** Identifies this broker and its cluster. */
 public record BrokerIdentity(String clusterId, int brokerId) {

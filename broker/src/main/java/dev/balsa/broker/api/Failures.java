@@ -3,7 +3,7 @@ package dev.balsa.broker.api;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.topic.TopicName;
+import dev.balsa.broker.metadata.TopicName;
 
 /** Errors that several APIs return. */
 final class Failures {

@@ -1,6 +1,6 @@
 package dev.balsa.broker.api;
 
-import dev.balsa.broker.partition.ReadOutcome;
+import dev.balsa.broker.partition.fetch.ReadOutcome;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;

@@ -1,13 +1,13 @@
 package dev.balsa.broker.api;
 
+import dev.balsa.broker.coordinator.group.decide.GroupRequest;
+import dev.balsa.broker.coordinator.group.decide.TopicCatalog;
+import dev.balsa.broker.coordinator.group.host.KnownTopics;
+import dev.balsa.broker.coordinator.group.state.Group;
+import dev.balsa.broker.coordinator.group.state.GroupsState;
+import dev.balsa.broker.coordinator.group.state.Member;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAddress;
-import dev.balsa.broker.group.decide.GroupRequest;
-import dev.balsa.broker.group.decide.TopicCatalog;
-import dev.balsa.broker.group.host.KnownTopics;
-import dev.balsa.broker.group.state.Group;
-import dev.balsa.broker.group.state.GroupsState;
-import dev.balsa.broker.group.state.Member;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.balsa.broker.api;
 
-import dev.balsa.broker.group.state.Member;
+import dev.balsa.broker.coordinator.group.state.Member;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -1,10 +1,10 @@
 package dev.balsa.broker.api;
 
-import dev.balsa.broker.group.decide.TopicCatalog;
-import dev.balsa.broker.group.state.CommittedOffset;
-import dev.balsa.broker.group.state.Group;
-import dev.balsa.broker.group.state.PartitionKey;
-import dev.balsa.broker.topic.PartitionId;
+import dev.balsa.broker.coordinator.group.decide.TopicCatalog;
+import dev.balsa.broker.coordinator.group.state.CommittedOffset;
+import dev.balsa.broker.coordinator.group.state.Group;
+import dev.balsa.broker.coordinator.group.state.PartitionKey;
+import dev.balsa.broker.metadata.PartitionId;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.balsa.broker.api;
 
+import dev.balsa.broker.coordinator.group.GroupTopic;
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.group.GroupTopic;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 

@@ -1,14 +1,14 @@
 package dev.balsa.broker.api;
 
+import dev.balsa.broker.cluster.leadership.Leadership;
+import dev.balsa.broker.cluster.leadership.LeadershipTable;
 import dev.balsa.broker.error.LeaderAddress;
-import dev.balsa.broker.leadership.Leadership;
-import dev.balsa.broker.leadership.LeadershipTable;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;
-import dev.balsa.broker.topic.PartitionId;
 import dev.balsa.raft.GroupId;
 import java.util.List;
 import java.util.function.IntPredicate;

@@ -2,7 +2,7 @@ package dev.balsa.broker.api;
 
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.LeaderAddress;
-import dev.balsa.broker.topic.PartitionId;
+import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.raft.GroupId;
 
 /** This broker's possibly stale view of partitions and their leaders. Thread-safe and non-blocking. */

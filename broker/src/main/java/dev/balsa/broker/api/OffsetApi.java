@@ -1,17 +1,17 @@
 package dev.balsa.broker.api;
 
+import dev.balsa.broker.coordinator.group.decide.GroupRequest;
+import dev.balsa.broker.coordinator.group.decide.TopicCatalog;
+import dev.balsa.broker.coordinator.group.host.CoordinatorReply;
+import dev.balsa.broker.coordinator.group.host.GroupCoordinator;
+import dev.balsa.broker.coordinator.group.host.KnownTopics;
+import dev.balsa.broker.coordinator.group.state.CommittedOffset;
+import dev.balsa.broker.coordinator.group.state.Group;
+import dev.balsa.broker.coordinator.group.state.Member;
+import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.group.decide.GroupRequest;
-import dev.balsa.broker.group.decide.TopicCatalog;
-import dev.balsa.broker.group.host.CoordinatorReply;
-import dev.balsa.broker.group.host.GroupCoordinator;
-import dev.balsa.broker.group.host.KnownTopics;
-import dev.balsa.broker.group.state.CommittedOffset;
-import dev.balsa.broker.group.state.Group;
-import dev.balsa.broker.group.state.Member;
-import dev.balsa.broker.group.state.PartitionKey;
-import dev.balsa.broker.topic.PartitionId;
+import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.time.InstantSource;
 import java.util.ArrayList;

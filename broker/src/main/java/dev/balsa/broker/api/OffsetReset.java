@@ -1,13 +1,13 @@
 package dev.balsa.broker.api;
 
+import dev.balsa.broker.coordinator.group.decide.TopicCatalog;
+import dev.balsa.broker.coordinator.group.state.Group;
+import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.group.decide.TopicCatalog;
-import dev.balsa.broker.group.state.Group;
-import dev.balsa.broker.group.state.PartitionKey;
-import dev.balsa.broker.topic.PartitionId;
-import dev.balsa.broker.topic.TopicName;
+import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.metadata.TopicName;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;

@@ -1,11 +1,11 @@
 package dev.balsa.broker.api;
 
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.partition.OffsetBounds;
+import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.PartitionReplica;
-import dev.balsa.broker.partition.ReadOutcome;
-import dev.balsa.broker.partition.ReadRequest;
-import dev.balsa.broker.topic.PartitionId;
+import dev.balsa.broker.partition.fetch.OffsetBounds;
+import dev.balsa.broker.partition.fetch.ReadOutcome;
+import dev.balsa.broker.partition.fetch.ReadRequest;
 import dev.balsa.common.record.InvalidBatchException;
 import dev.balsa.common.record.RecordBatch;
 import dev.balsa.raft.runtime.MonotonicClock;

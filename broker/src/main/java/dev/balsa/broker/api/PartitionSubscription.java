@@ -2,12 +2,12 @@ package dev.balsa.broker.api;
 
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.partition.CommitWaiter;
-import dev.balsa.broker.partition.OffsetBounds;
+import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.PartitionReplica;
-import dev.balsa.broker.partition.ReadOutcome;
-import dev.balsa.broker.partition.ReadRequest;
-import dev.balsa.broker.topic.PartitionId;
+import dev.balsa.broker.partition.fetch.CommitWaiter;
+import dev.balsa.broker.partition.fetch.OffsetBounds;
+import dev.balsa.broker.partition.fetch.ReadOutcome;
+import dev.balsa.broker.partition.fetch.ReadRequest;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;

@@ -1,9 +1,9 @@
 package dev.balsa.broker.api;
 
+import dev.balsa.broker.cluster.session.ControllerLink;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.session.ControllerLink;
 import dev.balsa.raft.ReplicaId;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

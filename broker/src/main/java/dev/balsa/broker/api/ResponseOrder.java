@@ -1,6 +1,6 @@
 package dev.balsa.broker.api;
 
-import dev.balsa.broker.partition.WritePipeline;
+import dev.balsa.broker.partition.produce.WritePipeline;
 import java.util.ArrayDeque;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;

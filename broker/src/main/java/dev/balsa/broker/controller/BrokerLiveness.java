@@ -1,6 +1,6 @@
 package dev.balsa.broker.controller;
 
-import dev.balsa.broker.session.BrokerStats;
+import dev.balsa.broker.cluster.session.BrokerStats;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;

@@ -27,7 +27,7 @@ import dev.balsa.broker.metadata.MetadataRecord.TopicCreated;
 import dev.balsa.broker.metadata.MetadataRecord.TopicDeleted;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;
-import dev.balsa.broker.topic.TopicName;
+import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.ArrayList;

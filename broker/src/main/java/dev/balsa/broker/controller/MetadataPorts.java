@@ -1,7 +1,7 @@
 package dev.balsa.broker.controller;
 
+import dev.balsa.broker.cluster.reassignment.TargetAssignment;
 import dev.balsa.broker.metadata.MetadataPublisher;
-import dev.balsa.broker.movement.TargetAssignment;
 import dev.balsa.broker.retention.RetentionPorts;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.runtime.MonotonicClock;

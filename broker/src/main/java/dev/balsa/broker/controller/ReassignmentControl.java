@@ -14,7 +14,7 @@ import dev.balsa.broker.metadata.MetadataRecord.ReplicasChanged;
 import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;
-import dev.balsa.broker.topic.TopicName;
+import dev.balsa.broker.metadata.TopicName;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -2,7 +2,7 @@ package dev.balsa.broker.controller;
 
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.TopicImage;
-import dev.balsa.broker.topic.TopicName;
+import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.raft.ReplicaId;
 import java.util.ArrayList;
 import java.util.List;

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.partition.CheckedBatch;
+import dev.balsa.broker.partition.produce.CheckedBatch;
 import dev.balsa.common.net.ByteStrings;
 import dev.balsa.common.record.BatchRecord;
 import dev.balsa.common.record.ProducerStamp;

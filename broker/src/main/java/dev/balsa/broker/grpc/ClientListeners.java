@@ -3,7 +3,7 @@ package dev.balsa.broker.grpc;
 import dev.balsa.broker.grpc.limits.CallLimiter;
 import dev.balsa.broker.grpc.limits.ClientConnections;
 import dev.balsa.broker.grpc.limits.ConnectionLimiter;
-import dev.balsa.broker.transport.EventLoops;
+import dev.balsa.broker.peer.transport.EventLoops;
 import dev.balsa.common.net.FrameAlignedAllocator;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.ProduceServiceGrpc;

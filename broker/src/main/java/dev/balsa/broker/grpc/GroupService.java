@@ -3,7 +3,7 @@ package dev.balsa.broker.grpc;
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.GroupApi;
 import dev.balsa.broker.api.OffsetApi;
-import dev.balsa.broker.group.decide.GroupRequest;
+import dev.balsa.broker.coordinator.group.decide.GroupRequest;
 import dev.balsa.broker.peer.Forwarder;
 import dev.balsa.broker.protocol.CommonMessages;
 import dev.balsa.broker.protocol.GrpcErrors;

@@ -1,6 +1,5 @@
 package dev.balsa.broker.metadata;
 
-import dev.balsa.broker.topic.TopicName;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

@@ -1,6 +1,6 @@
 /**
- * The immutable image of brokers, topics and partitions that every broker builds from the metadata log. Contains no
- * controller logic, leadership state or networking.
+ * The immutable image of brokers, topics and partitions that every broker builds from the metadata log, and the
+ * validation of topic names and options. Contains no controller logic, leadership state or networking.
  */
 @NullMarked
 package dev.balsa.broker.metadata;

@@ -1,6 +1,8 @@
 package dev.balsa.broker.partition;
 
-import dev.balsa.broker.movement.TargetAssignment;
+import dev.balsa.broker.cluster.reassignment.TargetAssignment;
+import dev.balsa.broker.partition.produce.WallClock;
+import dev.balsa.broker.partition.producerstate.ProducerStateStore;
 import dev.balsa.broker.retention.RetentionPorts;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.runtime.MonotonicClock;

@@ -1,11 +1,29 @@
 package dev.balsa.broker.partition;
 
+import dev.balsa.broker.cluster.reassignment.ReassignmentDriver;
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.movement.ReassignmentDriver;
+import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.partition.common.Leadership;
+import dev.balsa.broker.partition.common.PartitionSettings;
+import dev.balsa.broker.partition.fetch.CommitWaiter;
+import dev.balsa.broker.partition.fetch.OffsetBounds;
+import dev.balsa.broker.partition.fetch.ReadPath;
+import dev.balsa.broker.partition.fetch.ReadRequest;
+import dev.balsa.broker.partition.produce.ProduceOutcome;
+import dev.balsa.broker.partition.produce.ProducePath;
+import dev.balsa.broker.partition.produce.ProduceWrite;
+import dev.balsa.broker.partition.produce.UncommittedBytes;
+import dev.balsa.broker.partition.produce.WritePipeline;
+import dev.balsa.broker.partition.produce.WriteQueue;
+import dev.balsa.broker.partition.producerstate.CommittedProducers;
+import dev.balsa.broker.partition.producerstate.ProducerSnapshots;
+import dev.balsa.broker.partition.producerstate.ProducerStateSaver;
+import dev.balsa.broker.partition.producerstate.ProducerStateStore;
+import dev.balsa.broker.partition.retention.ControlPath;
+import dev.balsa.broker.partition.retention.RecordDeletion;
 import dev.balsa.broker.retention.DerivedState;
 import dev.balsa.broker.retention.LogRetention;
 import dev.balsa.broker.retention.SegmentPin;
-import dev.balsa.broker.topic.PartitionId;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.GroupId;
@@ -172,7 +190,7 @@ public final class PartitionReplica {
         group.execute(() -> reads.offsetForTimestamp(timestampMs, found, failed));
     }
 
-    GroupListener listener() {
+    public GroupListener listener() {
         return listener;
     }
 

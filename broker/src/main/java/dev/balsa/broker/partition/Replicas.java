@@ -1,6 +1,10 @@
 package dev.balsa.broker.partition;
 
-import dev.balsa.broker.topic.PartitionId;
+import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.partition.common.PartitionSettings;
+import dev.balsa.broker.partition.produce.PartitionEntryFactory;
+import dev.balsa.broker.partition.produce.UncommittedBytes;
+import dev.balsa.broker.partition.producerstate.ProducerStateStore;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.core.RaftSettings;

@@ -1,6 +1,7 @@
 package dev.balsa.broker.peer;
 
 import dev.balsa.broker.api.BrokerIdentity;
+import dev.balsa.broker.cluster.session.BrokerStats;
 import dev.balsa.broker.controller.BrokerLiveness;
 import dev.balsa.broker.controller.CommandReply;
 import dev.balsa.broker.controller.CommandResult;
@@ -17,8 +18,7 @@ import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
-import dev.balsa.broker.session.BrokerStats;
-import dev.balsa.broker.topic.TopicName;
+import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.proto.internal.v1.AllocateProducerIdsRequest;
 import dev.balsa.proto.internal.v1.AllocateProducerIdsResponse;

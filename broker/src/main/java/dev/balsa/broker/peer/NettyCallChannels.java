@@ -1,6 +1,6 @@
 package dev.balsa.broker.peer;
 
-import dev.balsa.broker.transport.EventLoops;
+import dev.balsa.broker.peer.transport.EventLoops;
 import dev.balsa.common.net.GrpcChannels;
 import io.grpc.ManagedChannel;
 import java.util.concurrent.TimeUnit;

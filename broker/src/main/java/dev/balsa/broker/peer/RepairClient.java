@@ -1,7 +1,7 @@
 package dev.balsa.broker.peer;
 
 import com.google.protobuf.ByteString;
-import dev.balsa.broker.disk.EntrySource;
+import dev.balsa.broker.replica.EntrySource;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.proto.internal.v1.ReadEntriesRequest;

@@ -1,7 +1,7 @@
 package dev.balsa.broker.protocol;
 
 import dev.balsa.broker.api.GroupApi;
-import dev.balsa.broker.topic.PartitionId;
+import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.proto.v1.GroupState;
 import dev.balsa.proto.v1.TopicPartition;
 import java.util.List;

@@ -1,8 +1,8 @@
 package dev.balsa.broker.statemachine;
 
+import dev.balsa.broker.cluster.reassignment.ReassignmentDriver;
+import dev.balsa.broker.cluster.reassignment.TargetAssignment;
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.movement.ReassignmentDriver;
-import dev.balsa.broker.movement.TargetAssignment;
 import dev.balsa.broker.retention.RetentionPorts;
 import dev.balsa.broker.retention.StateLogRetention;
 import dev.balsa.broker.statemachine.StateMachine.Batch;

@@ -2,9 +2,9 @@ package dev.balsa.broker.api;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.balsa.broker.coordinator.group.state.CommittedOffset;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.group.state.CommittedOffset;
-import dev.balsa.broker.topic.PartitionId;
+import dev.balsa.broker.metadata.PartitionId;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -2,11 +2,11 @@ package dev.balsa.broker.api;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.balsa.broker.cluster.session.BrokerStats;
+import dev.balsa.broker.cluster.session.ControllerLink;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.BrokerRegistration;
-import dev.balsa.broker.session.BrokerStats;
-import dev.balsa.broker.session.ControllerLink;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.ArrayList;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.error.LeaderAddress;
-import dev.balsa.broker.partition.Acks;
+import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.protocol.GrpcErrors;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.ReplicaFixture;

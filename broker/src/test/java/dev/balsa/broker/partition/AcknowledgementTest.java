@@ -7,6 +7,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.partition.produce.Acks;
+import dev.balsa.broker.partition.produce.BatchLocation;
+import dev.balsa.broker.partition.produce.BatchProposal;
+import dev.balsa.broker.partition.produce.PendingProduces;
+import dev.balsa.broker.partition.produce.ProduceOutcome;
+import dev.balsa.broker.partition.produce.ProduceWrite;
+import dev.balsa.broker.partition.produce.UncommittedBytes;
+import dev.balsa.broker.partition.produce.WritePipeline;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.Produced;
 import dev.balsa.broker.testing.ReplicaFixture;

@@ -6,6 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.partition.common.PartitionSettings;
+import dev.balsa.broker.partition.produce.Acks;
+import dev.balsa.broker.partition.produce.WritePipeline;
+import dev.balsa.broker.partition.producerstate.ProducerState;
+import dev.balsa.broker.partition.producerstate.ProducerStateStore;
+import dev.balsa.broker.partition.producerstate.WrittenBatch;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.MemoryProducerStates;
 import dev.balsa.broker.testing.Produced;

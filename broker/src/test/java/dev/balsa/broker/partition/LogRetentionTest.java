@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.partition.fetch.ReadOutcome;
+import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.FakeLogMaintenance;
 import dev.balsa.broker.testing.ReplicaFixture;

@@ -6,6 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.partition.common.Leadership;
+import dev.balsa.broker.partition.common.PartitionSettings;
+import dev.balsa.broker.partition.fetch.CommitWaiter;
+import dev.balsa.broker.partition.fetch.ReadOutcome;
+import dev.balsa.broker.partition.fetch.ReadPath;
+import dev.balsa.broker.partition.fetch.ReadRequest;
+import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.broker.testing.ResultCaptor;

@@ -1,8 +1,8 @@
 package dev.balsa.broker.testing;
 
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.partition.CheckedBatch;
-import dev.balsa.broker.partition.PartitionSettings;
+import dev.balsa.broker.partition.common.PartitionSettings;
+import dev.balsa.broker.partition.produce.CheckedBatch;
 import dev.balsa.common.record.ProducerStamp;
 import dev.balsa.common.record.RecordBatchBuilder;
 import java.nio.ByteBuffer;

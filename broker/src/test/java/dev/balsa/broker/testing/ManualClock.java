@@ -1,6 +1,6 @@
 package dev.balsa.broker.testing;
 
-import dev.balsa.broker.partition.WallClock;
+import dev.balsa.broker.partition.produce.WallClock;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.concurrent.TimeUnit;
 

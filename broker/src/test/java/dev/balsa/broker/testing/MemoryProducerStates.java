@@ -1,7 +1,7 @@
 package dev.balsa.broker.testing;
 
-import dev.balsa.broker.partition.ProducerState;
-import dev.balsa.broker.partition.ProducerStateStore;
+import dev.balsa.broker.partition.producerstate.ProducerState;
+import dev.balsa.broker.partition.producerstate.ProducerStateStore;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.SnapshotChunk;

@@ -1,7 +1,7 @@
 package dev.balsa.broker.testing;
 
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.partition.ProduceOutcome;
+import dev.balsa.broker.partition.produce.ProduceOutcome;
 
 /** Captures the result of one produce request. */
 public final class Produced extends ResultCaptor<ProduceOutcome> {

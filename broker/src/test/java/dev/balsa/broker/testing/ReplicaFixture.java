@@ -1,15 +1,15 @@
 package dev.balsa.broker.testing;
 
-import dev.balsa.broker.partition.Acks;
-import dev.balsa.broker.partition.CheckedBatch;
 import dev.balsa.broker.partition.PartitionPorts;
 import dev.balsa.broker.partition.PartitionReplica;
-import dev.balsa.broker.partition.PartitionSettings;
-import dev.balsa.broker.partition.ProduceWrite;
-import dev.balsa.broker.partition.ReadOutcome;
-import dev.balsa.broker.partition.ReadRequest;
 import dev.balsa.broker.partition.Replicas;
-import dev.balsa.broker.partition.WritePipeline;
+import dev.balsa.broker.partition.common.PartitionSettings;
+import dev.balsa.broker.partition.fetch.ReadOutcome;
+import dev.balsa.broker.partition.fetch.ReadRequest;
+import dev.balsa.broker.partition.produce.Acks;
+import dev.balsa.broker.partition.produce.CheckedBatch;
+import dev.balsa.broker.partition.produce.ProduceWrite;
+import dev.balsa.broker.partition.produce.WritePipeline;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;

@@ -1,11 +1,11 @@
 package dev.balsa.chaos.cluster;
 
-import dev.balsa.broker.BrokerPorts;
-import dev.balsa.broker.BrokerSettings;
-import dev.balsa.broker.Node;
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ConfigReader;
 import dev.balsa.broker.config.PortBlock;
+import dev.balsa.broker.server.BrokerPorts;
+import dev.balsa.broker.server.BrokerSettings;
+import dev.balsa.broker.server.Node;
 import dev.balsa.common.net.GrpcChannels;
 import dev.balsa.log.file.FileIo;
 import dev.balsa.proto.v1.CreateTopicRequest;

@@ -1,6 +1,6 @@
 package dev.balsa.chaos.command;
 
-import dev.balsa.broker.BrokerLogging;
+import dev.balsa.broker.server.BrokerLogging;
 import dev.balsa.chaos.history.HistoryFile;
 import dev.balsa.chaos.plan.Plan;
 import dev.balsa.chaos.plan.PlanMinimizer;

@@ -1,10 +1,10 @@
 package dev.balsa.chaos.virtual;
 
-import dev.balsa.broker.BrokerNetwork;
 import dev.balsa.broker.grpc.limits.ClientConnections;
 import dev.balsa.broker.peer.CallChannels;
-import dev.balsa.broker.transport.RaftChannels;
-import dev.balsa.broker.transport.TransportSettings;
+import dev.balsa.broker.peer.transport.RaftChannels;
+import dev.balsa.broker.peer.transport.TransportSettings;
+import dev.balsa.broker.server.BrokerNetwork;
 import dev.balsa.common.net.Endpoint;
 import io.grpc.ServerBuilder;
 import java.time.Duration;

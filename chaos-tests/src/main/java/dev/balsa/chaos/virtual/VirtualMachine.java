@@ -1,10 +1,10 @@
 package dev.balsa.chaos.virtual;
 
-import dev.balsa.broker.BrokerPorts;
-import dev.balsa.broker.BrokerSettings;
-import dev.balsa.broker.Node;
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ConfigReader;
+import dev.balsa.broker.server.BrokerPorts;
+import dev.balsa.broker.server.BrokerSettings;
+import dev.balsa.broker.server.Node;
 import dev.balsa.broker.store.MemoryStateStore;
 import dev.balsa.broker.store.StateStore;
 import dev.balsa.chaos.plan.Misconfiguration;

@@ -1,7 +1,7 @@
 package dev.balsa.chaos.virtual;
 
-import dev.balsa.broker.BrokerNetwork;
-import dev.balsa.broker.BrokerPlatform;
+import dev.balsa.broker.server.BrokerNetwork;
+import dev.balsa.broker.server.BrokerPlatform;
 import dev.balsa.broker.store.StateStore;
 import dev.balsa.log.JournaledLogStore;
 import dev.balsa.log.LogDirectories;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.broker.transport.EventLoops;
+import dev.balsa.broker.peer.transport.EventLoops;
 import dev.balsa.proto.fault.v1alpha1.DelaySyncs;
 import dev.balsa.proto.fault.v1alpha1.Fault;
 import dev.balsa.proto.fault.v1alpha1.FaultServiceGrpc;

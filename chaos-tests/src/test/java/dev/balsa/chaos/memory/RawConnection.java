@@ -1,6 +1,6 @@
 package dev.balsa.chaos.memory;
 
-import dev.balsa.broker.transport.EventLoops;
+import dev.balsa.broker.peer.transport.EventLoops;
 import io.grpc.netty.shaded.io.netty.bootstrap.Bootstrap;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.channel.Channel;

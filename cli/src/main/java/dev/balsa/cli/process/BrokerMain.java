@@ -1,9 +1,9 @@
 package dev.balsa.cli.process;
 
-import dev.balsa.broker.BrokerServer;
 import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ConfigReader;
+import dev.balsa.broker.server.BrokerServer;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ErrorMapper;
 import dev.balsa.cli.ExitCode;

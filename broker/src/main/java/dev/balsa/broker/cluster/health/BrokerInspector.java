@@ -1,9 +1,9 @@
 package dev.balsa.broker.cluster.health;
 
+import dev.balsa.broker.cluster.session.BrokerStats;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;
-import dev.balsa.broker.session.BrokerStats;
 import dev.balsa.log.JournaledLogStore;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.raft.GroupId;

@@ -4,7 +4,7 @@ import static dev.balsa.broker.cluster.health.BrokerReport.UNKNOWN;
 
 import dev.balsa.broker.cluster.health.BrokerReport.Progress;
 import dev.balsa.broker.cluster.health.PartitionHealth.State;
-import dev.balsa.broker.topic.PartitionId;
+import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.Comparator;

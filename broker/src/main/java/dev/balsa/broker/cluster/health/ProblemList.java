@@ -3,7 +3,7 @@ package dev.balsa.broker.cluster.health;
 import dev.balsa.broker.cluster.health.ClusterHealth.Kind;
 import dev.balsa.broker.cluster.health.ClusterHealth.Problem;
 import dev.balsa.broker.cluster.health.PartitionHealth.State;
-import dev.balsa.broker.topic.PartitionId;
+import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.log.StoreHealth;
 import java.util.ArrayList;
 import java.util.Comparator;

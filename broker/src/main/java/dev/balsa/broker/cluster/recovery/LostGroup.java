@@ -1,6 +1,6 @@
 package dev.balsa.broker.cluster.recovery;
 
-import dev.balsa.broker.topic.PartitionId;
+import dev.balsa.broker.metadata.PartitionId;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -1,0 +1,367 @@
+package dev.balsa.broker.cluster.bootstrap;
+
+import dev.balsa.broker.peer.transport.PeerAdmission;
+import dev.balsa.common.net.Endpoint;
+import dev.balsa.log.file.DiskFull;
+import dev.balsa.proto.internal.v1.DirectoryHistory;
+import dev.balsa.proto.internal.v1.NodeState;
+import dev.balsa.proto.internal.v1.PeerHello;
+import dev.balsa.raft.ReplicaId;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Exchanges directory histories with the other members of the cluster. It decides when this node may start its replicas,
+ * which peers may open Raft connections, and whether this node has to give up its identity.
+ */
+public final class RollbackDetector implements Discovery, PeerAdmission {
+    private static final Logger LOG = LoggerFactory.getLogger(RollbackDetector.class);
+    private static final int FLUSH_INTERVAL_MS = 250;
+    private static final int GOSSIP_INTERVAL_MS = 2_000;
+    private static final int CONTACT_MS = 1_500;
+    private static final int LAST_RETRIES_MS = 750;
+
+    /** The detector's view of the rest of the node. */
+    public interface Host {
+        /** Returns the peer addresses from configuration and metadata. */
+        Map<Integer, Endpoint> addresses();
+
+        /** Returns the voters of every Raft group that has a log on this node. */
+        Collection<List<ReplicaId>> voterSets();
+
+        /** Opens or closes the Raft connections with a peer. */
+        void admissionChanged(int nodeId, boolean admitted);
+    }
+
+    private record Contact(String incarnation, long heardMs) {}
+
+    private final NodeState self;
+    private final HistoryStore store;
+    private final Prober prober;
+    private final Host host;
+    private final long checkUntilMs;
+    private final long retryMs;
+    private final Map<Integer, Long> failingSinceMs = new TreeMap<>();
+    private final Map<Integer, DirectoryHistory> admitted = new ConcurrentSkipListMap<>();
+    private final Map<Integer, Contact> contacts = new TreeMap<>();
+    private final Map<Integer, String> announced = new TreeMap<>();
+    private final Map<Integer, Long> gossipDueMs = new TreeMap<>();
+    private final Set<Integer> checked = new TreeSet<>();
+    private final Set<Integer> reportingDuplicate = new TreeSet<>();
+    private final Set<String> loggedRollbacks = new TreeSet<>();
+    private long flushDueMs;
+    private boolean running;
+    private @Nullable Eviction eviction;
+
+    /** @param checkTimeoutMs how long to retry unreachable peers before starting without them */
+    public RollbackDetector(NodeState self, HistoryStore store, Prober prober, Host host, long checkTimeoutMs) {
+        this.self = self;
+        this.store = store;
+        this.prober = prober;
+        this.host = host;
+        prober.setBrokerRunning(false);
+        this.retryMs = Math.min(LAST_RETRIES_MS, checkTimeoutMs);
+        this.checkUntilMs = prober.nowMs() + checkTimeoutMs - retryMs;
+        store.peers().forEach(peer -> announced.put(peer.getNodeId(), peer.getEndpoint()));
+    }
+
+    /** Returns the decision to quarantine this node's data, if there is one. */
+    public Optional<Eviction> eviction() {
+        return Optional.ofNullable(eviction);
+    }
+
+    /** Returns whether every peer has responded or is unreachable. A majority is not enough: one peer may be the only witness. */
+    public boolean mayStart() {
+        return eviction == null
+                && reportingDuplicate.isEmpty()
+                && checked.containsAll(targets().keySet());
+    }
+
+    /** Describes why the node may not start yet. */
+    public String status() {
+        if (!reportingDuplicate.isEmpty()) {
+            return "node.id=" + self.getNodeId() + " is in use by another running node according to nodes "
+                    + reportingDuplicate + "; waiting until that node stops";
+        }
+        NavigableMap<Integer, List<String>> missing = targets();
+        missing.keySet().removeAll(checked);
+        return "Waiting for nodes " + missing + " to confirm that the data directory is current";
+    }
+
+    /** Begins to admit peers, once the replicas run. */
+    public void started() {
+        running = true;
+        prober.setBrokerRunning(true);
+        targets().keySet().forEach(prober::probeNow);
+    }
+
+    /** Persists the positions of peers when due, and disconnects fenced peers. */
+    public void maintain() throws IOException {
+        revokeIf(peer -> store.fenced().containsKey(peer.getIncarnation()));
+        if (prober.nowMs() >= flushDueMs) {
+            flushDueMs = prober.nowMs() + FLUSH_INTERVAL_MS;
+            flush();
+        }
+    }
+
+    @Override
+    public NavigableMap<Integer, List<String>> targets() {
+        NavigableMap<Integer, List<String>> targets = new TreeMap<>();
+        host.addresses().forEach((id, address) -> targets.put(id, List.of(address.toString())));
+        announced.forEach((id, endpoint) -> targets.merge(
+                id,
+                List.of(endpoint),
+                (known, heard) -> known.equals(heard) ? known : List.of(known.getFirst(), endpoint)));
+        targets.remove(self.getNodeId());
+        return targets;
+    }
+
+    @Override
+    public NodeState request(int nodeId) {
+        boolean complete = !admitted.containsKey(nodeId) || prober.nowMs() >= gossipDueMs.getOrDefault(nodeId, 0L);
+        if (complete) {
+            gossipDueMs.put(nodeId, prober.nowMs() + GOSSIP_INTERVAL_MS);
+        }
+        return state(nodeId, complete).build();
+    }
+
+    @Override
+    public void onResponse(NodeState request, NodeState response) throws IOException {
+        int id = response.getNodeId();
+        checked.add(id);
+        if (response.getIdInUse()) {
+            reportingDuplicate.add(id);
+        } else {
+            reportingDuplicate.remove(id);
+        }
+        receive(
+                response,
+                request.getHistory().getPartnersMap().equals(store.own().getPartnersMap()));
+    }
+
+    @Override
+    public void onFailure(int nodeId, ProbeFailure failure) {
+        reportingDuplicate.remove(nodeId);
+        if (failure == ProbeFailure.UNSUPPORTED) {
+            checked.add(nodeId);
+        } else if (prober.nowMs() >= checkUntilMs) {
+            // One error proves little: a starting peer drops its connections when its broker takes over the port.
+            long failingMs = prober.nowMs() - failingSinceMs.computeIfAbsent(nodeId, _ -> prober.nowMs());
+            if (failure == ProbeFailure.TIMEOUT || failingMs >= retryMs) {
+                checked.add(nodeId);
+            }
+        }
+    }
+
+    @Override
+    public NodeState onRequest(NodeState request) throws IOException {
+        receive(request, false);
+        return state(request.getNodeId(), request.getComplete())
+                .setIdInUse(isDuplicate(request))
+                .build();
+    }
+
+    @Override
+    public PeerHello stamp(PeerHello hello) {
+        DirectoryHistory own = store.own();
+        return hello.toBuilder()
+                .setStartId(Lineage.lastStart(own).getId())
+                .addAllJournalPositions(own.getPositionsList())
+                .build();
+    }
+
+    @Override
+    public boolean admits(PeerHello hello) {
+        if (store.fenced().containsKey(new UUID(hello.getIncarnationHigh(), hello.getIncarnationLow()).toString())) {
+            return false;
+        }
+        if (hello.getJournalPositionsCount() == 0) {
+            // An older version, during a rolling upgrade.
+            return true;
+        }
+        DirectoryHistory peer = admitted.get(hello.getBrokerId());
+        // A VM that resumes from a memory snapshot has the admitted start id, but older positions.
+        return peer != null
+                && Lineage.lastStart(peer).getId() == hello.getStartId()
+                && Lineage.reaches(hello.getJournalPositionsList(), peer.getPositionsList());
+    }
+
+    private NodeState.Builder state(int receiverId, boolean complete) {
+        NodeState.Builder state = self.toBuilder()
+                .setReceiverId(receiverId)
+                .setHistory(store.own())
+                .putAllFenced(store.fenced());
+        // A diverged witness must not evict the restored node as well: their groups would lose two voters at once.
+        if (eviction == null) {
+            state.setRunning(running).setComplete(complete);
+            store.peers().stream()
+                    .filter(peer -> complete || peer.getNodeId() == receiverId)
+                    .forEach(state::addKnown);
+        }
+        return state;
+    }
+
+    /** @param informed the peer built this message knowing all partners of this node */
+    private void receive(NodeState peer, boolean informed) throws IOException {
+        if (!peer.getClusterId().equals(self.getClusterId())
+                || store.fenced().containsKey(peer.getIncarnation())
+                || isDuplicate(peer)) {
+            return;
+        }
+        store.fence(peer.getFencedMap());
+        if (peer.containsFenced(self.getIncarnation())) {
+            evict(Eviction.Cause.FENCED, "the cluster was recovered without this data directory");
+        }
+        announced.put(peer.getNodeId(), peer.getEndpoint());
+        Lineage lineage = lineage(peer.getHistory());
+        if (lineage instanceof Lineage.Forked fork) {
+            onRollbackOf(peer.getHistory(), fork);
+        }
+        boolean current = true;
+        for (DirectoryHistory known : peer.getKnownList()) {
+            if (known.getIncarnation().equals(self.getIncarnation())) {
+                current = checkOwn(known, peer.getNodeId(), informed);
+            } else {
+                checkThirdParty(known);
+            }
+        }
+        if (current && eviction == null && peer.getRunning() && lineage instanceof Lineage.Continues) {
+            accept(peer);
+        }
+    }
+
+    private Lineage lineage(DirectoryHistory presented) {
+        DirectoryHistory remembered = store.peer(presented.getIncarnation());
+        return remembered == null ? new Lineage.Continues() : Lineage.of(remembered, presented);
+    }
+
+    private boolean checkOwn(DirectoryHistory remembered, int witness, boolean informed) {
+        Lineage lineage = Lineage.of(remembered, store.own());
+        if (lineage instanceof Lineage.Continues) {
+            return true;
+        }
+        // If this node has already taken part again, the witness first decides whether its own logs have diverged.
+        if (informed
+                || !(lineage instanceof Lineage.Forked fork)
+                || fork.partners().isEmpty()) {
+            evict(
+                    Eviction.Cause.ROLLED_BACK,
+                    "the data directory was restored from an older copy or lost synced writes: node " + witness
+                            + " saw it reach journal positions " + remembered.getPositionsList()
+                            + " in the run that began at "
+                            + Instant.ofEpochMilli(Lineage.lastStart(remembered).getTimeMs()));
+        }
+        return false;
+    }
+
+    private void checkThirdParty(DirectoryHistory history) {
+        // A node that never met a directory cannot tell which of its branches the local logs follow.
+        if (store.peer(history.getIncarnation()) == null || store.fenced().containsKey(history.getIncarnation())) {
+            return;
+        }
+        Lineage lineage = lineage(history);
+        if (lineage instanceof Lineage.Continues) {
+            store.remember(history);
+        } else if (lineage instanceof Lineage.Forked fork && fork.later()) {
+            onRollbackOf(history, fork);
+        }
+    }
+
+    /**
+     * A majority that includes a restored voter can reuse a term, so equal terms and indexes no longer imply equal
+     * entries and Raft cannot find the conflict. The possibility of such a majority therefore counts as divergence.
+     */
+    private void onRollbackOf(DirectoryHistory restored, Lineage.Forked fork) {
+        if (loggedRollbacks.add(restored.getIncarnation())) {
+            LOG.warn("Node {} was restored from an older copy of its data directory", restored.getNodeId());
+        }
+        if (fork.partners().isEmpty()) {
+            return;
+        }
+        for (List<ReplicaId> voters : host.voterSets()) {
+            List<String> incarnations =
+                    voters.stream().map(voter -> voter.incarnation().toString()).toList();
+            long partners =
+                    incarnations.stream().filter(fork.partners()::contains).count();
+            if (incarnations.contains(restored.getIncarnation()) && 1 + partners > voters.size() / 2) {
+                evict(
+                        Eviction.Cause.DIVERGED,
+                        "node " + restored.getNodeId()
+                                + " was restored from an older copy and formed a majority while node "
+                                + self.getNodeId()
+                                + " was unreachable, so the logs diverged and acknowledged records may be missing from the cluster");
+                return;
+            }
+        }
+    }
+
+    private void accept(NodeState peer) throws IOException {
+        int id = peer.getNodeId();
+        DirectoryHistory history = peer.getHistory();
+        contacts.put(id, new Contact(peer.getIncarnation(), prober.nowMs()));
+        store.remember(history);
+        DirectoryHistory before = admitted.get(id);
+        if (before != null && Lineage.lastStart(before).equals(Lineage.lastStart(history))) {
+            admitted.put(id, history);
+        } else if (running && peer.getComplete()) {
+            store.addPartner(history);
+            flush();
+            // A silent peer may be a witness against this one: compare histories again before replicating with it.
+            revokeIf(other -> recentContact(other.getNodeId()) == null);
+            admitted.put(id, history);
+            host.admissionChanged(id, true);
+        } else if (running) {
+            admitted.remove(id);
+            prober.probeNow(id);
+        }
+    }
+
+    private void revokeIf(Predicate<DirectoryHistory> condition) {
+        for (DirectoryHistory peer : List.copyOf(admitted.values())) {
+            if (condition.test(peer)) {
+                admitted.remove(peer.getNodeId());
+                host.admissionChanged(peer.getNodeId(), false);
+            }
+        }
+    }
+
+    private boolean isDuplicate(NodeState peer) {
+        Contact contact = recentContact(peer.getNodeId());
+        return peer.getNodeId() == self.getNodeId()
+                || (contact != null && !contact.incarnation().equals(peer.getIncarnation()));
+    }
+
+    private @Nullable Contact recentContact(int nodeId) {
+        Contact contact = contacts.get(nodeId);
+        return contact != null && prober.nowMs() - contact.heardMs() < CONTACT_MS ? contact : null;
+    }
+
+    private void evict(Eviction.Cause cause, String detail) {
+        if (eviction == null) {
+            eviction = new Eviction(cause, detail);
+        }
+    }
+
+    private void flush() throws IOException {
+        try {
+            store.flush();
+        } catch (IOException e) {
+            // Copy-on-write file systems need space even to overwrite. The next flush retries.
+            LOG.debug("No space to update {}", HistoryFile.NAME, DiskFull.rethrowUnlessFull(e));
+        }
+    }
+}

@@ -1,0 +1,68 @@
+package dev.balsa.broker.cluster.reassignment;
+
+import dev.balsa.broker.cluster.session.ControllerLink;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.metadata.PartitionAssignment;
+import dev.balsa.broker.metadata.PartitionImage;
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.ReplicaId;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Reports completed reassignments of locally led groups to the controller. Failed reports need no retry logic, because
+ * leaders repeat them until the metadata is updated.
+ */
+public final class ReassignmentReporter {
+    private final MetadataSource metadata;
+    private final Map<GroupId, TargetAssignment.Target> unsent = new ConcurrentHashMap<>();
+    private final Set<GroupId> inFlight = ConcurrentHashMap.newKeySet();
+
+    public ReassignmentReporter(MetadataSource metadata) {
+        this.metadata = metadata;
+    }
+
+    /** Returns a live view of the partition's target assignment. */
+    public TargetAssignment of(GroupId group) {
+        return new TargetAssignment() {
+            @Override
+            public Target target() {
+                MetadataImage image = metadata.image();
+                PartitionAssignment assignment = image.partition(group);
+                return assignment == null
+                        ? Target.NONE
+                        : new Target(
+                                assignment.partition().assignmentEpoch(), image.targetReplicas(assignment.partition()));
+            }
+
+            @Override
+            public void onReached(Target target) {
+                PartitionAssignment assignment = metadata.image().partition(group);
+                if (assignment != null && !isRecorded(assignment.partition(), target.replicas())) {
+                    unsent.put(group, target);
+                }
+            }
+        };
+    }
+
+    private static boolean isRecorded(PartitionImage partition, List<ReplicaId> voters) {
+        return partition.target().isEmpty()
+                && partition.leaving().isEmpty()
+                && partition.replicas().equals(voters);
+    }
+
+    /** Sends pending reports. Call it periodically, from one thread. */
+    public void report(ControllerLink controller) {
+        for (GroupId group : List.copyOf(unsent.keySet())) {
+            TargetAssignment.Target target = inFlight.add(group) ? unsent.remove(group) : null;
+            if (target != null) {
+                var _ = controller
+                        .reportReplicas(group, target.assignmentEpoch(), target.replicas())
+                        .whenComplete((ignored, thrown) -> inFlight.remove(group));
+            }
+        }
+    }
+}

@@ -1,0 +1,42 @@
+package dev.balsa.broker.cluster.session;
+
+import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.ReplicaId;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * A client of the active controller, local or remote. Thread-safe and non-blocking. Every call has a timeout and fails
+ * with {@link dev.balsa.broker.error.FailureException}.
+ */
+public interface ControllerLink {
+    /**
+     * @param controllerId the active controller's broker id
+     * @param alive the brokers that it considers alive
+     */
+    record HeartbeatResult(int controllerId, List<Integer> alive) {
+        public HeartbeatResult {
+            alive = List.copyOf(alive);
+        }
+    }
+
+    /** A block of consecutive producer ids. */
+    record IdBlock(long firstProducerId, int count) {}
+
+    /** @return the metadata version that the broker must apply to be up to date */
+    CompletableFuture<Long> register(BrokerRegistration registration);
+
+    /** @param metadataVersion metadata log index applied here */
+    CompletableFuture<HeartbeatResult> heartbeat(
+            BrokerRegistration registration, long metadataVersion, BrokerStats stats);
+
+    CompletableFuture<IdBlock> allocateProducerIds(ReplicaId broker);
+
+    /**
+     * Reports the committed voters of a group that this broker leads.
+     *
+     * @param assignmentEpoch identifies the target assignment that was reached
+     */
+    CompletableFuture<Void> reportReplicas(GroupId group, int assignmentEpoch, List<ReplicaId> voters);
+}

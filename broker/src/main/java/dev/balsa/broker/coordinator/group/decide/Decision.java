@@ -1,0 +1,34 @@
+package dev.balsa.broker.coordinator.group.decide;
+
+import dev.balsa.broker.coordinator.group.state.GroupEvent;
+import dev.balsa.broker.coordinator.group.state.GroupRecord;
+import dev.balsa.broker.error.Failure;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The records and result of one group request.
+ *
+ * @param records without any, nothing has to be written for the answer to be true
+ * @param rebalance why the group's assignment has to be made anew once these facts are applied, null if it has not
+ * @param partFailures for requests with several parts: one element a part, null where it was done
+ */
+public record Decision(
+        List<GroupRecord> records, @Nullable GroupEvent rebalance, List<@Nullable Failure> partFailures) {
+    static final Decision NO_OP = new Decision(List.of(), null, List.of());
+
+    public Decision {
+        records = List.copyOf(records);
+        partFailures = Collections.unmodifiableList(new ArrayList<>(partFailures));
+    }
+
+    static Decision of(List<GroupRecord> records) {
+        return new Decision(records, null, List.of());
+    }
+
+    static Decision of(List<GroupRecord> records, @Nullable GroupEvent rebalance) {
+        return new Decision(records, rebalance, List.of());
+    }
+}

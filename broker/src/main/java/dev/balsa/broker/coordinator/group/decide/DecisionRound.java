@@ -1,0 +1,133 @@
+package dev.balsa.broker.coordinator.group.decide;
+
+import dev.balsa.broker.coordinator.group.state.Group;
+import dev.balsa.broker.coordinator.group.state.GroupEvent;
+import dev.balsa.broker.coordinator.group.state.GroupEvent.Cause;
+import dev.balsa.broker.coordinator.group.state.GroupRecord;
+import dev.balsa.broker.coordinator.group.state.GroupRecord.MetadataSeen;
+import dev.balsa.broker.coordinator.group.state.GroupRecord.PartitionsChanged;
+import dev.balsa.broker.coordinator.group.state.GroupsState;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Evaluates a sequence of requests into one log entry. All joins and leaves of a group in a round share one rebalance,
+ * which batches bursts without a rebalance delay. Single use.
+ */
+public final class DecisionRound {
+    private final MemberDecider members;
+    private final OffsetDecider offsets;
+    private final TopicCatalog catalog;
+    private final long nowMs;
+    private final List<GroupRecord> records = new ArrayList<>();
+    private final SortedMap<String, List<GroupEvent>> reasons = new TreeMap<>();
+    private GroupsState state;
+
+    /**
+     * @param state includes uncommitted records
+     * @param nowMs at least the state's latest timestamp
+     */
+    public DecisionRound(GroupSettings settings, GroupsState state, TopicCatalog catalog, long nowMs) {
+        this.members = new MemberDecider(settings);
+        this.offsets = new OffsetDecider(settings);
+        this.state = state;
+        this.catalog = catalog;
+        this.nowMs = nowMs;
+    }
+
+    /** Returns the state including this round's records so far. */
+    public GroupsState state() {
+        return state;
+    }
+
+    public List<GroupRecord> records() {
+        return List.copyOf(records);
+    }
+
+    /**
+     * Evaluates a request and adds its records to the round.
+     *
+     * @throws FailureException if the request is rejected; the round is unchanged
+     */
+    public Result add(GroupRequest request) throws FailureException {
+        Decision decision = decide(request);
+        append(decision.records());
+        GroupEvent reason = decision.rebalance();
+        if (reason != null) {
+            reasons.computeIfAbsent(request.group(), ignored -> new ArrayList<>())
+                    .add(reason);
+        } else if (decision.records().stream().anyMatch(PartitionsChanged.class::isInstance)) {
+            reconcile(request.group());
+        }
+        boolean writes = !decision.records().isEmpty();
+        return new Result(writes, decision.partFailures());
+    }
+
+    /**
+     * @param writes whether the request produced records
+     * @param partFailures one element per part, null for success
+     */
+    public record Result(boolean writes, List<@Nullable Failure> partFailures) {}
+
+    /** Runs the pending rebalances. No request may be added afterwards. */
+    public void finish() {
+        for (Map.Entry<String, List<GroupEvent>> entry : reasons.entrySet()) {
+            Group group = state.group(entry.getKey());
+            if (group != null) {
+                append(new Rebalancer(group, catalog).rebalance(entry.getValue(), nowMs));
+                reconcile(entry.getKey());
+            }
+        }
+        reasons.clear();
+        if (!records.isEmpty() && catalog.version() > state.metadataVersion()) {
+            append(List.of(new MetadataSeen(catalog.version())));
+        }
+    }
+
+    private Decision decide(GroupRequest request) throws FailureException {
+        return switch (request) {
+            case GroupRequest.Heartbeat beat -> members.heartbeat(state, beat, catalog, nowMs);
+            case GroupRequest.Leave leave -> MemberDecider.leave(state, leave);
+            case GroupRequest.Expire expire -> MemberDecider.expire(state, expire);
+            case GroupRequest.Commit commit -> OffsetDecider.commit(state, commit, catalog);
+            case GroupRequest.SetOffsets set -> OffsetDecider.set(state, set);
+            case GroupRequest.RemoveOffsets remove -> OffsetDecider.remove(state, remove, catalog);
+            case GroupRequest.RemoveGroup remove -> OffsetDecider.removeGroup(state, remove);
+            case GroupRequest.CheckTopics check -> checkTopics(check.group());
+            case GroupRequest.ExpireOffsets forget -> offsets.expireOffsets(state, forget);
+        };
+    }
+
+    private Decision checkTopics(String name) {
+        Group group = state.group(name);
+        if (group == null) {
+            return Decision.NO_OP;
+        }
+        List<GroupRecord> removals = OffsetDecider.removeForDeletedTopics(group, catalog);
+        if (new Subscriptions(catalog).subscribedTopics(group).equals(group.topics())) {
+            return Decision.of(removals);
+        }
+        return Decision.of(
+                removals, GroupEvent.ofGroup(Cause.TOPICS_CHANGED, "topics or their partition counts changed"));
+    }
+
+    private void reconcile(String name) {
+        Group group = state.group(name);
+        if (group != null && group.isRebalancing()) {
+            append(AssignmentReconciler.assignReleased(group));
+        }
+    }
+
+    private void append(List<GroupRecord> more) {
+        if (!more.isEmpty()) {
+            records.addAll(more);
+            state = state.apply(more, nowMs);
+        }
+    }
+}

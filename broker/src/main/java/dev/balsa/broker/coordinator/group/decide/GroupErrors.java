@@ -1,0 +1,74 @@
+package dev.balsa.broker.coordinator.group.decide;
+
+import dev.balsa.broker.coordinator.group.state.Group;
+import dev.balsa.broker.coordinator.group.state.Member;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.TopicName;
+import org.jspecify.annotations.Nullable;
+
+/** Creates the errors with which the coordinator rejects requests. */
+public final class GroupErrors {
+    private GroupErrors() {}
+
+    /**
+     * Returns the member after validating its id and epoch.
+     *
+     * @param instanceId empty if omitted
+     */
+    static Member requireMember(@Nullable Group group, String memberId, String instanceId, long memberEpoch)
+            throws FailureException {
+        Member member = group == null ? null : group.member(memberId);
+        if (member == null) {
+            // Only recently replaced member ids are kept, but the current holder of an instance id is always known.
+            throw group != null && group.instance(instanceId) != null
+                    ? fencedInstance()
+                    : unknownMember(group, memberId);
+        }
+        if (memberEpoch < member.joinEpoch() || memberEpoch > member.epoch()) {
+            throw failure(
+                    ErrorReason.FENCED_MEMBER_EPOCH,
+                    "epoch " + memberEpoch + " is invalid for this member, which joined in epoch " + member.joinEpoch()
+                            + " and is now in epoch " + member.epoch() + "; drop all partitions and join again");
+        }
+        return member;
+    }
+
+    /** Returns the error for a missing member, which is a fencing error if it was replaced. */
+    public static FailureException unknownMember(@Nullable Group group, String memberId) {
+        if (group != null && group.successorOf(memberId) != null) {
+            return fencedInstance();
+        }
+        return failure(
+                ErrorReason.UNKNOWN_MEMBER,
+                "the group has no member " + TopicName.quoted(memberId) + "; drop all partitions and join again");
+    }
+
+    static FailureException fencedInstance() {
+        return failure(
+                ErrorReason.FENCED_INSTANCE_ID,
+                "another process has joined with this member's instance id; stop, or use another instance id");
+    }
+
+    static FailureException unknownGroup(String group) {
+        return failure(
+                ErrorReason.UNKNOWN_GROUP,
+                "there is no group " + TopicName.quoted(group) + "; a group is created by its first member or commit");
+    }
+
+    static FailureException notEmpty(Group group) {
+        return failure(
+                ErrorReason.GROUP_NOT_EMPTY,
+                "group " + TopicName.quoted(group.name()) + " has "
+                        + group.members().size() + " members; stop them first");
+    }
+
+    static FailureException invalid(String message) {
+        return failure(ErrorReason.INVALID_REQUEST, message);
+    }
+
+    static FailureException failure(ErrorReason reason, String message) {
+        return Failure.of(reason, message).toException();
+    }
+}

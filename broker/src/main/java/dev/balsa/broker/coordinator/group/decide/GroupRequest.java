@@ -1,0 +1,127 @@
+package dev.balsa.broker.coordinator.group.decide;
+
+import dev.balsa.broker.coordinator.group.state.CommittedOffset;
+import dev.balsa.broker.coordinator.group.state.GroupEvent;
+import dev.balsa.broker.coordinator.group.state.PartitionKey;
+import dev.balsa.broker.coordinator.group.state.Subscription;
+import java.util.Collections;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/** A request to the coordinator, from a client or from the coordinator's own timers. */
+public sealed interface GroupRequest {
+    String group();
+
+    /**
+     * A member heartbeat; epoch 0 joins the group.
+     *
+     * @param subscription null if unchanged
+     * @param owned null if the member reports no ownership
+     * @param lastEpoch the previous epoch of a rejoining member, otherwise 0
+     * @param sessionTimeoutMs 0 for unchanged or default, as for the next two parameters
+     * @param assignor not yet validated; empty for unchanged or no preference
+     */
+    record Heartbeat(
+            String group,
+            String memberId,
+            long memberEpoch,
+            String instanceId,
+            @Nullable Subscription subscription,
+            @Nullable Owned owned,
+            long lastEpoch,
+            int sessionTimeoutMs,
+            int heartbeatIntervalMs,
+            int rebalanceTimeoutMs,
+            String assignor,
+            String clientId,
+            String clientHost)
+            implements GroupRequest {}
+
+    /**
+     * The partitions that a member reports as owned.
+     *
+     * @param byName partitions given by topic name only; resolve them with metadata at least as recent as the
+     *     assignment
+     */
+    record Owned(SortedSet<PartitionKey> partitions, SortedMap<String, SortedSet<Integer>> byName) {
+        public Owned {
+            partitions = Collections.unmodifiableSortedSet(new TreeSet<>(partitions));
+            byName = Collections.unmodifiableSortedMap(new TreeMap<>(byName));
+        }
+
+        public static Owned of(SortedSet<PartitionKey> partitions) {
+            return new Owned(partitions, new TreeMap<>());
+        }
+
+        /** Omits partitions of deleted topics, which no other member can be waiting for. */
+        SortedSet<PartitionKey> resolve(TopicCatalog catalog) {
+            SortedSet<PartitionKey> all = new TreeSet<>(partitions);
+            byName.forEach((name, numbers) -> {
+                TopicCatalog.Topic topic = catalog.byName(name);
+                if (topic != null) {
+                    numbers.forEach(number -> all.add(new PartitionKey(topic.id(), number)));
+                }
+            });
+            return all;
+        }
+    }
+
+    /** @param keepPartitions set by a static member that intends to return */
+    record Leave(String group, String memberId, long memberEpoch, boolean keepPartitions, String cause)
+            implements GroupRequest {}
+
+    /**
+     * Removes a member that timed out.
+     *
+     * @param overdue for {@code REBALANCE_TIMEOUT}: the partitions not revoked in time, with their assignment epochs
+     */
+    record Expire(
+            String group, String memberId, GroupEvent.Cause cause, SortedMap<PartitionKey, Long> overdue, String detail)
+            implements GroupRequest {
+        public Expire {
+            overdue = Collections.unmodifiableSortedMap(new TreeMap<>(overdue));
+        }
+    }
+
+    /**
+     * @param memberId empty for a commit without group membership
+     * @param instanceId empty for dynamic members, or if omitted
+     */
+    record Commit(
+            String group, String memberId, String instanceId, long memberEpoch, long sequence, List<Offset> offsets)
+            implements GroupRequest {
+        public Commit {
+            offsets = List.copyOf(offsets);
+        }
+
+        /** @param topicId null to resolve the topic by name */
+        public record Offset(
+                String topic, @Nullable UUID topicId, int partition, long offset, int leaderEpoch, String metadata) {}
+    }
+
+    /** Sets offsets from outside the group, which must have no members. */
+    record SetOffsets(String group, SortedMap<PartitionKey, CommittedOffset> offsets) implements GroupRequest {
+        public SetOffsets {
+            offsets = Collections.unmodifiableSortedMap(new TreeMap<>(offsets));
+        }
+    }
+
+    record RemoveOffsets(String group, List<PartitionKey> partitions) implements GroupRequest {
+        public RemoveOffsets {
+            partitions = List.copyOf(partitions);
+        }
+    }
+
+    record RemoveGroup(String group) implements GroupRequest {}
+
+    /** Checks for created, deleted or expanded topics. */
+    record CheckTopics(String group) implements GroupRequest {}
+
+    /** @param logTimeMs the current time according to entry timestamps */
+    record ExpireOffsets(String group, long logTimeMs) implements GroupRequest {}
+}

@@ -1,0 +1,32 @@
+package dev.balsa.broker.coordinator.group.decide;
+
+/**
+ * Limits and defaults of consumer groups.
+ *
+ * @param offsetRetentionMs an empty group's offsets expire this long after the last member left or after their commit,
+ *     whichever is later
+ * @param maxMembers per group
+ */
+public record GroupSettings(
+        int minSessionTimeoutMs,
+        int maxSessionTimeoutMs,
+        int defaultSessionTimeoutMs,
+        int defaultHeartbeatIntervalMs,
+        int defaultRebalanceTimeoutMs,
+        long offsetRetentionMs,
+        int maxMembers) {
+    public static final int MAX_OFFSETS_PER_COMMIT = 10_000;
+    public static final int MAX_METADATA_BYTES = 4_096;
+    /** A commit must fit into one log entry. */
+    public static final int MAX_METADATA_BYTES_PER_COMMIT = 1 << 20;
+
+    public static final int MAX_NAME_BYTES = 249;
+    public static final int MAX_MEMBER_ID_CHARS = 64;
+    public static final int MAX_TOPICS = 10_000;
+    public static final int MAX_PATTERN_CHARS = 1_000;
+    /** Limits the compiled RE2 program size, in which repetitions are expanded. */
+    public static final int MAX_PATTERN_STEPS = 1_000;
+
+    public static final GroupSettings DEFAULT =
+            new GroupSettings(6_000, 1_800_000, 45_000, 3_000, 300_000, 7L * 24 * 60 * 60 * 1_000, 2_000);
+}

@@ -1,0 +1,126 @@
+package dev.balsa.broker.coordinator.group.decide;
+
+import dev.balsa.broker.coordinator.group.assign.Assignor;
+import dev.balsa.broker.coordinator.group.state.MemberProfile;
+import dev.balsa.broker.coordinator.group.state.Subscription;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.TopicName;
+import org.jspecify.annotations.Nullable;
+
+/** Validates heartbeats and fills in server-side defaults. */
+final class HeartbeatValidator {
+    private final GroupSettings settings;
+
+    HeartbeatValidator(GroupSettings settings) {
+        this.settings = settings;
+    }
+
+    void check(GroupRequest.Heartbeat heartbeat) throws FailureException {
+        GroupName.check(heartbeat.group());
+        int idChars = heartbeat.memberId().length();
+        if (idChars < 1 || idChars > GroupSettings.MAX_MEMBER_ID_CHARS) {
+            throw GroupErrors.invalid("a member id must have 1 to " + GroupSettings.MAX_MEMBER_ID_CHARS
+                    + " characters; use a random UUID");
+        }
+        if (heartbeat.memberEpoch() < 0) {
+            throw GroupErrors.invalid("member_epoch is " + heartbeat.memberEpoch() + "; use 0 to join");
+        }
+        if (!heartbeat.instanceId().isEmpty()) {
+            checkInstance(heartbeat.instanceId());
+        }
+        if (heartbeat.clientId().length() > GroupSettings.MAX_NAME_BYTES) {
+            throw GroupErrors.invalid("a client id may have at most " + GroupSettings.MAX_NAME_BYTES + " characters");
+        }
+        Subscription subscription = heartbeat.subscription();
+        if (subscription != null) {
+            check(subscription);
+        }
+    }
+
+    private static void checkInstance(String instanceId) throws FailureException {
+        try {
+            // Instance ids follow the same rules as topic names.
+            TopicName.check(instanceId);
+        } catch (FailureException e) {
+            throw GroupErrors.invalid("group.instance.id " + TopicName.quoted(instanceId) + " is invalid; use 1 to "
+                    + TopicName.MAX_LENGTH + " of a-z, A-Z, 0-9, '.', '_' and '-'");
+        }
+    }
+
+    private static void check(Subscription subscription) throws FailureException {
+        if (subscription.topics().size() > GroupSettings.MAX_TOPICS) {
+            throw GroupErrors.invalid(
+                    "a member may subscribe to " + GroupSettings.MAX_TOPICS + " topics by name; use a pattern");
+        }
+        for (String topic : subscription.topics()) {
+            TopicName.checkForUsers(topic);
+        }
+        if (!subscription.pattern().isEmpty()) {
+            Subscriptions.checkPattern(subscription.pattern());
+        }
+    }
+
+    /**
+     * Returns the member's profile after this heartbeat.
+     *
+     * @param before null for a new member
+     */
+    MemberProfile profile(GroupRequest.Heartbeat heartbeat, @Nullable MemberProfile before) throws FailureException {
+        int sessionMs = orDefault(
+                heartbeat.sessionTimeoutMs(),
+                before == null ? settings.defaultSessionTimeoutMs() : before.sessionTimeoutMs());
+        int heartbeatMs = orDefault(
+                heartbeat.heartbeatIntervalMs(),
+                before == null
+                        ? Math.min(settings.defaultHeartbeatIntervalMs(), Math.max(1, sessionMs / 3))
+                        : before.heartbeatIntervalMs());
+        int rebalanceMs = orDefault(
+                heartbeat.rebalanceTimeoutMs(),
+                before == null ? settings.defaultRebalanceTimeoutMs() : before.rebalanceTimeoutMs());
+        if (sessionMs < settings.minSessionTimeoutMs() || sessionMs > settings.maxSessionTimeoutMs()) {
+            throw GroupErrors.failure(
+                    ErrorReason.INVALID_SESSION_TIMEOUT,
+                    "session.timeout.ms is " + sessionMs + "; this cluster allows " + settings.minSessionTimeoutMs()
+                            + " to " + settings.maxSessionTimeoutMs());
+        }
+        if (heartbeatMs < 1 || heartbeatMs >= sessionMs) {
+            throw GroupErrors.failure(
+                    ErrorReason.INVALID_SESSION_TIMEOUT,
+                    "heartbeat.interval.ms is " + heartbeatMs + " and has to be below session.timeout.ms, which is "
+                            + sessionMs + "; a third of it is recommended");
+        }
+        if (rebalanceMs < 1) {
+            throw GroupErrors.invalid("the rebalance timeout is " + rebalanceMs + "; use at least 1 ms");
+        }
+        Subscription subscription = heartbeat.subscription();
+        String assignor = Assignor.canonicalName(heartbeat.assignor());
+        if (before == null) {
+            return new MemberProfile(
+                    heartbeat.memberId(),
+                    heartbeat.instanceId(),
+                    heartbeat.clientId(),
+                    heartbeat.clientHost(),
+                    subscription == null ? Subscription.NONE : subscription,
+                    assignor,
+                    sessionMs,
+                    heartbeatMs,
+                    rebalanceMs);
+        }
+        return new MemberProfile(
+                before.id(),
+                before.instanceId(),
+                heartbeat.clientId().isEmpty() ? before.clientId() : heartbeat.clientId(),
+                // Each heartbeat may be forwarded by a different broker, which should not cause a write.
+                before.clientHost(),
+                subscription == null ? before.subscription() : subscription,
+                assignor.isEmpty() ? before.assignor() : assignor,
+                sessionMs,
+                heartbeatMs,
+                rebalanceMs);
+    }
+
+    private static int orDefault(int requested, int defaultValue) {
+        return requested == 0 ? defaultValue : requested;
+    }
+}

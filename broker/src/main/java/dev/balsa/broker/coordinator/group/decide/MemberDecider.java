@@ -1,0 +1,189 @@
+package dev.balsa.broker.coordinator.group.decide;
+
+import dev.balsa.broker.coordinator.group.state.Group;
+import dev.balsa.broker.coordinator.group.state.GroupEvent;
+import dev.balsa.broker.coordinator.group.state.GroupEvent.Cause;
+import dev.balsa.broker.coordinator.group.state.GroupRecord;
+import dev.balsa.broker.coordinator.group.state.GroupRecord.MemberAway;
+import dev.balsa.broker.coordinator.group.state.GroupRecord.MemberRemoved;
+import dev.balsa.broker.coordinator.group.state.GroupRecord.MemberReplaced;
+import dev.balsa.broker.coordinator.group.state.GroupRecord.MemberStored;
+import dev.balsa.broker.coordinator.group.state.GroupRecord.PartitionsChanged;
+import dev.balsa.broker.coordinator.group.state.GroupsState;
+import dev.balsa.broker.coordinator.group.state.Member;
+import dev.balsa.broker.coordinator.group.state.MemberProfile;
+import dev.balsa.broker.coordinator.group.state.PartitionKey;
+import dev.balsa.broker.coordinator.group.state.Subscription;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.FailureException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** Handles member joins, heartbeats, revocation acknowledgements, leaves and expiry. */
+final class MemberDecider {
+    private final HeartbeatValidator validator;
+    private final GroupSettings settings;
+
+    MemberDecider(GroupSettings settings) {
+        this.settings = settings;
+        this.validator = new HeartbeatValidator(settings);
+    }
+
+    /** @param catalog at least as recent as the state's assignments */
+    Decision heartbeat(GroupsState state, GroupRequest.Heartbeat heartbeat, TopicCatalog catalog, long nowMs)
+            throws FailureException {
+        validator.check(heartbeat);
+        if (heartbeat.memberEpoch() == 0) {
+            return join(state.groupOrNew(heartbeat.group(), nowMs), heartbeat);
+        }
+        Group group = state.group(heartbeat.group());
+        Member member =
+                GroupErrors.requireMember(group, heartbeat.memberId(), heartbeat.instanceId(), heartbeat.memberEpoch());
+        if (group == null || member.away()) {
+            // A delayed heartbeat, sent before the member left.
+            return Decision.NO_OP;
+        }
+        return renew(group, member, heartbeat, catalog);
+    }
+
+    private Decision join(Group group, GroupRequest.Heartbeat heartbeat) throws FailureException {
+        Subscription subscription = heartbeat.subscription();
+        if (subscription == null) {
+            throw GroupErrors.invalid("cannot join without a subscription; specify topics or a pattern");
+        }
+        if (group.successorOf(heartbeat.memberId()) != null) {
+            throw GroupErrors.fencedInstance();
+        }
+        Member known = group.member(heartbeat.memberId());
+        MemberProfile profile = validator.profile(heartbeat, known == null ? null : known.profile());
+        if (known != null) {
+            return rejoin(group, known, profile);
+        }
+        long epoch = group.epoch() + 1;
+        Member before = group.instance(heartbeat.instanceId());
+        if (before != null) {
+            if (heartbeat.lastEpoch() > 0 && before.joinEpoch() > heartbeat.lastEpoch()) {
+                // A zombie: the current holder of the instance id joined after this member's last epoch.
+                throw GroupErrors.fencedInstance();
+            }
+            String detail = "replaced member " + before.id();
+            return Decision.of(
+                    List.of(new MemberReplaced(group.name(), before.id(), profile, epoch)),
+                    GroupEvent.of(Cause.STATIC_MEMBER_RETURNED, profile, detail));
+        }
+        if (group.members().size() >= settings.maxMembers()) {
+            throw GroupErrors.failure(
+                    ErrorReason.GROUP_FULL,
+                    "the group has " + group.members().size() + " members, the limit set by group.max.size");
+        }
+        return Decision.of(
+                List.of(new MemberStored(group.name(), profile, epoch)),
+                GroupEvent.of(Cause.MEMBER_JOINED, profile, ""));
+    }
+
+    /** Handles a join by a known member: a retry, a requested rejoin or a returning static member. */
+    private static Decision rejoin(Group group, Member known, MemberProfile profile) {
+        Decision decision = updateProfile(group, known, profile);
+        if (!known.away()) {
+            return decision;
+        }
+        return Decision.of(
+                List.of(new MemberStored(group.name(), profile, group.epoch())),
+                GroupEvent.of(Cause.STATIC_MEMBER_RETURNED, profile, "rejoined"));
+    }
+
+    private Decision renew(Group group, Member member, GroupRequest.Heartbeat heartbeat, TopicCatalog catalog)
+            throws FailureException {
+        Decision decision = updateProfile(group, member, validator.profile(heartbeat, member.profile()));
+        // A heartbeat with an older epoch may predate the current revocation, so it cannot acknowledge it.
+        GroupRequest.Owned reported = heartbeat.owned();
+        if (reported == null || heartbeat.memberEpoch() != member.epoch()) {
+            return decision;
+        }
+        SortedSet<PartitionKey> owned = reported.resolve(catalog);
+        for (PartitionKey partition : owned) {
+            // A reordered heartbeat may still list partitions released in this epoch.
+            if (!member.ownedInCurrentEpoch(partition)) {
+                throw GroupErrors.failure(
+                        ErrorReason.FENCED_MEMBER_EPOCH,
+                        "the member claims partition " + partition.partition() + " of topic id " + partition.topicId()
+                                + ", which was not assigned to it; drop all partitions and join again");
+            }
+        }
+        SortedMap<PartitionKey, Long> revoking = new TreeMap<>(member.revoking());
+        revoking.keySet().retainAll(owned);
+        if (revoking.size() == member.revoking().size()) {
+            return decision;
+        }
+        List<GroupRecord> records = new ArrayList<>(decision.records());
+        records.add(new PartitionsChanged(
+                group.name(), member.id(), member.epoch(), member.assigned(), revoking, member.awaited()));
+        return Decision.of(records, decision.rebalance());
+    }
+
+    private static Decision updateProfile(Group group, Member member, MemberProfile profile) {
+        MemberProfile before = member.profile();
+        if (profile.equals(before)) {
+            return Decision.NO_OP;
+        }
+        @Nullable GroupEvent event = null;
+        if (!profile.subscription().equals(before.subscription())) {
+            event = GroupEvent.of(Cause.SUBSCRIPTION_CHANGED, profile, "");
+        } else if (!profile.assignor().equals(before.assignor())) {
+            event = GroupEvent.of(Cause.ASSIGNOR_CHANGED, profile, "prefers " + profile.assignor());
+        }
+        return Decision.of(List.of(new MemberStored(group.name(), profile, group.epoch())), event);
+    }
+
+    static Decision leave(GroupsState state, GroupRequest.Leave leave) throws FailureException {
+        Group group = state.group(leave.group());
+        Member member = group == null ? null : group.member(leave.memberId());
+        if (group == null || member == null) {
+            throw GroupErrors.unknownMember(group, leave.memberId());
+        }
+        if (leave.memberEpoch() != 0) {
+            GroupErrors.requireMember(group, leave.memberId(), "", leave.memberEpoch());
+        }
+        if (!leave.keepPartitions()) {
+            return remove(group, member, GroupEvent.of(Cause.MEMBER_LEFT, member.profile(), leave.cause()));
+        }
+        if (!member.profile().isStatic()) {
+            throw GroupErrors.invalid("only a member with an instance id can keep its partitions while it is away");
+        }
+        if (member.away()) {
+            return Decision.NO_OP;
+        }
+        List<GroupRecord> records = new ArrayList<>();
+        records.add(new MemberAway(group.name(), member.id()));
+        if (!member.revoking().isEmpty()) {
+            records.add(new PartitionsChanged(
+                    group.name(), member.id(), member.epoch(), member.assigned(), new TreeMap<>(), member.awaited()));
+        }
+        return Decision.of(records);
+    }
+
+    static Decision expire(GroupsState state, GroupRequest.Expire expire) {
+        Group group = state.group(expire.group());
+        Member member = group == null ? null : group.member(expire.memberId());
+        if (group == null || member == null) {
+            return Decision.NO_OP;
+        }
+        boolean isObsolete = expire.cause() == Cause.REBALANCE_TIMEOUT
+                && expire.overdue().entrySet().stream()
+                        .noneMatch(
+                                late -> late.getValue().equals(member.revoking().get(late.getKey())));
+        if (isObsolete) {
+            // The overdue partitions have since been released; later revocations have their own timeouts.
+            return Decision.NO_OP;
+        }
+        return remove(group, member, GroupEvent.of(expire.cause(), member.profile(), expire.detail()));
+    }
+
+    private static Decision remove(Group group, Member member, GroupEvent event) {
+        return Decision.of(List.of(new MemberRemoved(group.name(), member.id(), group.epoch() + 1)), event);
+    }
+}

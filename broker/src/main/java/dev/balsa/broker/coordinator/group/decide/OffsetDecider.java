@@ -1,0 +1,238 @@
+package dev.balsa.broker.coordinator.group.decide;
+
+import dev.balsa.broker.coordinator.group.state.CommittedOffset;
+import dev.balsa.broker.coordinator.group.state.Group;
+import dev.balsa.broker.coordinator.group.state.GroupRecord;
+import dev.balsa.broker.coordinator.group.state.GroupRecord.GroupRemoved;
+import dev.balsa.broker.coordinator.group.state.GroupRecord.OffsetsCommitted;
+import dev.balsa.broker.coordinator.group.state.GroupRecord.OffsetsRemoved;
+import dev.balsa.broker.coordinator.group.state.GroupsState;
+import dev.balsa.broker.coordinator.group.state.Member;
+import dev.balsa.broker.coordinator.group.state.PartitionKey;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.TopicName;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/** Handles offset commits, resets, deletion and expiry. */
+final class OffsetDecider {
+    private final GroupSettings settings;
+
+    OffsetDecider(GroupSettings settings) {
+        this.settings = settings;
+    }
+
+    static Decision commit(GroupsState state, GroupRequest.Commit commit, TopicCatalog catalog)
+            throws FailureException {
+        GroupName.check(commit.group());
+        checkSize(commit);
+        Group group = state.group(commit.group());
+        Member member = committer(group, commit);
+        List<@Nullable Failure> failures = new ArrayList<>();
+        SortedMap<PartitionKey, CommittedOffset> accepted = new TreeMap<>();
+        for (GroupRequest.Commit.Offset offset : commit.offsets()) {
+            try {
+                PartitionKey partition = resolve(offset, catalog);
+                checkOwner(member, commit, partition);
+                if (!isSuperseded(group, member, commit, partition)) {
+                    accepted.put(partition, accepted(offset, member, commit));
+                }
+                failures.add(null);
+            } catch (FailureException e) {
+                failures.add(e.failure());
+            }
+        }
+        List<GroupRecord> records =
+                accepted.isEmpty() ? List.of() : List.of(new OffsetsCommitted(commit.group(), accepted));
+        return new Decision(records, null, failures);
+    }
+
+    private static void checkSize(GroupRequest.Commit commit) throws FailureException {
+        if (commit.offsets().size() > GroupSettings.MAX_OFFSETS_PER_COMMIT) {
+            throw GroupErrors.invalid("a commit may have at most " + GroupSettings.MAX_OFFSETS_PER_COMMIT
+                    + " offsets, this has " + commit.offsets().size() + "; split it");
+        }
+        long metadataBytes = 0;
+        for (GroupRequest.Commit.Offset offset : commit.offsets()) {
+            metadataBytes += offset.metadata().length();
+        }
+        if (metadataBytes > GroupSettings.MAX_METADATA_BYTES_PER_COMMIT) {
+            throw GroupErrors.failure(
+                    ErrorReason.OFFSET_METADATA_TOO_LARGE,
+                    "the metadata of one commit may have " + GroupSettings.MAX_METADATA_BYTES_PER_COMMIT
+                            + " bytes in total; split the commit or shorten the metadata");
+        }
+    }
+
+    /** Returns the committing member, or null for a commit without group membership. */
+    private static @Nullable Member committer(@Nullable Group group, GroupRequest.Commit commit)
+            throws FailureException {
+        if (!commit.memberId().isEmpty()) {
+            return GroupErrors.requireMember(group, commit.memberId(), commit.instanceId(), commit.memberEpoch());
+        }
+        if (group != null && !group.members().isEmpty()) {
+            throw GroupErrors.failure(
+                    ErrorReason.UNKNOWN_MEMBER,
+                    "group " + TopicName.quoted(group.name()) + " has "
+                            + group.members().size()
+                            + " members, and only they may commit; use another group for commits without membership");
+        }
+        return null;
+    }
+
+    private static PartitionKey resolve(GroupRequest.Commit.Offset offset, TopicCatalog catalog)
+            throws FailureException {
+        UUID id = offset.topicId();
+        TopicCatalog.Topic topic = id == null ? catalog.byName(offset.topic()) : catalog.byId(id);
+        if (topic == null) {
+            throw GroupErrors.failure(
+                    ErrorReason.UNKNOWN_TOPIC,
+                    "there is no topic " + TopicName.quoted(offset.topic()) + (id == null ? "" : " with id " + id));
+        }
+        if (offset.partition() < 0 || offset.partition() >= topic.partitions()) {
+            throw GroupErrors.failure(
+                    ErrorReason.UNKNOWN_PARTITION,
+                    "topic " + TopicName.quoted(topic.name()) + " has partitions 0 to " + (topic.partitions() - 1)
+                            + ", not " + offset.partition());
+        }
+        if (offset.offset() < 0) {
+            throw GroupErrors.invalid("offset " + offset.offset() + " is negative");
+        }
+        if (offset.metadata().getBytes(StandardCharsets.UTF_8).length > GroupSettings.MAX_METADATA_BYTES) {
+            throw GroupErrors.failure(
+                    ErrorReason.OFFSET_METADATA_TOO_LARGE,
+                    "an offset's metadata may have " + GroupSettings.MAX_METADATA_BYTES + " bytes");
+        }
+        return new PartitionKey(topic.id(), offset.partition());
+    }
+
+    private static void checkOwner(@Nullable Member member, GroupRequest.Commit commit, PartitionKey partition)
+            throws FailureException {
+        if (member == null) {
+            return;
+        }
+        Long since = member.ownedSince(partition);
+        if (since == null) {
+            throw GroupErrors.failure(
+                    ErrorReason.PARTITION_NOT_OWNED,
+                    "this member does not own the partition; it may have been assigned to another member");
+        }
+        if (commit.memberEpoch() < since) {
+            throw GroupErrors.failure(
+                    ErrorReason.STALE_MEMBER_EPOCH,
+                    "the partition was assigned to this member in epoch " + since + ", but the commit has epoch "
+                            + commit.memberEpoch() + ", which is stale");
+        }
+    }
+
+    /** Whether this commit or a later one from the same member and join epoch is already stored. */
+    private static boolean isSuperseded(
+            @Nullable Group group, @Nullable Member member, GroupRequest.Commit commit, PartitionKey partition) {
+        CommittedOffset present = group == null ? null : group.offsets().get(partition);
+        return member != null
+                && present != null
+                && commit.sequence() > 0
+                && present.writerEpoch() == member.joinEpoch()
+                && commit.sequence() <= present.sequence();
+    }
+
+    private static CommittedOffset accepted(
+            GroupRequest.Commit.Offset offset, @Nullable Member member, GroupRequest.Commit commit) {
+        return new CommittedOffset(
+                offset.offset(),
+                offset.leaderEpoch(),
+                offset.metadata(),
+                0,
+                member == null ? 0 : member.joinEpoch(),
+                member == null ? 0 : commit.sequence());
+    }
+
+    static Decision set(GroupsState state, GroupRequest.SetOffsets set) throws FailureException {
+        GroupName.check(set.group());
+        Group group = state.group(set.group());
+        if (group != null && !group.members().isEmpty()) {
+            throw GroupErrors.notEmpty(group);
+        }
+        return set.offsets().isEmpty()
+                ? Decision.NO_OP
+                : Decision.of(List.of(new OffsetsCommitted(set.group(), set.offsets())));
+    }
+
+    static Decision remove(GroupsState state, GroupRequest.RemoveOffsets remove, TopicCatalog catalog)
+            throws FailureException {
+        Group group = state.group(remove.group());
+        if (group == null) {
+            throw GroupErrors.unknownGroup(remove.group());
+        }
+        SortedSet<UUID> subscribed =
+                new TreeSet<>(new Subscriptions(catalog).subscribedTopics(group).keySet());
+        List<@Nullable Failure> failures = new ArrayList<>();
+        SortedSet<PartitionKey> removed = new TreeSet<>();
+        for (PartitionKey partition : remove.partitions()) {
+            if (subscribed.contains(partition.topicId())) {
+                failures.add(Failure.of(
+                        ErrorReason.GROUP_SUBSCRIBED_TO_TOPIC,
+                        "a member of the group subscribes to this topic; stop it first"));
+                continue;
+            }
+            failures.add(null);
+            if (group.offsets().containsKey(partition)) {
+                removed.add(partition);
+            }
+        }
+        return new Decision(removal(group, removed), null, failures);
+    }
+
+    static Decision removeGroup(GroupsState state, GroupRequest.RemoveGroup remove) throws FailureException {
+        Group group = state.group(remove.group());
+        if (group == null) {
+            throw GroupErrors.unknownGroup(remove.group());
+        }
+        if (!group.members().isEmpty()) {
+            throw GroupErrors.notEmpty(group);
+        }
+        return Decision.of(List.of(new GroupRemoved(group.name())));
+    }
+
+    static List<GroupRecord> removeForDeletedTopics(Group group, TopicCatalog catalog) {
+        SortedSet<PartitionKey> deleted = new TreeSet<>();
+        for (Map.Entry<PartitionKey, CommittedOffset> entry : group.offsets().entrySet()) {
+            if (catalog.byId(entry.getKey().topicId()) == null) {
+                deleted.add(entry.getKey());
+            }
+        }
+        return removal(group, deleted);
+    }
+
+    Decision expireOffsets(GroupsState state, GroupRequest.ExpireOffsets request) {
+        Group group = state.group(request.group());
+        if (group == null || !group.members().isEmpty()) {
+            return Decision.NO_OP;
+        }
+        long cutoffMs = request.logTimeMs() - settings.offsetRetentionMs();
+        SortedSet<PartitionKey> expired = new TreeSet<>();
+        for (Map.Entry<PartitionKey, CommittedOffset> entry : group.offsets().entrySet()) {
+            if (Math.max(entry.getValue().committedAtMs(), group.emptySinceMs()) <= cutoffMs) {
+                expired.add(entry.getKey());
+            }
+        }
+        if (expired.size() == group.offsets().size() && group.emptySinceMs() <= cutoffMs) {
+            return Decision.of(List.of(new GroupRemoved(group.name())));
+        }
+        return Decision.of(removal(group, expired));
+    }
+
+    private static List<GroupRecord> removal(Group group, SortedSet<PartitionKey> partitions) {
+        return partitions.isEmpty() ? List.of() : List.of(new OffsetsRemoved(group.name(), List.copyOf(partitions)));
+    }
+}

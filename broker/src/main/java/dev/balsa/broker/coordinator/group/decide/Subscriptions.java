@@ -1,0 +1,111 @@
+package dev.balsa.broker.coordinator.group.decide;
+
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
+import com.google.re2j.PatternSyntaxException;
+import dev.balsa.broker.coordinator.group.state.Group;
+import dev.balsa.broker.coordinator.group.state.Member;
+import dev.balsa.broker.coordinator.group.state.Subscription;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+
+/**
+ * Resolves subscriptions against one topic catalog. Patterns use RE2 for linear-time matching. Their program size is
+ * limited because the matcher recurses once per instruction.
+ */
+final class Subscriptions {
+    private final TopicCatalog catalog;
+    private final Map<String, SortedSet<UUID>> byPattern = new HashMap<>();
+
+    Subscriptions(TopicCatalog catalog) {
+        this.catalog = catalog;
+    }
+
+    /** @throws FailureException {@code INVALID_PATTERN} */
+    static void checkPattern(String pattern) throws FailureException {
+        try {
+            if (pattern.length() > GroupSettings.MAX_PATTERN_CHARS) {
+                throw new PatternSyntaxException("it has " + pattern.length() + " characters");
+            }
+            checkExpansion(pattern);
+            int steps = Pattern.compile(pattern).programSize();
+            if (steps > GroupSettings.MAX_PATTERN_STEPS) {
+                throw new PatternSyntaxException(
+                        "it is too complex: " + steps + " steps, at most " + GroupSettings.MAX_PATTERN_STEPS);
+            }
+        } catch (PatternSyntaxException e) {
+            throw Failure.of(
+                            ErrorReason.INVALID_PATTERN,
+                            "invalid topic pattern: " + e.getMessage() + "; use RE2 syntax, at most "
+                                    + GroupSettings.MAX_PATTERN_CHARS + " characters")
+                    .toException();
+        }
+    }
+
+    /** Returns the ids of the existing topics that match the subscription. */
+    SortedSet<UUID> resolve(Subscription subscription) {
+        SortedSet<UUID> topics = new TreeSet<>();
+        for (String name : subscription.topics()) {
+            TopicCatalog.Topic topic = catalog.byName(name);
+            if (topic != null) {
+                topics.add(topic.id());
+            }
+        }
+        if (!subscription.pattern().isEmpty()) {
+            topics.addAll(byPattern.computeIfAbsent(subscription.pattern(), this::matching));
+        }
+        return topics;
+    }
+
+    private SortedSet<UUID> matching(String expression) {
+        Pattern pattern = Pattern.compile(expression);
+        SortedSet<UUID> topics = new TreeSet<>();
+        for (TopicCatalog.Topic topic : catalog.all()) {
+            if (pattern.matches(topic.name())) {
+                topics.add(topic.id());
+            }
+        }
+        return topics;
+    }
+
+    /** Returns the partition count of every topic that a member subscribes to. */
+    SortedMap<UUID, Integer> subscribedTopics(Group group) {
+        SortedMap<UUID, Integer> covered = new TreeMap<>();
+        for (Map.Entry<String, Member> entry : group.members().entrySet()) {
+            for (UUID id : resolve(entry.getValue().profile().subscription())) {
+                TopicCatalog.Topic topic = catalog.byId(id);
+                if (topic != null) {
+                    covered.put(id, topic.partitions());
+                }
+            }
+        }
+        return covered;
+    }
+
+    /** Bounds the program size before compiling, since counted repetitions are expanded. Overestimates by treating all groups as nested. */
+    private static void checkExpansion(String pattern) {
+        double size = pattern.length();
+        double factor = 1;
+        Matcher repetition =
+                Pattern.compile("([a-z0-9.\\]]?)\\{(?:\\d+,)?(\\d+),?\\}").matcher(pattern);
+        while (repetition.find()) {
+            double count = Math.max(1, Double.parseDouble(repetition.group(2)));
+            if (repetition.group(1).isEmpty()) {
+                factor *= count;
+            } else {
+                size += count;
+            }
+        }
+        if (size * factor > 100_000) {
+            throw new PatternSyntaxException("its repetition counts are too large");
+        }
+    }
+}

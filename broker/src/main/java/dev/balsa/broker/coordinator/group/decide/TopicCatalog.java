@@ -1,0 +1,22 @@
+package dev.balsa.broker.coordinator.group.decide;
+
+import java.util.Collection;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/** An immutable view of all non-internal topics. */
+public interface TopicCatalog {
+    record Topic(String name, UUID id, int partitions) {}
+
+    /** Returns a lower bound on the metadata log index that this view reflects. */
+    long version();
+
+    @Nullable
+    Topic byName(String name);
+
+    @Nullable
+    Topic byId(UUID id);
+
+    /** Ordered by name. */
+    Collection<Topic> all();
+}

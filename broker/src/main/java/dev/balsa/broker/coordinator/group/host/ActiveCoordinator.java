@@ -1,0 +1,187 @@
+package dev.balsa.broker.coordinator.group.host;
+
+import dev.balsa.broker.coordinator.group.decide.DecisionRound;
+import dev.balsa.broker.coordinator.group.decide.GroupRequest;
+import dev.balsa.broker.coordinator.group.state.Group;
+import dev.balsa.broker.coordinator.group.state.GroupEvent.Cause;
+import dev.balsa.broker.coordinator.group.state.GroupRecord;
+import dev.balsa.broker.coordinator.group.state.GroupsState;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.statemachine.Request;
+import dev.balsa.broker.statemachine.StateMachine;
+import dev.balsa.broker.statemachine.StateMachineRuntime;
+import dev.balsa.raft.runtime.RaftGroup;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * The unreplicated state of a group coordinator during one leader term: member sessions, long-polling heartbeats and
+ * expiry timers. Event loop only.
+ */
+final class ActiveCoordinator implements StateMachine.Leader<GroupsState, CoordinatorRequest, GroupRecord> {
+    private static final long SESSION_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long OFFSET_CHECK_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    private final StateMachineRuntime<GroupsState, CoordinatorRequest, GroupRecord> runtime;
+    private final RaftGroup group;
+    private final CoordinatorPorts ports;
+    private final long termStartMs;
+    private final MemberSessions sessions;
+    private final DelayedHeartbeats heartbeats = new DelayedHeartbeats();
+
+    /** Timers pause while their earlier requests are pending, which bounds the queue. */
+    private int pendingInternal;
+
+    private boolean isTopicCheckDue;
+    private long sessionsCheckedNanos;
+    private long offsetsCheckedNanos;
+
+    ActiveCoordinator(
+            StateMachineRuntime<GroupsState, CoordinatorRequest, GroupRecord> runtime,
+            RaftGroup group,
+            CoordinatorPorts ports,
+            long termStartMs) {
+        this.runtime = runtime;
+        this.group = group;
+        this.ports = ports;
+        this.termStartMs = termStartMs;
+        this.sessions = new MemberSessions(runtime.state(), ports.clock().nanos());
+    }
+
+    /** With older metadata than its predecessor, a leader would treat new topics as deleted. */
+    @Override
+    public boolean isReady() {
+        return ports.topics().version() >= runtime.state().metadataVersion();
+    }
+
+    /** A heartbeat renews the session on arrival, however long it is queued afterwards. */
+    @Override
+    public void onSubmit(CoordinatorRequest command) {
+        if (command.request() instanceof GroupRequest.Heartbeat beat) {
+            sessions.onHeartbeat(new MemberKey(beat.group(), beat.memberId()), beat.memberEpoch(), runtime.state());
+        }
+    }
+
+    @Override
+    public StateMachine.Round<GroupsState, CoordinatorRequest, GroupRecord> newRound(GroupsState state) {
+        long nowMs = Math.max(ports.wallClock().millis(), state.lastTimeMs());
+        DecisionRound round =
+                new DecisionRound(ports.settings(), state, ports.topics().catalog(), nowMs);
+        return new StateMachine.Round<>() {
+            @Override
+            public Consumer<GroupsState> decide(CoordinatorRequest command) throws FailureException {
+                if (isObsoleteExpiry(command.request())) {
+                    return _ -> command.complete(List.of());
+                }
+                DecisionRound.Result result = round.add(command.request());
+                if (command.request() instanceof GroupRequest.Heartbeat beat) {
+                    return committed -> heartbeats.completeOrDelay(
+                            command, beat, committed, ports.clock().nanos());
+                }
+                return _ -> command.complete(result.partFailures());
+            }
+
+            @Override
+            public StateMachine.Batch<GroupRecord> finish() {
+                round.finish();
+                return new StateMachine.Batch<>(round.records(), nowMs);
+            }
+
+            @Override
+            public GroupsState state() {
+                return round.state();
+            }
+        };
+    }
+
+    /** Whether the member has sent a heartbeat since its expiry was queued. */
+    private boolean isObsoleteExpiry(GroupRequest request) {
+        return request instanceof GroupRequest.Expire expire
+                && expire.cause() == Cause.SESSION_EXPIRED
+                && !sessions.isExpired(new MemberKey(expire.group(), expire.memberId()), runtime.state());
+    }
+
+    @Override
+    public void onCommit(List<GroupRecord> records, GroupsState state) {
+        for (GroupRecord record : records) {
+            sessions.onApplied(record, state);
+            heartbeats.onApplied(record, state);
+        }
+    }
+
+    @Override
+    public void tick(long nowNanos) {
+        sessions.tick(nowNanos);
+        heartbeats.tick(runtime.state(), nowNanos);
+        if (pendingInternal > 0) {
+            return;
+        }
+        if (isTopicCheckDue) {
+            checkTopics();
+        }
+        long elapsedNanos = sessions.elapsedNanos();
+        // A leader that is cut off from its followers is probably cut off from the members too.
+        if (elapsedNanos - sessionsCheckedNanos >= SESSION_CHECK_NANOS && group.mayServeReads(nowNanos)) {
+            sessionsCheckedNanos = elapsedNanos;
+            submit(sessions.overdue(runtime.state()));
+        }
+        if (elapsedNanos - offsetsCheckedNanos >= OFFSET_CHECK_NANOS) {
+            offsetsCheckedNanos = elapsedNanos;
+            expireOffsets(runtime.state());
+        }
+    }
+
+    /** Rebalances the groups whose topics were created, deleted or expanded. */
+    void checkTopics() {
+        isTopicCheckDue = pendingInternal > 0;
+        if (!isTopicCheckDue) {
+            submit(runtime.latestState().groups().keySet().stream()
+                    .map(GroupRequest.CheckTopics::new)
+                    .toList());
+        }
+    }
+
+    private void expireOffsets(GroupsState state) {
+        // The retention clock caps log time, so a wall clock that jumps forward does not expire all offsets at once.
+        long logTimeMs = Math.min(
+                Math.max(state.lastTimeMs(), termStartMs + TimeUnit.NANOSECONDS.toMillis(sessions.elapsedNanos())),
+                ports.retention().clock().nowMs());
+        List<GroupRequest> expired = new ArrayList<>();
+        for (Group candidate : state.groups().values()) {
+            if (candidate.members().isEmpty()
+                    && candidate.emptySinceMs() + ports.settings().offsetRetentionMs() <= logTimeMs) {
+                expired.add(new GroupRequest.ExpireOffsets(candidate.name(), logTimeMs));
+            }
+        }
+        submit(expired);
+    }
+
+    private void submit(List<? extends GroupRequest> requests) {
+        List<CoordinatorRequest> commands = new ArrayList<>();
+        for (GroupRequest request : requests) {
+            CoordinatorRequest command = new CoordinatorRequest(request, 0, 0, Request.NO_DEADLINE);
+            var _ = command.reply().whenComplete((_, error) -> {
+                pendingInternal--;
+                // The other internal requests are periodic and need no retry.
+                isTopicCheckDue |= error != null && request instanceof GroupRequest.CheckTopics;
+            });
+            commands.add(command);
+        }
+        pendingInternal += commands.size();
+        runtime.submitInternal(commands);
+    }
+
+    /** Milliseconds since the last heartbeat of each member of the group. */
+    SortedMap<String, Long> heartbeatAgeMs(String name) {
+        return sessions.heartbeatAgeMs(name);
+    }
+
+    @Override
+    public void close(Failure redirect) {
+        heartbeats.failAll(redirect);
+    }
+}

@@ -1,0 +1,38 @@
+package dev.balsa.broker.coordinator.group.host;
+
+import dev.balsa.broker.cluster.reassignment.TargetAssignment;
+import dev.balsa.broker.coordinator.group.decide.GroupSettings;
+import dev.balsa.broker.retention.RetentionPorts;
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.runtime.MonotonicClock;
+import java.time.InstantSource;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * Dependencies of the group coordinators.
+ *
+ * @param worker runs blocking disk I/O serially
+ * @param fatal stops the broker with the given reason; called on any thread
+ */
+public record CoordinatorPorts(
+        GroupSettings settings,
+        KnownTopics topics,
+        Function<GroupId, StoredGroups> stores,
+        Executor worker,
+        InstantSource wallClock,
+        MonotonicClock clock,
+        LeaderListener leadership,
+        Function<GroupId, TargetAssignment> targetAssignments,
+        RetentionPorts retention,
+
+        Consumer<String> fatal) {
+
+    /** Notified of each role, term or leader change, on the event loop. */
+    @FunctionalInterface
+    public interface LeaderListener {
+        /** @param leaderId -1 when none is known */
+        void onLeaderChange(GroupId group, int term, int leaderId);
+    }
+}

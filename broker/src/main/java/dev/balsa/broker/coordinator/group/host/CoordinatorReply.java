@@ -1,0 +1,20 @@
+package dev.balsa.broker.coordinator.group.host;
+
+import dev.balsa.broker.coordinator.group.state.Member;
+import dev.balsa.broker.error.Failure;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The result of a request, confirmed by a quorum.
+ *
+ * @param member the member's current state, for heartbeats only
+ * @param partFailures one element per part of a multi-part request, null for success
+ */
+public record CoordinatorReply(@Nullable Member member, List<@Nullable Failure> partFailures) {
+    public CoordinatorReply {
+        partFailures = Collections.unmodifiableList(new ArrayList<>(partFailures));
+    }
+}

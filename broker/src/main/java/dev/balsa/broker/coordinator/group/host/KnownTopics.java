@@ -1,0 +1,88 @@
+package dev.balsa.broker.coordinator.group.host;
+
+import dev.balsa.broker.coordinator.group.decide.TopicCatalog;
+import dev.balsa.broker.metadata.MetadataDelta;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataListener;
+import dev.balsa.broker.metadata.TopicImage;
+import dev.balsa.broker.metadata.TopicName;
+import java.util.Collection;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Maintains a topic catalog from the local metadata image, and notifies listeners only of topic changes. Thread-safe.
+ */
+public final class KnownTopics implements MetadataListener {
+    private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+    private volatile VersionedCatalog current;
+
+    /** Published atomically, so a reader never sees a version that is newer than the catalog. */
+    private record VersionedCatalog(long version, Catalog catalog) {}
+
+    public KnownTopics(MetadataImage loaded) {
+        this.current = new VersionedCatalog(loaded.version(), new Catalog(loaded));
+    }
+
+    public TopicCatalog catalog() {
+        return current.catalog();
+    }
+
+    /** Returns the locally applied metadata log index. */
+    long version() {
+        return current.version();
+    }
+
+    /** Calls {@code changed} on the metadata event loop whenever a topic is created, deleted or expanded. */
+    void listen(Runnable changed) {
+        listeners.add(changed);
+    }
+
+    void unlisten(Runnable changed) {
+        listeners.remove(changed);
+    }
+
+    @Override
+    public void onMetadataChange(MetadataDelta delta) {
+        long version = delta.image().version();
+        if (delta.created().isEmpty() && delta.deleted().isEmpty()) {
+            current = new VersionedCatalog(version, current.catalog());
+        } else {
+            current = new VersionedCatalog(version, new Catalog(delta.image()));
+            listeners.forEach(Runnable::run);
+        }
+    }
+
+    private record Catalog(MetadataImage image) implements TopicCatalog {
+        @Override
+        public long version() {
+            return image.version();
+        }
+
+        @Override
+        public @Nullable Topic byName(String name) {
+            TopicImage topic = image.topic(name);
+            return topic == null || TopicName.isInternal(name) ? null : topic(topic);
+        }
+
+        @Override
+        public @Nullable Topic byId(UUID id) {
+            TopicImage topic = image.topic(id);
+            return topic == null || TopicName.isInternal(topic.name()) ? null : topic(topic);
+        }
+
+        @Override
+        public Collection<Topic> all() {
+            return image.topics().values().stream()
+                    .filter(topic -> !TopicName.isInternal(topic.name()))
+                    .map(Catalog::topic)
+                    .toList();
+        }
+
+        private static Topic topic(TopicImage topic) {
+            return new Topic(topic.name(), topic.id(), topic.partitions().size());
+        }
+    }
+}

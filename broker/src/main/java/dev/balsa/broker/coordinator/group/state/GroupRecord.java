@@ -1,0 +1,86 @@
+package dev.balsa.broker.coordinator.group.state;
+
+import java.util.Collections;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+
+/** A record in the group log. Applying it is deterministic and needs no validation. */
+public sealed interface GroupRecord {
+    /** Name of the group; empty if it concerns all groups of the partition. */
+    String group();
+
+    /**
+     * Adds a member, or updates its profile without changing its partitions.
+     *
+     * @param epoch the resulting group epoch
+     */
+    record MemberStored(String group, MemberProfile profile, long epoch) implements GroupRecord {}
+
+    /** Replaces a static member with a new process, which inherits its assignment but no pending revocations. */
+    record MemberReplaced(String group, String replacedId, MemberProfile profile, long epoch) implements GroupRecord {}
+
+    record MemberRemoved(String group, String memberId, long epoch) implements GroupRecord {}
+
+    /** A static member left temporarily. */
+    record MemberAway(String group, String memberId) implements GroupRecord {}
+
+    /**
+     * Replaces all partition sets of a {@link Member}.
+     *
+     * @param epoch the resulting member epoch; the group epoch rises to at least this
+     */
+    record PartitionsChanged(
+            String group,
+            String memberId,
+            long epoch,
+            SortedMap<PartitionKey, Long> assigned,
+            SortedMap<PartitionKey, Long> revoking,
+            SortedSet<PartitionKey> awaited)
+            implements GroupRecord {
+        public PartitionsChanged {
+            assigned = Collections.unmodifiableSortedMap(new TreeMap<>(assigned));
+            revoking = Collections.unmodifiableSortedMap(new TreeMap<>(revoking));
+            awaited = Collections.unmodifiableSortedSet(new TreeSet<>(awaited));
+        }
+    }
+
+    /** Records the assignor and topics from which the target assignment was computed. */
+    record AssignmentMade(String group, long epoch, String assignor, SortedMap<UUID, Integer> topics)
+            implements GroupRecord {
+        public AssignmentMade {
+            topics = Collections.unmodifiableSortedMap(new TreeMap<>(topics));
+        }
+    }
+
+    record RebalanceRecorded(String group, Rebalance rebalance) implements GroupRecord {}
+
+    /** Marks the latest rebalance as complete. */
+    record RebalanceCompleted(String group) implements GroupRecord {}
+
+    /** @param offsets their commit time is taken from the log entry */
+    record OffsetsCommitted(String group, SortedMap<PartitionKey, CommittedOffset> offsets) implements GroupRecord {
+        public OffsetsCommitted {
+            offsets = Collections.unmodifiableSortedMap(new TreeMap<>(offsets));
+        }
+    }
+
+    record OffsetsRemoved(String group, List<PartitionKey> partitions) implements GroupRecord {
+        public OffsetsRemoved {
+            partitions = List.copyOf(partitions);
+        }
+    }
+
+    record GroupRemoved(String group) implements GroupRecord {}
+
+    /** Records the metadata log index on which the coordinator's decisions are based from here on. */
+    record MetadataSeen(long version) implements GroupRecord {
+        @Override
+        public String group() {
+            return "";
+        }
+    }
+}

@@ -1,0 +1,154 @@
+package dev.balsa.broker.coordinator.group.state;
+
+import dev.balsa.broker.coordinator.group.state.GroupRecord.AssignmentMade;
+import dev.balsa.broker.coordinator.group.state.GroupRecord.GroupRemoved;
+import dev.balsa.broker.coordinator.group.state.GroupRecord.MemberAway;
+import dev.balsa.broker.coordinator.group.state.GroupRecord.MemberRemoved;
+import dev.balsa.broker.coordinator.group.state.GroupRecord.MemberReplaced;
+import dev.balsa.broker.coordinator.group.state.GroupRecord.MemberStored;
+import dev.balsa.broker.coordinator.group.state.GroupRecord.MetadataSeen;
+import dev.balsa.broker.coordinator.group.state.GroupRecord.OffsetsCommitted;
+import dev.balsa.broker.coordinator.group.state.GroupRecord.OffsetsRemoved;
+import dev.balsa.broker.coordinator.group.state.GroupRecord.PartitionsChanged;
+import dev.balsa.broker.coordinator.group.state.GroupRecord.RebalanceCompleted;
+import dev.balsa.broker.coordinator.group.state.GroupRecord.RebalanceRecorded;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.pcollections.TreePMap;
+
+/**
+ * The immutable state of all groups in one partition of the group topic.
+ *
+ * @param groups by name
+ * @param epochFloor the highest epoch of any deleted group; a recreated group starts above it, which fences former
+ *     members
+ * @param lastTimeMs the latest record timestamp; never decreases
+ * @param metadataVersion the metadata log index that a leader must reach before it handles requests
+ */
+public record GroupsState(TreePMap<String, Group> groups, long epochFloor, long lastTimeMs, long metadataVersion) {
+    public static final GroupsState EMPTY = new GroupsState(TreePMap.empty(), 0, 0, 0);
+
+    public @Nullable Group group(String name) {
+        return groups.get(name);
+    }
+
+    /** Returns the group, or a new empty one. */
+    public Group groupOrNew(String name, long nowMs) {
+        Group group = groups.get(name);
+        return group == null ? Group.empty(name, epochFloor, nowMs) : group;
+    }
+
+    /**
+     * Returns the state after applying the records.
+     *
+     * @throws IllegalStateException if a record conflicts with the state, which means that the replica has diverged
+     */
+    public GroupsState apply(Iterable<GroupRecord> records, long timeMs) {
+        GroupsState state = new GroupsState(groups, epochFloor, Math.max(lastTimeMs, timeMs), metadataVersion);
+        for (GroupRecord record : records) {
+            state = state.apply(record);
+        }
+        return state;
+    }
+
+    private GroupsState apply(GroupRecord record) {
+        return switch (record) {
+            case MetadataSeen seen ->
+                new GroupsState(groups, epochFloor, lastTimeMs, Math.max(metadataVersion, seen.version()));
+            case GroupRemoved removed -> {
+                Group group = existing(removed);
+                yield new GroupsState(
+                        groups.minus(group.name()), Math.max(epochFloor, group.epoch()), lastTimeMs, metadataVersion);
+            }
+            case MemberStored stored -> with(store(groupOrNew(stored.group(), lastTimeMs), stored));
+            case OffsetsCommitted committed -> with(commit(groupOrNew(committed.group(), lastTimeMs), committed));
+            case MemberReplaced replaced -> with(replace(existing(replaced), replaced));
+            case MemberRemoved removed -> with(remove(existing(removed), removed));
+            case MemberAway away -> {
+                Group group = existing(away);
+                yield with(group.withMember(member(group, away.memberId()).withAway()));
+            }
+            case PartitionsChanged changed -> with(change(existing(changed), changed));
+            case AssignmentMade made ->
+                with(existing(made).withEpoch(made.epoch()).withAssignment(made.assignor(), made.topics()));
+            case RebalanceRecorded recorded -> with(existing(recorded).withRebalance(recorded.rebalance()));
+            case RebalanceCompleted completed -> with(existing(completed).completedAt(lastTimeMs));
+            case OffsetsRemoved removed -> with(removeOffsets(existing(removed), removed));
+        };
+    }
+
+    private GroupsState with(Group group) {
+        return new GroupsState(groups.plus(group.name(), group), epochFloor, lastTimeMs, metadataVersion);
+    }
+
+    private Group existing(GroupRecord record) {
+        Group group = groups.get(record.group());
+        if (group == null) {
+            throw new IllegalStateException(
+                    "there is no group for " + record.getClass().getSimpleName());
+        }
+        return group;
+    }
+
+    private static Member member(Group group, String id) {
+        Member member = group.member(id);
+        if (member == null) {
+            throw new IllegalStateException("a group record refers to an unknown member");
+        }
+        return member;
+    }
+
+    private static Group store(Group group, MemberStored stored) {
+        Member known = group.member(stored.profile().id());
+        Member member =
+                known == null ? Member.joining(stored.profile(), stored.epoch()) : known.withProfile(stored.profile());
+        return group.withEpoch(stored.epoch()).withMember(member);
+    }
+
+    private static Group replace(Group group, MemberReplaced replaced) {
+        Member successor = member(group, replaced.replacedId()).replacedBy(replaced.profile(), replaced.epoch());
+        return group.withEpoch(replaced.epoch())
+                .withMembers(group.members().minus(replaced.replacedId()).plus(successor.id(), successor));
+    }
+
+    private Group remove(Group group, MemberRemoved removed) {
+        Group left =
+                group.withEpoch(removed.epoch()).withMembers(group.members().minus(removed.memberId()));
+        return left.members().isEmpty()
+                ? left.withAssignment(left.assignor(), new TreeMap<>()).emptiedAt(lastTimeMs)
+                : left;
+    }
+
+    private static Group change(Group group, PartitionsChanged changed) {
+        return group.withEpoch(changed.epoch())
+                .withMember(member(group, changed.memberId())
+                        .withPartitions(changed.epoch(), changed.assigned(), changed.revoking(), changed.awaited()));
+    }
+
+    private Group commit(Group group, OffsetsCommitted committed) {
+        TreePMap<PartitionKey, CommittedOffset> offsets = group.offsets();
+        for (Map.Entry<PartitionKey, CommittedOffset> entry :
+                committed.offsets().entrySet()) {
+            CommittedOffset offset = entry.getValue();
+            offsets = offsets.plus(
+                    entry.getKey(),
+                    new CommittedOffset(
+                            offset.offset(),
+                            offset.leaderEpoch(),
+                            offset.metadata(),
+                            lastTimeMs,
+                            offset.writerEpoch(),
+                            offset.sequence()));
+        }
+        return group.withOffsets(offsets);
+    }
+
+    private static Group removeOffsets(Group group, OffsetsRemoved removed) {
+        TreePMap<PartitionKey, CommittedOffset> offsets = group.offsets();
+        for (PartitionKey partition : removed.partitions()) {
+            offsets = offsets.minus(partition);
+        }
+        return group.withOffsets(offsets);
+    }
+}

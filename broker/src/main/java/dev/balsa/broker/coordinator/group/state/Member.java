@@ -1,0 +1,125 @@
+package dev.balsa.broker.coordinator.group.state;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A group member and its partitions. Invariant: each partition is assigned to or being revoked from at most one member,
+ * and assigned to or awaited by at most one.
+ *
+ * @param replacedIds fenced ids of its static predecessors, newest first, at most {@link #MAX_REPLACED}
+ * @param joinEpoch the group epoch when it joined; requests with a lower epoch predate that join
+ * @param epoch the group epoch when {@code assigned} last changed; sent in every response
+ * @param away whether this static member has left temporarily
+ * @param assigned partitions it may consume, with their assignment epochs
+ * @param revoking partitions it must release, for which it may still commit
+ * @param awaited partitions it receives once their owners release them
+ * @param released partitions released in the current epoch, which delayed heartbeats may still list
+ */
+public record Member(
+        MemberProfile profile,
+        List<String> replacedIds,
+        long joinEpoch,
+        long epoch,
+        boolean away,
+        SortedMap<PartitionKey, Long> assigned,
+        SortedMap<PartitionKey, Long> revoking,
+        SortedSet<PartitionKey> awaited,
+        SortedSet<PartitionKey> released) {
+    public static final int MAX_REPLACED = 16;
+
+    public Member {
+        replacedIds = List.copyOf(replacedIds);
+        assigned = Collections.unmodifiableSortedMap(new TreeMap<>(assigned));
+        revoking = Collections.unmodifiableSortedMap(new TreeMap<>(revoking));
+        awaited = Collections.unmodifiableSortedSet(new TreeSet<>(awaited));
+        released = Collections.unmodifiableSortedSet(new TreeSet<>(released));
+    }
+
+    public static Member joining(MemberProfile profile, long epoch) {
+        return new Member(
+                profile,
+                List.of(),
+                epoch,
+                epoch,
+                false,
+                new TreeMap<>(),
+                new TreeMap<>(),
+                new TreeSet<>(),
+                new TreeSet<>());
+    }
+
+    public String id() {
+        return profile.id();
+    }
+
+    /** Whether the member owns exactly its target assignment. */
+    public boolean isReconciled() {
+        return revoking.isEmpty() && awaited.isEmpty();
+    }
+
+    /** Returns the epoch in which the partition was assigned, or null if the member does not own it. */
+    public @Nullable Long ownedSince(PartitionKey partition) {
+        Long since = assigned.get(partition);
+        return since == null ? revoking.get(partition) : since;
+    }
+
+    public boolean ownedInCurrentEpoch(PartitionKey partition) {
+        return ownedSince(partition) != null || released.contains(partition);
+    }
+
+    /** Returns the target assignment: the assigned and awaited partitions. */
+    public SortedSet<PartitionKey> target() {
+        SortedSet<PartitionKey> target = new TreeSet<>(assigned.keySet());
+        target.addAll(awaited);
+        return target;
+    }
+
+    Member withProfile(MemberProfile changed) {
+        return new Member(changed, replacedIds, joinEpoch, epoch, false, assigned, revoking, awaited, released);
+    }
+
+    Member withAway() {
+        return new Member(profile, replacedIds, joinEpoch, epoch, true, assigned, revoking, awaited, released);
+    }
+
+    Member withPartitions(
+            long changedEpoch,
+            SortedMap<PartitionKey, Long> nowAssigned,
+            SortedMap<PartitionKey, Long> nowRevoking,
+            SortedSet<PartitionKey> nowAwaited) {
+        SortedSet<PartitionKey> nowReleased = new TreeSet<>();
+        if (changedEpoch == epoch) {
+            nowReleased.addAll(released);
+            nowReleased.addAll(revoking.keySet());
+            nowReleased.removeAll(nowRevoking.keySet());
+        }
+        return new Member(
+                profile, replacedIds, joinEpoch, changedEpoch, away, nowAssigned, nowRevoking, nowAwaited, nowReleased);
+    }
+
+    /** Transfers the assignment to a successor. Pending revocations complete, because the old process is fenced. */
+    Member replacedBy(MemberProfile successor, long takeOverEpoch) {
+        SortedMap<PartitionKey, Long> inherited = new TreeMap<>();
+        assigned.keySet().forEach(partition -> inherited.put(partition, takeOverEpoch));
+        List<String> before = new ArrayList<>();
+        before.add(id());
+        before.addAll(replacedIds.subList(0, Math.min(replacedIds.size(), MAX_REPLACED - 1)));
+        return new Member(
+                successor,
+                before,
+                takeOverEpoch,
+                takeOverEpoch,
+                false,
+                inherited,
+                new TreeMap<>(),
+                awaited,
+                new TreeSet<>());
+    }
+}

@@ -1,0 +1,23 @@
+package dev.balsa.broker.coordinator.group.state;
+
+/**
+ * A member's identity, subscription and settings.
+ *
+ * @param instanceId empty for dynamic members
+ * @param clientHost the address it joined from, for display
+ * @param assignor the canonical name of its preferred assignor, or empty
+ */
+public record MemberProfile(
+        String id,
+        String instanceId,
+        String clientId,
+        String clientHost,
+        Subscription subscription,
+        String assignor,
+        int sessionTimeoutMs,
+        int heartbeatIntervalMs,
+        int rebalanceTimeoutMs) {
+    public boolean isStatic() {
+        return !instanceId.isEmpty();
+    }
+}

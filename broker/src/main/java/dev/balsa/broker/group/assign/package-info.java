@@ -1,5 +1,0 @@
-/** Pure, deterministic partition assignment strategies. Independent of epochs, reconciliation and requests. */
-@NullMarked
-package dev.balsa.broker.group.assign;
-
-import org.jspecify.annotations.NullMarked;

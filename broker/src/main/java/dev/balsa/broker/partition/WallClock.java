@@ -1,7 +1,0 @@
-package dev.balsa.broker.partition;
-
-/** Milliseconds since the Unix epoch. May jump, so use it for timestamps and never for durations. */
-@FunctionalInterface
-public interface WallClock {
-    long millis();
-}

@@ -1,0 +1,50 @@
+package dev.balsa.broker.partition.common;
+
+/**
+ * Limits of one partition.
+ *
+ * @param maxBatchBytes the largest stored batch ({@code message.max.bytes}); at most {@link #MAX_BATCH_BYTES_CAP}
+ * @param maxQueuedBytes bytes waiting to be proposed; further produces are throttled
+ * @param maxUncommittedBytes uncommitted bytes appended by this leader; further batches queue. Below Raft's limit,
+ *     which only an inherited tail can then exceed
+ * @param maxProposalBytes bytes per Raft proposal
+ * @param maxProducers idempotent producers tracked; the least recently active is evicted
+ * @param producerExpiryMs inactivity after which a producer expires, in entry append time
+ * @param maxFetchWaiters long polls and subscriptions waiting for a commit
+ * @param saveEveryEntries producer state is saved after this many entries, or after {@code saveEveryNanos}
+ */
+public record PartitionSettings(
+        int maxBatchBytes,
+        int maxQueuedBytes,
+        int maxUncommittedBytes,
+        int maxProposalBytes,
+        int maxProducers,
+        long producerExpiryMs,
+        int maxFetchWaiters,
+        int saveEveryEntries,
+        long saveEveryNanos) {
+    public static final int MAX_BATCH_BYTES_CAP = 8 << 20;
+
+    public static final PartitionSettings DEFAULT = new PartitionSettings(
+            1 << 20, 32 << 20, 6 << 20, 1 << 20, 10_000, 7L * 24 * 60 * 60 * 1000, 1_000, 2_000, 5_000_000_000L);
+
+    public PartitionSettings {
+        if (maxBatchBytes < 1 || maxBatchBytes > MAX_BATCH_BYTES_CAP) {
+            throw new IllegalArgumentException(
+                    "maxBatchBytes " + maxBatchBytes + " is not in 1.." + MAX_BATCH_BYTES_CAP);
+        }
+    }
+
+    public PartitionSettings withMaxBatchBytes(int bytes) {
+        return new PartitionSettings(
+                bytes,
+                maxQueuedBytes,
+                maxUncommittedBytes,
+                maxProposalBytes,
+                maxProducers,
+                producerExpiryMs,
+                maxFetchWaiters,
+                saveEveryEntries,
+                saveEveryNanos);
+    }
+}

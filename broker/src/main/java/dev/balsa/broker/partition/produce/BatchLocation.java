@@ -1,0 +1,27 @@
+package dev.balsa.broker.partition.produce;
+
+import dev.balsa.broker.partition.producerstate.WrittenBatch;
+import dev.balsa.log.entry.EntryFrame;
+import dev.balsa.raft.log.Entry;
+
+/** The log position and append time of a batch, as needed for the produce response. */
+public record BatchLocation(long index, int term, long baseOffset, long lastOffset, long appendTimeMs) {
+    static BatchLocation of(Entry entry) {
+        return new BatchLocation(
+                entry.index(),
+                entry.term(),
+                EntryFrame.baseOffset(entry),
+                EntryFrame.nextOffset(entry) - 1,
+                EntryFrame.appendTimeMs(entry));
+    }
+
+    static BatchLocation of(WrittenBatch batch) {
+        return new BatchLocation(
+                batch.index(), batch.term(), batch.baseOffset(), batch.lastOffset(), batch.appendTimeMs());
+    }
+
+    ProduceOutcome.Appended appended(long logStartOffset, Acks reached, boolean duplicate) {
+        return new ProduceOutcome.Appended(
+                baseOffset, lastOffset, appendTimeMs, term, logStartOffset, reached, duplicate);
+    }
+}

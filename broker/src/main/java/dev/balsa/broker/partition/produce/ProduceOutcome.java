@@ -1,0 +1,24 @@
+package dev.balsa.broker.partition.produce;
+
+import dev.balsa.broker.error.Failure;
+
+/** The result of a produce. */
+public sealed interface ProduceOutcome {
+    /**
+     * @param baseOffset -1 with {@link Acks#NONE}, as is {@code lastOffset}
+     * @param reached the durability reached so far
+     * @param duplicate whether this was a retry; offsets and time are then those of the original
+     */
+    record Appended(
+            long baseOffset,
+            long lastOffset,
+            long appendTimeMs,
+            int leaderEpoch,
+            long logStartOffset,
+            Acks reached,
+            boolean duplicate)
+            implements ProduceOutcome {}
+
+    /** The batch may still have been written, unless the failure rules that out. */
+    record Rejected(Failure failure) implements ProduceOutcome {}
+}

@@ -1,0 +1,451 @@
+package dev.balsa.broker.partition.produce;
+
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.partition.common.Callbacks;
+import dev.balsa.broker.partition.common.Leadership;
+import dev.balsa.broker.partition.common.PartitionSettings;
+import dev.balsa.broker.partition.producerstate.CommittedProducers;
+import dev.balsa.broker.partition.producerstate.ProducerStateStore;
+import dev.balsa.broker.partition.producerstate.WrittenBatch;
+import dev.balsa.common.record.InvalidBatchException;
+import dev.balsa.common.record.RecordBatch;
+import dev.balsa.log.entry.EntryFrame;
+import dev.balsa.raft.core.RejectReason;
+import dev.balsa.raft.log.Entry;
+import dev.balsa.raft.log.EntryKind;
+import dev.balsa.raft.runtime.MonotonicClock;
+import dev.balsa.raft.runtime.RaftGroup;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Queues, deduplicates, proposes and acknowledges a partition's writes in arrival order. Only one proposal awaits
+ * Raft's acceptance at a time, and it is accepted or rejected as a whole, so no sequence check can depend on a rejected
+ * batch. Event loop only.
+ */
+public final class ProducePath {
+    private static final int TAIL_READ_BYTES = 1 << 20;
+    private static final long THROTTLE_RETRY_MS = 50;
+    private static final long DISK_FULL_RETRY_MS = 500;
+
+    private record Accepted(ProduceWrite write, @Nullable TailBatch tail) {}
+
+    private record Retry(ProduceWrite write, TailBatch original) {}
+
+    private record Proposal(long token, List<Accepted> accepted, List<Retry> retries) {}
+
+    private final RaftGroup group;
+    private final Leadership leadership;
+    private final ProducerDeduplicator deduplicator;
+    private final CommittedProducers producers;
+    private final PendingProduces pending;
+    private final UncommittedBytes brokerBudget;
+    private final MonotonicClock clock;
+    private final Supplier<Failure> lost;
+    private final WriteQueue queue = new WriteQueue();
+
+    private final PartitionSettings settings;
+    private long lastToken;
+    private @Nullable Proposal inFlight;
+    private boolean flushing;
+    private boolean flushRequested;
+    private boolean tailLoaded;
+
+    public ProducePath(
+            RaftGroup group,
+            Leadership leadership,
+            CommittedProducers producers,
+            PartitionSettings settings,
+            MonotonicClock clock,
+            LongSupplier logStartOffset,
+            UncommittedBytes brokerBudget) {
+        this.brokerBudget = brokerBudget;
+        this.group = group;
+        this.leadership = leadership;
+        this.producers = producers;
+        this.deduplicator = new ProducerDeduplicator(producers);
+        this.pending = new PendingProduces(logStartOffset, brokerBudget);
+        this.clock = clock;
+        this.lost = leadership::lost;
+        this.settings = settings;
+    }
+
+    public void submit(ProduceWrite write) {
+        if (queue.sizeBytes() + write.batch().sizeBytes() > settings.maxQueuedBytes()) {
+            submitFailed(new WriteQueue.Item.Failed(
+                    write.pipeline(),
+                    throttled("this partition's write queue is full"),
+                    write.deadlineNanos(),
+                    write.done()));
+            return;
+        }
+        queue.add(write);
+        requestFlush();
+    }
+
+    /** Queues a write that has already failed, to keep responses in order. */
+    public void submitFailed(WriteQueue.Item.Failed failed) {
+        queue.addFailed(failed);
+        requestFlush();
+    }
+
+    // Raft callbacks
+
+    public void onBecomeLeader() {
+        if (group.status().lastIndex() < producers.appliedIndex()) {
+            // Committed entries are missing. Continuing would mistake new entries for applied ones and allow
+            // duplicates.
+            throw new IllegalStateException("producer state is at index " + producers.appliedIndex()
+                    + ", but the log ends at " + group.status().lastIndex());
+        }
+        tailLoaded = false;
+        loadTail();
+        requestFlush();
+    }
+
+    public void onSnapshotInstalled(ProducerStateStore.Saved state) {
+        tailLoaded = false;
+        deduplicator.dropTail();
+        producers.restore(state);
+    }
+
+    public void onLeadershipLost() {
+        tailLoaded = false;
+        deduplicator.dropTail();
+        pending.failAll(leadership.lost());
+        requestFlush();
+    }
+
+    /** Fails the in-flight proposal, because a halted group delivers no further callbacks. */
+    public void onHalt() {
+        Proposal last = inFlight;
+        inFlight = null;
+        if (last != null) {
+            rejectAll(last, leadership.lost());
+        }
+        requestFlush();
+    }
+
+    public void onProposed(long token, long firstIndex, int term) {
+        Proposal proposal = takeInFlight(token);
+        if (proposal == null) {
+            return;
+        }
+        List<Entry> entries = leadership.isLeaderIn(term)
+                ? inMemory(firstIndex, firstIndex + proposal.accepted().size() - 1)
+                : List.of();
+        if (entries.size() != proposal.accepted().size() || entries.getLast().term() != term) {
+            // Leadership was lost after the append: the entries may be truncated or may still commit.
+            deduplicator.dropTail();
+            rejectAll(proposal, leadership.lost());
+            return;
+        }
+        for (int i = 0; i < entries.size(); i++) {
+            BatchLocation location = BatchLocation.of(entries.get(i));
+            Accepted accepted = proposal.accepted().get(i);
+            if (accepted.tail() != null) {
+                accepted.tail()
+                        .write(location.baseOffset(), location.appendTimeMs(), location.index(), location.term());
+            }
+            pending.onAppended(location, accepted.write());
+        }
+        pending.updateBudget();
+        deduplicator.onProposalsAccepted();
+        proposal.retries().forEach(this::awaitOriginal);
+        requestFlush();
+    }
+
+    public void onRejected(long token, RejectReason reason) {
+        Proposal proposal = takeInFlight(token);
+        if (proposal == null) {
+            return;
+        }
+        deduplicator.onProposalsRejected();
+        Failure failure = switch (reason) {
+            case NOT_LEADER -> leadership.isLeader() ? leadership.notYetReady() : leadership.notLeader();
+            case OVERLOADED -> throttled("this partition has too much uncommitted data");
+            case TRANSFERRING -> leadership.notYetReady();
+            case DISK_FULL -> diskFull();
+            case HALTED -> leadership.notLeader();
+        };
+        rejectAll(proposal, failure);
+    }
+
+    public void onDurable(long durableIndex) {
+        if (leadership.isLeader()) {
+            pending.onDurable(durableIndex);
+        }
+    }
+
+    public void onCommitted(Entry entry) {
+        RecordBatch batch = entry.kind() == EntryKind.DATA ? header(entry) : null;
+        if (batch != null && batch.hasProducerId()) {
+            deduplicator.onCommitted(batch.producerId(), batch.producerEpoch(), written(entry, batch));
+        } else {
+            producers.apply(entry.index(), EntryFrame.appendTimeMs(entry));
+        }
+        pending.onCommitted(entry.index(), entry.term(), lost);
+    }
+
+    /** Called after each batch of committed entries. */
+    public void afterCommit() {
+        pending.updateBudget();
+        loadTail();
+        requestFlush();
+    }
+
+    public void tick(long nowNanos) {
+        pending.expire(nowNanos);
+        queue.expire(nowNanos, ProducePath::queueTimeout);
+        loadTail();
+        requestFlush();
+    }
+
+    public boolean isIdle() {
+        return pending.isEmpty() && queue.isEmpty() && (tailLoaded || !leadership.isLeader());
+    }
+
+    // Proposing
+
+    /** Defers the proposal to a later task, so that writes arriving together are batched. */
+    private void requestFlush() {
+        if (!flushRequested && !queue.isEmpty()) {
+            flushRequested = true;
+            group.execute(() -> {
+                flushRequested = false;
+                flush();
+            });
+        }
+    }
+
+    private void flush() {
+        if (flushing) {
+            return;
+        }
+        flushing = true;
+        while (inFlight == null && !queue.isEmpty() && flushOnce()) {}
+        flushing = false;
+    }
+
+    /** @return whether it made progress */
+    private boolean flushOnce() {
+        List<Accepted> accepted = new ArrayList<>();
+        List<Retry> retries = new ArrayList<>();
+        long proposalBytes = 0;
+        boolean progress = false;
+        for (WriteQueue.Item head = queue.peek(); head != null; head = queue.peek()) {
+            switch (head) {
+                case WriteQueue.Item.Failed failed -> failed.complete();
+                case WriteQueue.Item.Write(ProduceWrite write) -> {
+                    Failure rejection = validate(write);
+                    if (rejection != null) {
+                        PendingProduces.reject(write, rejection);
+                    } else if (hasCapacity(proposalBytes, write.batch().sizeBytes())) {
+                        write.pipeline().resume();
+                        proposalBytes +=
+                                decide(write, accepted, retries) ? write.batch().sizeBytes() : 0;
+                    } else {
+                        propose(accepted, retries);
+                        return progress;
+                    }
+                }
+            }
+            queue.remove();
+            progress = true;
+        }
+        propose(accepted, retries);
+        return progress;
+    }
+
+    /** @return whether the batch was accepted for the log */
+    private boolean decide(ProduceWrite write, List<Accepted> accepted, List<Retry> retries) {
+        if (!write.batch().isIdempotent()) {
+            accepted.add(new Accepted(completeIfNoAcks(write), null));
+            return true;
+        }
+        switch (deduplicator.decide(write.batch())) {
+            case ProducerDeduplicator.Decision.Append() -> {
+                accepted.add(new Accepted(completeIfNoAcks(write), deduplicator.propose(write.batch())));
+                return true;
+            }
+            case ProducerDeduplicator.Decision.DuplicateOfCommitted(WrittenBatch original) ->
+                pending.onCommittedDuplicate(BatchLocation.of(original), completeIfNoAcks(write));
+            case ProducerDeduplicator.Decision.DuplicateOfTail(TailBatch original) ->
+                retries.add(new Retry(completeIfNoAcks(write), original));
+            case ProducerDeduplicator.Decision.Reject(Failure failure) -> PendingProduces.reject(write, failure);
+        }
+        return false;
+    }
+
+    /** Completes an {@code acks=0} write immediately and detaches its callback. */
+    private ProduceWrite completeIfNoAcks(ProduceWrite write) {
+        if (write.acks() != Acks.NONE) {
+            return write;
+        }
+        Callbacks.complete(
+                write.done(), new ProduceOutcome.Appended(-1, -1, -1, leadership.term(), 0, Acks.NONE, false));
+        return withoutCallback(write);
+    }
+
+    private void propose(List<Accepted> accepted, List<Retry> retries) {
+        if (accepted.isEmpty()) {
+            retries.forEach(this::awaitOriginal);
+            return;
+        }
+        lastToken++;
+        inFlight = new Proposal(lastToken, accepted, retries);
+        group.propose(
+                lastToken,
+                accepted.stream()
+                        .map(each -> new BatchProposal(each.write().batch()))
+                        .toList());
+    }
+
+    private void awaitOriginal(Retry retry) {
+        WrittenBatch original = retry.original().written();
+        if (original == null) {
+            throw new IllegalStateException("a batch of an accepted proposal has no log position");
+        }
+        if (retry.write().acks() != Acks.NONE) {
+            pending.onDuplicate(BatchLocation.of(original), retry.write());
+        }
+    }
+
+    private void rejectAll(Proposal proposal, Failure failure) {
+        proposal.accepted().forEach(accepted -> PendingProduces.reject(accepted.write(), failure));
+        proposal.retries().forEach(retry -> PendingProduces.reject(retry.write(), failure));
+        requestFlush();
+    }
+
+    private @Nullable Proposal takeInFlight(long token) {
+        Proposal proposal = inFlight;
+        if (proposal == null || proposal.token() != token) {
+            return null;
+        }
+        inFlight = null;
+        return proposal;
+    }
+
+    // Validation
+
+    private @Nullable Failure validate(ProduceWrite write) {
+        if (write.pipeline().isFailed() && !write.resume()) {
+            return Failure.of(
+                    ErrorReason.STREAM_PARTITION_FAILED,
+                    "an earlier batch for this partition failed; resend from that one on, the first with resume = true");
+        }
+        if (!leadership.isLeader()) {
+            return leadership.notLeader();
+        }
+        if (clock.nanos() - write.deadlineNanos() >= 0) {
+            return queueTimeout();
+        }
+        if (write.leaderEpoch() != 0 && write.leaderEpoch() != leadership.term()) {
+            return leadership.staleEpoch(write.leaderEpoch());
+        }
+        if (write.batch().sizeBytes() > settings.maxBatchBytes()) {
+            return CheckedBatch.tooLarge(write.batch().sizeBytes(), settings.maxBatchBytes());
+        }
+        if (write.batch().isIdempotent() && !tailLoaded) {
+            return leadership.notYetReady();
+        }
+        return null;
+    }
+
+    private boolean hasCapacity(long proposalBytes, int sizeBytes) {
+        boolean inProposal = proposalBytes == 0 || proposalBytes + sizeBytes <= settings.maxProposalBytes();
+        long uncommitted = pending.uncommittedBytes() + proposalBytes;
+        return inProposal
+                && (uncommitted == 0 || uncommitted + sizeBytes <= settings.maxUncommittedBytes())
+                && brokerBudget.hasCapacity(uncommitted, sizeBytes);
+    }
+
+    private static ProduceWrite withoutCallback(ProduceWrite write) {
+        return new ProduceWrite(
+                write.batch(),
+                write.acks(),
+                write.leaderEpoch(),
+                write.deadlineNanos(),
+                write.pipeline(),
+                write.resume(),
+                outcome -> {});
+    }
+
+    private static Failure queueTimeout() {
+        return throttled("the batch timed out in the write queue");
+    }
+
+    private static Failure diskFull() {
+        return Failure.of(
+                        ErrorReason.DISK_FULL,
+                        "the disks of this partition's brokers are full; nothing was written, try again when there is space")
+                .withRetryAfterMs(DISK_FULL_RETRY_MS);
+    }
+
+    public static Failure throttled(String reason) {
+        return Failure.of(ErrorReason.THROTTLED, reason + "; nothing was written, try again shortly")
+                .withRetryAfterMs(THROTTLE_RETRY_MS);
+    }
+
+    // Log access
+
+    /**
+     * Rebuilds a new leader's uncommitted producer state from the unapplied entries. While the log is still being
+     * replayed after a restart, they may not all be in memory; a later call then retries.
+     */
+    private void loadTail() {
+        if (tailLoaded || !leadership.isLeader() || inFlight != null) {
+            return;
+        }
+        long lastIndex = group.status().lastIndex();
+        List<Entry> entries = inMemory(producers.appliedIndex() + 1, lastIndex);
+        if (producers.appliedIndex() + entries.size() < lastIndex) {
+            return;
+        }
+        deduplicator.dropTail();
+        for (Entry entry : entries) {
+            RecordBatch batch = entry.kind() == EntryKind.DATA ? header(entry) : null;
+            if (batch != null && batch.hasProducerId()) {
+                deduplicator.addInherited(batch.producerId(), batch.producerEpoch(), written(entry, batch));
+            }
+        }
+        tailLoaded = true;
+    }
+
+    private List<Entry> inMemory(long fromIndex, long toIndex) {
+        List<Entry> found = new ArrayList<>();
+        long next = fromIndex;
+        while (next <= toIndex) {
+            List<Entry> part = group.inMemory(next, toIndex, TAIL_READ_BYTES);
+            if (part.isEmpty()) {
+                break;
+            }
+            found.addAll(part);
+            next = part.getLast().index() + 1;
+        }
+        return found;
+    }
+
+    private static WrittenBatch written(Entry entry, RecordBatch batch) {
+        return new WrittenBatch(
+                batch.baseSequence(),
+                batch.lastSequence(),
+                EntryFrame.baseOffset(entry),
+                EntryFrame.appendTimeMs(entry),
+                entry.index(),
+                entry.term());
+    }
+
+    private static RecordBatch header(Entry entry) {
+        try {
+            return RecordBatch.of(EntryFrame.payload(entry));
+        } catch (InvalidBatchException e) {
+            throw new IllegalStateException(
+                    entry + " passed its checksum but is not a record batch: " + e.getMessage(), e);
+        }
+    }
+}

@@ -1,0 +1,21 @@
+package dev.balsa.broker.partition.produce;
+
+import java.util.function.Consumer;
+
+/**
+ * A request to append one batch to one partition.
+ *
+ * @param leaderEpoch the required term, or 0 for any
+ * @param deadlineNanos on the monotonic clock; the response comes at most one tick later
+ * @param pipeline orders one caller's writes to this partition
+ * @param resume acknowledges and clears the pipeline's earlier failure
+ * @param done called exactly once, on the event loop; must not block
+ */
+public record ProduceWrite(
+        CheckedBatch batch,
+        Acks acks,
+        int leaderEpoch,
+        long deadlineNanos,
+        WritePipeline pipeline,
+        boolean resume,
+        Consumer<ProduceOutcome> done) {}

@@ -1,0 +1,87 @@
+package dev.balsa.broker.partition.producerstate;
+
+import dev.balsa.broker.statemachine.LazySnapshotReader;
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.log.SnapshotChunk;
+import dev.balsa.raft.log.SnapshotMetadata;
+import dev.balsa.raft.runtime.GroupSnapshots;
+import dev.balsa.raft.runtime.SnapshotReader;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Transfers producer state with InstallSnapshot, since the follower cannot derive it from deleted entries. The state
+ * may be newer than the snapshot index: the follower skips the committed entries in between when it receives them. The
+ * leader therefore needs no historical state per log start.
+ */
+public final class ProducerSnapshots implements GroupSnapshots {
+    private static final Logger LOG = LoggerFactory.getLogger(ProducerSnapshots.class);
+
+    private final GroupId group;
+    private final CommittedProducers producers;
+    private final ProducerStateStore store;
+    private volatile ProducerStateStore.@Nullable Saved installed;
+
+    public ProducerSnapshots(GroupId group, CommittedProducers producers, ProducerStateStore store) {
+        this.group = group;
+        this.producers = producers;
+        this.store = store;
+    }
+
+    @Override
+    public boolean isAtLogStart() {
+        return true;
+    }
+
+    @Override
+    public SnapshotReader open(SnapshotMetadata at) throws IOException {
+        long appliedIndex = producers.appliedIndex();
+        if (appliedIndex < at.id().index()) {
+            throw new IOException("the producer state is at index " + appliedIndex + ", but the log starts " + at);
+        }
+        ProducerStateStore.Saved state = new ProducerStateStore.Saved(appliedIndex, List.copyOf(producers.all()));
+        return new LazySnapshotReader(() -> ProducerSnapshotCodec.encode(state));
+    }
+
+    @Override
+    public void stage(SnapshotChunk chunk) throws IOException {
+        store.stage(group, chunk);
+    }
+
+    @Override
+    public void install(SnapshotMetadata snapshot) throws IOException {
+        byte[] staged = store.staged(group, snapshot.id());
+        ProducerStateStore.Saved state = staged == null ? store.load(group) : ProducerSnapshotCodec.decode(staged);
+        boolean isTooOld = state.appliedIndex() < snapshot.id().index();
+        if (isTooOld && staged != null) {
+            throw new IOException("the producer snapshot of " + group + " is at index " + state.appliedIndex()
+                    + ", but the log starts " + snapshot);
+        }
+        if (isTooOld) {
+            // Outdated sequence numbers would let duplicates through, so the old state is dropped entirely.
+            LOG.warn(
+                    "{}: both the producer state and its snapshot file are lost; rebuilding from the retained log."
+                            + " Producers without a batch after index {} are treated as expired",
+                    group,
+                    snapshot.id().index());
+            state = new ProducerStateStore.Saved(snapshot.id().index(), List.of());
+        }
+        if (isTooOld || staged != null) {
+            store.replace(group, state);
+        }
+        installed = state;
+    }
+
+    /** Returns and clears the last installed state. Called on the event loop after the log is reset. */
+    public ProducerStateStore.Saved takeInstalled() {
+        ProducerStateStore.Saved state = installed;
+        if (state == null) {
+            throw new IllegalStateException("the log of " + group + " was reset without a producer snapshot");
+        }
+        installed = null;
+        return state;
+    }
+}

@@ -1,0 +1,62 @@
+package dev.balsa.broker.partition.producerstate;
+
+import dev.balsa.broker.partition.common.PartitionSettings;
+import dev.balsa.raft.GroupId;
+import java.util.function.Consumer;
+
+/** Periodically saves committed producer state, with at most one write in flight. Event loop only. */
+public final class ProducerStateSaver {
+    private final GroupId group;
+    private final CommittedProducers producers;
+    private final ProducerStateStore store;
+    private final Consumer<Runnable> loop;
+
+    private long savedIndex;
+    private boolean hasTicked;
+    private long tickNanos;
+    private long savedNanos;
+    private boolean saving;
+
+    public ProducerStateSaver(
+            GroupId group, CommittedProducers producers, ProducerStateStore store, Consumer<Runnable> loop) {
+        this.group = group;
+        this.producers = producers;
+        this.store = store;
+        this.loop = loop;
+        this.savedIndex = producers.appliedIndex();
+    }
+
+    /** The installed state is already stored. */
+    public void onSnapshotInstalled() {
+        savedIndex = producers.appliedIndex();
+    }
+
+    public void onApplied(PartitionSettings settings) {
+        if (producers.appliedIndex() - savedIndex >= settings.saveEveryEntries()) {
+            save();
+        }
+    }
+
+    public void tick(long nowNanos, PartitionSettings settings) {
+        tickNanos = nowNanos;
+        if (!hasTicked) {
+            // Delay the first save, or thousands of partitions would all write right after startup.
+            hasTicked = true;
+            savedNanos = nowNanos;
+        }
+        if (nowNanos - savedNanos >= settings.saveEveryNanos()) {
+            save();
+        }
+    }
+
+    /** Saves any changes, unless a save is in flight. */
+    public void save() {
+        if (saving || (producers.appliedIndex() == savedIndex && !producers.hasChanges())) {
+            return;
+        }
+        saving = true;
+        savedNanos = tickNanos;
+        savedIndex = producers.appliedIndex();
+        store.save(group, producers.takeChange(), () -> loop.accept(() -> saving = false));
+    }
+}

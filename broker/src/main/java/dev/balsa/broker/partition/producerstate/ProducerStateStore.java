@@ -1,0 +1,77 @@
+package dev.balsa.broker.partition.producerstate;
+
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.log.EntryId;
+import dev.balsa.raft.log.SnapshotChunk;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Persists committed producer state, so that a restart replays the log only from the applied index. Lost or outdated
+ * state is rebuilt by replay.
+ */
+public interface ProducerStateStore {
+    /**
+     * Returns the last saved state, or {@link Saved#NONE}. Blocking.
+     *
+     * @throws IOException if it is unreadable; the group must not start
+     */
+    Saved load(GroupId group) throws IOException;
+
+    /**
+     * Writes a change and its applied index atomically, without fsync. Non-blocking. The caller must wait for {@code
+     * whenSaved} before saving the group's next change.
+     *
+     * @param whenSaved runs on any thread after the write; never runs if the store fails, which the store reports
+     *     itself
+     */
+    void save(GroupId group, Change change, Runnable whenSaved);
+
+    /** The applied index of the group's snapshot file, or 0. Retention must keep all later entries. Thread-safe. */
+    long durableIndex(GroupId group);
+
+    /** Requests a snapshot file of the group's saved state within seconds. Never blocks. */
+    void flushSoon(GroupId group);
+
+    /**
+     * Stages the next chunk of an incoming snapshot; position 0 discards earlier chunks. All are durable when the call
+     * for the last one returns. Blocking.
+     *
+     * @throws IOException if the write fails or the snapshot is too large
+     */
+    void stage(GroupId group, SnapshotChunk chunk) throws IOException;
+
+    /** Returns the fully staged snapshot with this id, or null. Blocking. */
+    byte @Nullable [] staged(GroupId group, EntryId snapshot) throws IOException;
+
+    /**
+     * Atomically and durably replaces the saved state and discards staged chunks, after any queued saves. Later saves
+     * of older state are ignored. Blocking.
+     */
+    void replace(GroupId group, Saved state) throws IOException;
+
+    /** Deletes the group's state, after any queued saves. Blocking. */
+    void delete(GroupId group) throws IOException;
+
+    /** @param appliedIndex the last entry reflected in the state, or 0 */
+    record Saved(long appliedIndex, List<ProducerState> producers) {
+        public static final Saved NONE = new Saved(0, List.of());
+
+        public Saved {
+            producers = List.copyOf(producers);
+        }
+    }
+
+    /**
+     * @param appliedIndex the last entry reflected in the change
+     * @param written new or updated producers
+     * @param removed ids of evicted producers
+     */
+    record Change(long appliedIndex, List<ProducerState> written, List<Long> removed) {
+        public Change {
+            written = List.copyOf(written);
+            removed = List.copyOf(removed);
+        }
+    }
+}

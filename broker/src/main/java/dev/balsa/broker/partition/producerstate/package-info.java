@@ -1,0 +1,8 @@
+/**
+ * The epochs and sequence numbers of idempotent producers, derived from committed entries, with their checkpoints and
+ * snapshots.
+ */
+@NullMarked
+package dev.balsa.broker.partition.producerstate;
+
+import org.jspecify.annotations.NullMarked;

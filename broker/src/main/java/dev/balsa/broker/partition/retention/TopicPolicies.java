@@ -1,0 +1,54 @@
+package dev.balsa.broker.partition.retention;
+
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.metadata.PartitionAssignment;
+import dev.balsa.broker.metadata.TopicDefaults;
+import dev.balsa.broker.metadata.TopicImage;
+import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.broker.metadata.TopicOption;
+import dev.balsa.log.RetentionPolicy;
+import dev.balsa.raft.GroupId;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** Derives retention policies from the topic configurations in the local metadata image. Thread-safe. */
+public final class TopicPolicies {
+    private final MetadataSource metadata;
+    private final TopicDefaults defaults;
+    private final RetentionPolicy stateLogPolicy;
+
+    /** @param stateLogPolicy applies to the metadata log and internal topics */
+    public TopicPolicies(MetadataSource metadata, TopicDefaults defaults, RetentionPolicy stateLogPolicy) {
+        this.metadata = metadata;
+        this.defaults = defaults;
+        this.stateLogPolicy = stateLogPolicy;
+    }
+
+    /** The supplier returns empty while the group is unknown and after its topic is deleted. */
+    public Supplier<Optional<RetentionPolicy>> of(GroupId group) {
+        if (group.equals(GroupId.METADATA)) {
+            return () -> Optional.of(stateLogPolicy);
+        }
+        return () -> {
+            MetadataImage image = metadata.image();
+            PartitionAssignment assignment = image.partition(group);
+            TopicImage topic = assignment == null ? null : image.topic(assignment.topicId());
+            return topic == null ? Optional.empty() : Optional.of(policy(topic));
+        };
+    }
+
+    /** Internal topics ignore their configuration, because snapshots replace their applied entries. */
+    private RetentionPolicy policy(TopicImage topic) {
+        return TopicName.isInternal(topic.name()) ? stateLogPolicy : policy(topic.configs());
+    }
+
+    private RetentionPolicy policy(Map<String, String> configs) {
+        return new RetentionPolicy(
+                defaults.valueOf(TopicOption.RETENTION_MS, configs),
+                defaults.valueOf(TopicOption.RETENTION_BYTES, configs),
+                defaults.valueOf(TopicOption.SEGMENT_BYTES, configs),
+                defaults.valueOf(TopicOption.SEGMENT_MS, configs));
+    }
+}

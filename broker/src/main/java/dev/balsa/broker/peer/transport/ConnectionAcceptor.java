@@ -1,0 +1,112 @@
+package dev.balsa.broker.peer.transport;
+
+import dev.balsa.broker.cluster.leadership.LeadershipTable;
+import dev.balsa.proto.internal.v1.LaneRequest;
+import dev.balsa.proto.internal.v1.LaneResponse;
+import dev.balsa.proto.internal.v1.PeerServiceGrpc;
+import dev.balsa.raft.runtime.PeerListener;
+import io.grpc.BindableService;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.ServiceDescriptor;
+import io.grpc.Status;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.ServerCalls;
+import io.grpc.stub.StreamObserver;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntConsumer;
+
+/** Accepts peer connections. A new connection replaces the previous one of the same broker and type. */
+final class ConnectionAcceptor implements BindableService {
+    private record Key(int brokerId, ConnectionType type) {}
+
+    private final TransportPorts ports;
+    private final PeerListener listener;
+    private final IntConsumer onPeerConnected;
+    private final Map<Key, InboundConnection> connections = new ConcurrentHashMap<>();
+    private volatile boolean isClosed;
+
+    /** @param onPeerConnected receives the broker id of each accepted connection */
+    ConnectionAcceptor(TransportPorts ports, PeerListener listener, IntConsumer onPeerConnected) {
+        this.ports = ports;
+        this.listener = listener;
+        this.onPeerConnected = onPeerConnected;
+    }
+
+    @Override
+    public ServerServiceDefinition bindService() {
+        MethodDescriptor<LaneRequest, LaneResponse> method = PeerServiceGrpc.getLaneMethod();
+        return ServerServiceDefinition.builder(ServiceDescriptor.newBuilder(PeerServiceGrpc.SERVICE_NAME)
+                        .addMethod(method)
+                        .build())
+                .addMethod(method, ServerCalls.asyncBidiStreamingCall(this::open))
+                .build();
+    }
+
+    PeerIdentity self() {
+        return ports.self();
+    }
+
+    TransportSettings settings() {
+        return ports.settings();
+    }
+
+    TransportCounters counters() {
+        return ports.counters();
+    }
+
+    LeadershipTable leaderships() {
+        return ports.leaderships();
+    }
+
+    PeerListener listener() {
+        return listener;
+    }
+
+    void onAccepted(InboundConnection connection, int brokerId, ConnectionType type) {
+        InboundConnection older = connections.put(new Key(brokerId, type), connection);
+        if (older != null) {
+            older.close(Status.ABORTED.withDescription("replaced by a newer connection from the same broker"));
+        }
+        if (isClosed) {
+            connection.close(stopping());
+        }
+        onPeerConnected.accept(brokerId);
+    }
+
+    void onClosed(InboundConnection connection) {
+        connections.values().remove(connection);
+    }
+
+    void close() {
+        isClosed = true;
+        connections.values().forEach(connection -> connection.close(stopping()));
+    }
+
+    private StreamObserver<LaneRequest> open(StreamObserver<LaneResponse> responses) {
+        ServerCallStreamObserver<LaneResponse> call = (ServerCallStreamObserver<LaneResponse>) responses;
+        InboundConnection connection = new InboundConnection(call, this);
+        call.disableAutoRequest();
+        call.setOnCancelHandler(() -> onClosed(connection));
+        call.request(1);
+        return connection;
+    }
+
+    private static Status stopping() {
+        return Status.UNAVAILABLE.withDescription("the broker is shutting down");
+    }
+
+    PeerAdmission admission() {
+        return ports.admission();
+    }
+
+    void disconnect(int brokerId) {
+        for (ConnectionType type : ConnectionType.values()) {
+            InboundConnection connection = connections.remove(new Key(brokerId, type));
+            if (connection != null) {
+                connection.close(PeerHandshake.NOT_ADMITTED);
+            }
+        }
+    }
+}

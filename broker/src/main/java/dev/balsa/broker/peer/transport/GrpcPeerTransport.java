@@ -1,0 +1,169 @@
+package dev.balsa.broker.peer.transport;
+
+import dev.balsa.broker.cluster.leadership.Leadership;
+import dev.balsa.broker.cluster.leadership.LeadershipTable;
+import dev.balsa.common.net.Endpoint;
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.runtime.GroupMessage;
+import dev.balsa.raft.runtime.MonotonicClock;
+import dev.balsa.raft.runtime.PeerListener;
+import dev.balsa.raft.runtime.PeerTransport;
+import io.grpc.BindableService;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Carries Raft messages and leadership claims between brokers over gRPC. Maintains a control and a data connection to
+ * every peer, reconnecting indefinitely.
+ *
+ * <p>Create the transport, then the Raft host; pass the host to {@link #start} and register the returned service on the
+ * peer listener.
+ */
+public final class GrpcPeerTransport implements PeerTransport {
+    private static final long MAINTENANCE_MS = 100;
+
+    private final PeerAddresses addresses;
+    private final TransportPorts ports;
+    private final Map<Integer, PeerLink> links = new ConcurrentHashMap<>();
+    private final Set<Integer> unknownPeers = ConcurrentHashMap.newKeySet();
+    private volatile @Nullable PeerListener listener;
+    private volatile @Nullable ConnectionAcceptor acceptor;
+    private volatile boolean isClosed;
+
+    /**
+     * @param scheduler shut down with this transport
+     * @param random for jitter; used by several threads
+     */
+    public GrpcPeerTransport(
+            PeerIdentity self,
+            PeerAddresses addresses,
+            PeerAdmission admission,
+            LeadershipTable leaderships,
+            RaftChannels channels,
+            ScheduledExecutorService scheduler,
+            TransportSettings settings,
+            MonotonicClock clock,
+            RandomGenerator random) {
+        this.addresses = addresses;
+        this.ports = new TransportPorts(
+                self, admission, settings, clock, random, leaderships, channels, new TransportCounters(), scheduler);
+        leaderships.addListener(this::onLeaderChange);
+    }
+
+    /**
+     * Starts connecting to peers. Call it once; earlier messages are dropped.
+     *
+     * @param peerListener receives messages and connection failures
+     * @return the service to register on the peer listener
+     */
+    public BindableService start(PeerListener peerListener) {
+        listener = peerListener;
+        ConnectionAcceptor accepting = new ConnectionAcceptor(ports, peerListener, this::onPeerConnected);
+        acceptor = accepting;
+        onAddressesChanged();
+        var _ = ports.scheduler()
+                .scheduleWithFixedDelay(
+                        () -> links.values().forEach(PeerLink::maintain),
+                        MAINTENANCE_MS,
+                        MAINTENANCE_MS,
+                        TimeUnit.MILLISECONDS);
+        return accepting;
+    }
+
+    /** Reloads {@link PeerAddresses#current}. Thread-safe. */
+    public synchronized void onAddressesChanged() {
+        PeerListener peerListener = listener;
+        if (isClosed || peerListener == null) {
+            return;
+        }
+        Map<Integer, Endpoint> current = addresses.current();
+        for (int brokerId : Set.copyOf(links.keySet())) {
+            if (!current.containsKey(brokerId)) {
+                PeerLink removed = links.remove(brokerId);
+                if (removed != null) {
+                    removed.close();
+                }
+            }
+        }
+        current.forEach((brokerId, address) -> {
+            if (brokerId != ports.self().brokerId()) {
+                PeerLink link = links.computeIfAbsent(brokerId, id -> new PeerLink(id, ports, peerListener));
+                if (unknownPeers.remove(brokerId)) {
+                    link.markDropped();
+                }
+                link.useAddress(address);
+            }
+        });
+    }
+
+    @Override
+    public void send(int brokerId, List<GroupMessage> messages) {
+        PeerLink link = links.get(brokerId);
+        if (link == null) {
+            // The peer becomes reachable once the metadata contains its address.
+            ports.counters().droppedNotConnected.add(messages.size());
+            unknownPeers.add(brokerId);
+            return;
+        }
+        link.send(messages);
+    }
+
+    /** Connects immediately to a newly admitted peer, or disconnects one that is no longer admitted. Thread-safe. */
+    public void onAdmissionChanged(int brokerId, boolean admitted) {
+        if (admitted) {
+            onPeerConnected(brokerId);
+            return;
+        }
+        PeerLink link = links.get(brokerId);
+        if (link != null) {
+            link.reconnect();
+        }
+        ConnectionAcceptor accepting = acceptor;
+        if (accepting != null) {
+            accepting.disconnect(brokerId);
+        }
+    }
+
+    /** Whether both outbound connections to the broker are established. */
+    public boolean isConnected(int brokerId) {
+        PeerLink link = links.get(brokerId);
+        return link != null && link.isUp();
+    }
+
+    public TransportCounters counters() {
+        return ports.counters();
+    }
+
+    /** Closes all inbound and outbound connections. The caller owns the peer listener and the network threads. */
+    @Override
+    public synchronized void close() {
+        isClosed = true;
+        ports.scheduler().shutdown();
+        links.values().forEach(PeerLink::close);
+        ConnectionAcceptor accepting = acceptor;
+        if (accepting != null) {
+            accepting.close();
+        }
+    }
+
+    private void onPeerConnected(int brokerId) {
+        PeerLink link = links.get(brokerId);
+        if (link != null) {
+            link.retryNow();
+        }
+    }
+
+    private void onLeaderChange(GroupId group) {
+        Leadership leadership = ports.leaderships().leadership(group);
+        if (leadership != null && leadership.brokerId() == ports.self().brokerId()) {
+            List<GroupId> claims = List.of(group);
+            links.values().forEach(link -> link.claim(claims));
+        }
+    }
+}

@@ -1,0 +1,107 @@
+package dev.balsa.broker.peer.transport;
+
+import dev.balsa.proto.internal.v1.Heartbeats;
+import dev.balsa.proto.internal.v1.PeerFrame;
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.log.DiskState;
+import dev.balsa.raft.message.RaftMessage;
+import dev.balsa.raft.runtime.GroupMessage;
+import java.util.List;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Encodes the heartbeats of many groups as flat integer arrays. A thousand idle groups exchange tens of thousands per
+ * second, and one protobuf message each would dominate an idle broker's CPU time.
+ */
+final class HeartbeatMapper {
+    private static final int REQUEST_FIELDS = 4;
+    private static final int RESPONSE_FIELDS = 5;
+
+    private final PeerFrame.Builder frame;
+    private Heartbeats.@Nullable Builder last;
+
+    HeartbeatMapper(PeerFrame.Builder frame) {
+        this.frame = frame;
+    }
+
+    /** @return false if the message is neither a heartbeat nor a heartbeat response */
+    boolean add(GroupMessage message) {
+        if (message.message() instanceof RaftMessage.Heartbeat heartbeat) {
+            batchFor(message.to().incarnation())
+                    .addAsked(message.group().value())
+                    .addAsked(heartbeat.term())
+                    .addAsked(heartbeat.round())
+                    .addAsked(heartbeat.commitIndex());
+            return true;
+        }
+        if (message.message() instanceof RaftMessage.HeartbeatResponse response) {
+            batchFor(message.to().incarnation())
+                    .addAnswered(message.group().value())
+                    .addAnswered(response.term())
+                    .addAnswered(response.round())
+                    .addAnswered(response.durableIndex())
+                    .addAnswered(response.disk().code());
+            return true;
+        }
+        return false;
+    }
+
+    /** Usually reuses the last batch; incarnations differ only after the peer's disk was replaced. */
+    private Heartbeats.Builder batchFor(UUID incarnation) {
+        Heartbeats.Builder open = last;
+        if (open == null
+                || open.getToIncarnationHigh() != incarnation.getMostSignificantBits()
+                || open.getToIncarnationLow() != incarnation.getLeastSignificantBits()) {
+            open = frame.addHeartbeatsBuilder()
+                    .setToIncarnationHigh(incarnation.getMostSignificantBits())
+                    .setToIncarnationLow(incarnation.getLeastSignificantBits());
+            last = open;
+        }
+        return open;
+    }
+
+    /**
+     * Decodes a heartbeat batch into {@code messages}.
+     *
+     * @param from the sender, as identified by the handshake
+     * @throws MalformedFrameException if an array length or value is invalid
+     */
+    static void fromWire(Heartbeats wire, ReplicaId from, int selfBrokerId, List<GroupMessage> messages)
+            throws MalformedFrameException {
+        if (wire.getAskedCount() % REQUEST_FIELDS != 0 || wire.getAnsweredCount() % RESPONSE_FIELDS != 0) {
+            throw new MalformedFrameException(
+                    wire.getAskedCount() + " and " + wire.getAnsweredCount() + " are invalid heartbeat array lengths");
+        }
+        ReplicaId to = new ReplicaId(selfBrokerId, new UUID(wire.getToIncarnationHigh(), wire.getToIncarnationLow()));
+        for (int i = 0; i < wire.getAskedCount(); i += REQUEST_FIELDS) {
+            RaftMessage heartbeat =
+                    new RaftMessage.Heartbeat(toInt(wire.getAsked(i + 1)), wire.getAsked(i + 2), wire.getAsked(i + 3));
+            messages.add(new GroupMessage(group(wire.getAsked(i)), from, to, heartbeat));
+        }
+        for (int i = 0; i < wire.getAnsweredCount(); i += RESPONSE_FIELDS) {
+            RaftMessage response = new RaftMessage.HeartbeatResponse(
+                    toInt(wire.getAnswered(i + 1)),
+                    wire.getAnswered(i + 2),
+                    wire.getAnswered(i + 3),
+                    DiskState.ofCode(toInt(wire.getAnswered(i + 4))));
+            messages.add(new GroupMessage(group(wire.getAnswered(i)), from, to, response));
+        }
+    }
+
+    private static GroupId group(long id) throws MalformedFrameException {
+        if (id < 0) {
+            throw new MalformedFrameException("group id " + id + " is negative");
+        }
+        return new GroupId(id);
+    }
+
+    private static int toInt(long number) throws MalformedFrameException {
+        if (number != (int) number) {
+            throw new MalformedFrameException(
+                    "heartbeat value " + number + " is out of range for a term or disk state");
+        }
+        return (int) number;
+    }
+}

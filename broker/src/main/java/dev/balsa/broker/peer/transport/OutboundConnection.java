@@ -1,0 +1,349 @@
+package dev.balsa.broker.peer.transport;
+
+import dev.balsa.common.net.Backoff;
+import dev.balsa.common.net.Endpoint;
+import dev.balsa.proto.internal.v1.PeerFrame;
+import dev.balsa.proto.internal.v1.PeerHello;
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.runtime.GroupMessage;
+import io.grpc.Status;
+import java.lang.System.Logger.Level;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An outbound connection to one peer. Reconnects indefinitely and drops messages while disconnected. Thread-safe: all
+ * state changes run in {@link SerialTasks}.
+ */
+final class OutboundConnection implements PeerStream.Listener {
+    private static final System.Logger LOG = System.getLogger(OutboundConnection.class.getName());
+
+    private static final long FIRST_WARNING_NANOS = TimeUnit.SECONDS.toNanos(3);
+    private static final long WARNING_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    /** Receives connection events, on any thread. */
+    interface Listener {
+        void onConnected(OutboundConnection connection);
+
+        /** @param wasUp whether the connection was established, so that messages may have been lost */
+        void onDisconnected(OutboundConnection connection, DisconnectReason cause, boolean wasUp);
+
+        void onMessagesDropped(OutboundConnection connection);
+    }
+
+    private enum State {
+        WAITING,
+        CONNECTING,
+        UP,
+        CLOSED
+    }
+
+    private final int peerId;
+    private final ConnectionType type;
+    private final TransportPorts ports;
+    private final Listener listener;
+    private final Backoff backoff;
+    private final FrameQueue queue;
+    private final SerialTasks tasks = new SerialTasks();
+
+    private State state = State.WAITING;
+    private int retries;
+    private @Nullable Endpoint address;
+    private @Nullable PeerStream stream;
+    private long attempt;
+    private boolean isPeerSeen;
+    private long connectingSinceNanos;
+    private long lastSentNanos;
+    private long nextWarningNanos;
+    private String lastRejection = "";
+    private volatile boolean isUp;
+
+    OutboundConnection(int peerId, ConnectionType type, TransportPorts ports, Listener listener) {
+        TransportSettings settings = ports.settings();
+        this.peerId = peerId;
+        this.type = type;
+        this.ports = ports;
+        this.listener = listener;
+        this.nextWarningNanos = ports.clock().nanos() + FIRST_WARNING_NANOS;
+        this.backoff = new Backoff(
+                settings.reconnectMin().toMillis(), settings.reconnectMax().toMillis(), ports.random());
+        int maxBytes = type == ConnectionType.DATA ? settings.dataQueueBytes() : settings.controlQueueBytes();
+        this.queue = new FrameQueue(settings, ports.leaderships(), ports.self().brokerId(), maxBytes);
+    }
+
+    ConnectionType type() {
+        return type;
+    }
+
+    boolean isUp() {
+        return isUp;
+    }
+
+    void send(List<GroupMessage> messages) {
+        if (!isUp) {
+            recordDrop(messages.size(), ports.counters().droppedNotConnected);
+            return;
+        }
+        long bytes = 0;
+        for (GroupMessage message : messages) {
+            bytes += MessageMapper.maxEncodedBytes(message.message());
+        }
+        if (!queue.tryReserve(bytes)) {
+            recordDrop(messages.size(), ports.counters().droppedQueueFull);
+            return;
+        }
+        tasks.submit(() -> {
+            queue.add(messages);
+            if (state == State.UP) {
+                drainQueue();
+            } else {
+                dropQueue();
+            }
+        });
+    }
+
+    /**
+     * Announces that this broker leads the groups. Skipped while disconnected, since each new connection sends all
+     * claims.
+     */
+    void claim(Collection<GroupId> groups) {
+        tasks.submit(() -> {
+            if (state == State.UP) {
+                queue.claim(groups);
+                drainQueue();
+            }
+        });
+    }
+
+    /** Connects to this address from now on; null if the broker has none. */
+    void useAddress(@Nullable Endpoint current) {
+        tasks.submit(() -> {
+            if (state == State.CLOSED || Objects.equals(address, current)) {
+                return;
+            }
+            address = current;
+            retries = 0;
+            closeAndRetry("the peer's address changed", DisconnectReason.OTHER);
+        });
+    }
+
+    /** Drops an established connection, so that the handshake is repeated. */
+    void reconnect() {
+        tasks.submit(() -> {
+            if (state == State.UP) {
+                onFailure(PeerHandshake.NOT_ADMITTED);
+            }
+        });
+    }
+
+    /** Skips the reconnect backoff, because the peer is known to be alive. */
+    void retryNow() {
+        tasks.submit(() -> {
+            if (state == State.WAITING) {
+                retries = 0;
+                connect();
+            } else {
+                // The attempt in flight may still target the peer's previous process.
+                isPeerSeen = state == State.CONNECTING;
+            }
+        });
+    }
+
+    /** Times out stalled handshakes and sends keepalive frames. Call it several times per second. */
+    void maintain() {
+        tasks.submit(() -> {
+            long now = ports.clock().nanos();
+            if (state == State.CONNECTING
+                    && now - connectingSinceNanos
+                            > ports.settings().handshakeTimeout().toNanos()) {
+                closeAndRetry("the handshake timed out", DisconnectReason.OTHER);
+            } else if (state == State.UP
+                    && type == ConnectionType.CONTROL
+                    && now - lastSentNanos > ports.settings().idlePingInterval().toNanos()
+                    && isWritable()) {
+                transmit(PeerFrame.newBuilder().setAlive(true).build());
+            }
+        });
+    }
+
+    void close() {
+        tasks.submit(() -> {
+            isUp = false;
+            state = State.CLOSED;
+            disconnect("the broker is shutting down");
+            queue.clear();
+        });
+    }
+
+    // Stream callbacks
+
+    @Override
+    public void onHello(PeerStream from, PeerHello hello) {
+        tasks.submit(() -> {
+            if (from != stream || state != State.CONNECTING) {
+                return;
+            }
+            Status rejection = PeerHandshake.validate(hello, ports.self(), peerId);
+            if (rejection != null) {
+                onFailure(rejection);
+            } else if (ports.admission().admits(hello)) {
+                onEstablished();
+            } else {
+                onFailure(PeerHandshake.NOT_ADMITTED);
+            }
+        });
+    }
+
+    @Override
+    public void onWritable(PeerStream from) {
+        tasks.submit(() -> {
+            if (from == stream && state == State.UP) {
+                drainQueue();
+            }
+        });
+    }
+
+    @Override
+    public void onClosed(PeerStream from, Status status) {
+        tasks.submit(() -> {
+            if (from == stream) {
+                onFailure(status);
+            }
+        });
+    }
+
+    // Called only from serial tasks
+
+    private void connect() {
+        Endpoint target = address;
+        if (target == null) {
+            return;
+        }
+        attempt++;
+        state = State.CONNECTING;
+        connectingSinceNanos = ports.clock().nanos();
+        PeerStream opened = new PeerStream(ports.channels().open(target), this);
+        stream = opened;
+        opened.open(ports.admission().stamp(PeerHandshake.hello(ports.self(), type)));
+    }
+
+    private void onEstablished() {
+        state = State.UP;
+        isUp = true;
+        isPeerSeen = false;
+        retries = 0;
+        lastRejection = "";
+        lastSentNanos = ports.clock().nanos();
+        LOG.log(Level.INFO, () -> "The " + type + " connection to broker " + peerId + " at " + address + " is up");
+        if (type == ConnectionType.CONTROL) {
+            queue.claim(ports.leaderships().ownClaims().keySet());
+        }
+        listener.onConnected(this);
+        drainQueue();
+    }
+
+    private void drainQueue() {
+        while (!queue.isEmpty() && isWritable()) {
+            transmit(queue.next());
+        }
+    }
+
+    private boolean isWritable() {
+        PeerStream current = stream;
+        return current != null && current.isReady();
+    }
+
+    private void transmit(PeerFrame frame) {
+        PeerStream current = stream;
+        if (current != null) {
+            current.send(frame);
+            lastSentNanos = ports.clock().nanos();
+            ports.counters().framesSent.increment();
+        }
+    }
+
+    private void onFailure(Status status) {
+        DisconnectReason cause = DisconnectReason.of(status);
+        String description = status.getCode() + ": " + status.getDescription();
+        if (cause == DisconnectReason.REJECTED && !description.equals(lastRejection)) {
+            lastRejection = description;
+            LOG.log(Level.WARNING, () -> "broker " + peerId + " at " + address + " cannot be a peer: " + description);
+        }
+        closeAndRetry(description, cause);
+    }
+
+    /** Abandons the current connection or attempt and schedules the next one. */
+    private void closeAndRetry(String reason, DisconnectReason cause) {
+        boolean wasUp = state == State.UP;
+        boolean wasTried = state != State.WAITING;
+        isUp = false;
+        state = State.WAITING;
+        disconnect(reason);
+        dropQueue();
+        if (wasUp) {
+            ports.counters().connectionsLost.increment();
+            nextWarningNanos = ports.clock().nanos() + FIRST_WARNING_NANOS;
+            LOG.log(Level.INFO, () -> "The " + type + " connection to broker " + peerId + " was lost: " + reason);
+        }
+        if (wasTried) {
+            warnUnreachable(cause == DisconnectReason.REFUSED ? "connection refused" : reason);
+            listener.onDisconnected(this, cause, wasUp);
+        }
+        scheduleConnect();
+    }
+
+    private void warnUnreachable(String reason) {
+        long now = ports.clock().nanos();
+        if (type == ConnectionType.CONTROL && now - nextWarningNanos >= 0) {
+            nextWarningNanos = now + WARNING_INTERVAL_NANOS;
+            LOG.log(
+                    Level.WARNING,
+                    () -> "Cannot reach broker " + peerId + " at " + address + " (" + reason
+                            + "); retrying. Check that it is running and that the address is correct");
+        }
+    }
+
+    private void scheduleConnect() {
+        if (isPeerSeen) {
+            isPeerSeen = false;
+            retries = 0;
+        }
+        long pauseNanos = backoff.equalJitterNanos(retries++);
+        if (pauseNanos == 0) {
+            connect();
+            return;
+        }
+        long scheduledAfter = attempt;
+        ports.schedule(
+                pauseNanos,
+                () -> tasks.submit(() -> {
+                    if (state == State.WAITING && attempt == scheduledAfter) {
+                        connect();
+                    }
+                }));
+    }
+
+    private void disconnect(String reason) {
+        PeerStream current = stream;
+        stream = null;
+        if (current != null) {
+            current.close(reason);
+        }
+    }
+
+    private void dropQueue() {
+        int count = queue.clear();
+        if (count > 0) {
+            recordDrop(count, ports.counters().droppedNotConnected);
+        }
+    }
+
+    private void recordDrop(int count, LongAdder counter) {
+        counter.add(count);
+        listener.onMessagesDropped(this);
+    }
+}

@@ -1,0 +1,143 @@
+package dev.balsa.broker.peer.transport;
+
+import dev.balsa.common.net.Endpoint;
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.runtime.GroupMessage;
+import dev.balsa.raft.runtime.PeerListener;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/** Owns both outbound connections to one peer and distinguishes a crashed peer from an unreachable one. */
+final class PeerLink implements OutboundConnection.Listener {
+    /** Rate-limits drop reports, since each one is processed by every group shared with the peer. */
+    private static final long REPORT_PAUSE_UP_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    private static final long REPORT_PAUSE_DOWN_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final int peerId;
+    private final TransportPorts ports;
+    private final PeerListener listener;
+    private final OutboundConnection control;
+    private final OutboundConnection data;
+    private final AtomicBoolean isCrashReported = new AtomicBoolean();
+    private final AtomicBoolean isDropUnreported = new AtomicBoolean();
+    private final AtomicLong lastReportNanos;
+
+    PeerLink(int peerId, TransportPorts ports, PeerListener listener) {
+        this.peerId = peerId;
+        this.ports = ports;
+        this.listener = listener;
+        this.lastReportNanos = new AtomicLong(ports.clock().nanos() - REPORT_PAUSE_DOWN_NANOS);
+        this.control = new OutboundConnection(peerId, ConnectionType.CONTROL, ports, this);
+        this.data = new OutboundConnection(peerId, ConnectionType.DATA, ports, this);
+    }
+
+    boolean isUp() {
+        return control.isUp() && data.isUp();
+    }
+
+    void useAddress(@Nullable Endpoint address) {
+        control.useAddress(address);
+        data.useAddress(address);
+    }
+
+    void send(List<GroupMessage> messages) {
+        List<GroupMessage> forControl = new ArrayList<>(messages.size());
+        List<GroupMessage> forData = new ArrayList<>();
+        for (GroupMessage message : messages) {
+            if (MessageMapper.maxEncodedBytes(message.message())
+                    > ports.settings().messageMaxBytes()) {
+                ports.counters().droppedTooLarge.increment();
+                onMessagesDropped(data);
+            } else {
+                (ConnectionType.of(message.message()) == ConnectionType.DATA ? forData : forControl).add(message);
+            }
+        }
+        if (!forControl.isEmpty()) {
+            control.send(forControl);
+        }
+        if (!forData.isEmpty()) {
+            data.send(forData);
+        }
+    }
+
+    /** Notes that messages were dropped before this link existed, to be reported once it connects. */
+    void markDropped() {
+        isDropUnreported.set(true);
+    }
+
+    void claim(Collection<GroupId> groups) {
+        control.claim(groups);
+    }
+
+    void retryNow() {
+        control.retryNow();
+        data.retryNow();
+    }
+
+    void reconnect() {
+        control.reconnect();
+        data.reconnect();
+    }
+
+    void maintain() {
+        control.maintain();
+        data.maintain();
+        reportDrops(false);
+    }
+
+    void close() {
+        control.close();
+        data.close();
+    }
+
+    @Override
+    public void onConnected(OutboundConnection connection) {
+        if (connection.type() == ConnectionType.CONTROL) {
+            isCrashReported.set(false);
+        }
+        // Raft must reset in-flight windows that still count dropped messages before it sends new ones.
+        reportDrops(true);
+    }
+
+    /**
+     * A refused or reset control connection means that the peer process is down. Reporting this, once per outage, lets
+     * its groups fail over in a fraction of the election timeout.
+     */
+    @Override
+    public void onDisconnected(OutboundConnection connection, DisconnectReason reason, boolean wasUp) {
+        boolean isDead = reason == DisconnectReason.REFUSED || reason == DisconnectReason.RESET;
+        if (connection.type() == ConnectionType.CONTROL && isDead && isCrashReported.compareAndSet(false, true)) {
+            listener.onConnectionRefused(peerId);
+        }
+        if (wasUp) {
+            isDropUnreported.set(true);
+            reportDrops(true);
+        }
+    }
+
+    @Override
+    public void onMessagesDropped(OutboundConnection connection) {
+        // Only data messages occupy an in-flight window; control messages are resent anyway.
+        if (connection.type() == ConnectionType.DATA) {
+            isDropUnreported.set(true);
+            reportDrops(false);
+        }
+    }
+
+    private void reportDrops(boolean isUrgent) {
+        long now = ports.clock().nanos();
+        long last = lastReportNanos.get();
+        long pause = data.isUp() ? REPORT_PAUSE_UP_NANOS : REPORT_PAUSE_DOWN_NANOS;
+        boolean isDue = isUrgent || now - last >= pause;
+        if (isDue && isDropUnreported.get() && lastReportNanos.compareAndSet(last, now)) {
+            isDropUnreported.set(false);
+            listener.onUnreachable(peerId);
+        }
+    }
+}

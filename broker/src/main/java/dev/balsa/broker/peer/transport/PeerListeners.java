@@ -1,0 +1,58 @@
+package dev.balsa.broker.peer.transport;
+
+import dev.balsa.common.net.FrameAlignedAllocator;
+import dev.balsa.proto.internal.v1.PeerServiceGrpc;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallExecutorSupplier;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
+import java.net.InetSocketAddress;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** Configures the gRPC server for peer connections; the caller adds the services. */
+public final class PeerListeners {
+    /** Bytes in flight per data connection. Fixed, because the auto-tuned window needs several round trips to grow. */
+    static final int FLOW_CONTROL_WINDOW_BYTES = 4 << 20;
+
+    private static final int MAX_METADATA_BYTES = 8 << 10;
+    private static final int MAX_CALLS_PER_CONNECTION = 64;
+    private static final long MIN_PEER_KEEP_ALIVE_SECONDS = 5;
+    /** 256 KiB of HTTP/2 frames. */
+    private static final int MAX_FRAMES_PER_READ = 16;
+
+    private PeerListeners() {}
+
+    /** @param executor runs all handlers except those of the Raft streams, which only decode and enqueue */
+    public static NettyServerBuilder builder(
+            InetSocketAddress address, TransportSettings settings, EventLoops loops, Executor executor) {
+        return NettyServerBuilder.forAddress(address)
+                .bossEventLoopGroup(loops.group())
+                .workerEventLoopGroup(loops.group())
+                .channelType(loops.serverType())
+                .executor(executor)
+                .callExecutor(new RaftStreamsOnEventLoop())
+                .withChildOption(
+                        ChannelOption.RECVBUF_ALLOCATOR, FrameAlignedAllocator.fromClients(MAX_FRAMES_PER_READ))
+                .flowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
+                .maxInboundMessageSize(settings.inboundMaxBytes())
+                .maxInboundMetadataSize(MAX_METADATA_BYTES)
+                .maxConcurrentCallsPerConnection(MAX_CALLS_PER_CONNECTION)
+                .permitKeepAliveWithoutCalls(true)
+                .permitKeepAliveTime(MIN_PEER_KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
+                .keepAliveTime(settings.keepAliveTime().toMillis(), TimeUnit.MILLISECONDS)
+                .keepAliveTimeout(settings.keepAliveTimeout().toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    private static final class RaftStreamsOnEventLoop implements ServerCallExecutorSupplier {
+        private static final String RAFT_STREAM_METHOD =
+                PeerServiceGrpc.getLaneMethod().getFullMethodName();
+
+        @Override
+        public <ReqT, RespT> @Nullable Executor getExecutor(ServerCall<ReqT, RespT> call, Metadata metadata) {
+            return call.getMethodDescriptor().getFullMethodName().equals(RAFT_STREAM_METHOD) ? Runnable::run : null;
+        }
+    }
+}

@@ -1,0 +1,61 @@
+package dev.balsa.broker.peer.transport;
+
+import java.time.Duration;
+
+/**
+ * Limits and timeouts of the peer transport.
+ *
+ * @param controlQueueBytes the estimated size of queued control messages per peer
+ * @param dataQueueBytes the same for data messages
+ * @param frameTargetBytes the size at which a frame is complete
+ * @param frameMaxBytes the limit for a frame with several messages
+ * @param messageMaxBytes the limit for one message, outbound or inbound
+ * @param controlRequests unconsumed inbound frames allowed per control connection
+ * @param dataRequests the same per data connection
+ * @param reconnectMin the initial reconnect backoff
+ * @param reconnectMax the maximum reconnect backoff
+ * @param connectTimeout the TCP connect timeout
+ * @param handshakeTimeout from the start of an attempt until the handshake response
+ * @param idlePingInterval idle time after which an empty frame is sent to detect a network partition
+ * @param keepAliveTime idle time before a gRPC keepalive ping
+ * @param keepAliveTimeout closes a connection whose ping or data stays unacknowledged
+ */
+public record TransportSettings(
+        int controlQueueBytes,
+        int dataQueueBytes,
+        int frameTargetBytes,
+        int frameMaxBytes,
+        int messageMaxBytes,
+        int controlRequests,
+        int dataRequests,
+        Duration reconnectMin,
+        Duration reconnectMax,
+        Duration connectTimeout,
+        Duration handshakeTimeout,
+        Duration idlePingInterval,
+        Duration keepAliveTime,
+        Duration keepAliveTimeout) {
+    /** The largest batch (8 MiB) plus headers. */
+    private static final int LARGEST_MESSAGE_BYTES = (8 << 20) + (64 << 10);
+
+    public static final TransportSettings DEFAULT = new TransportSettings(
+            4 << 20,
+            32 << 20,
+            256 << 10,
+            4 << 20,
+            LARGEST_MESSAGE_BYTES,
+            16,
+            8,
+            Duration.ofMillis(50),
+            Duration.ofSeconds(1),
+            Duration.ofSeconds(1),
+            Duration.ofSeconds(2),
+            Duration.ofSeconds(1),
+            Duration.ofSeconds(20),
+            Duration.ofSeconds(5));
+
+    /** Returns the listener's size limit: the largest message plus framing. */
+    int inboundMaxBytes() {
+        return messageMaxBytes + (64 << 10);
+    }
+}

@@ -1,0 +1,66 @@
+package dev.balsa.broker.server;
+
+import dev.balsa.broker.api.AdminApi;
+import dev.balsa.broker.api.BrokerApi;
+import dev.balsa.broker.api.ClientMemory;
+import dev.balsa.broker.api.ClusterApi;
+import dev.balsa.broker.api.ControllerRouter;
+import dev.balsa.broker.api.FetchApi;
+import dev.balsa.broker.api.GroupApi;
+import dev.balsa.broker.api.GroupRouter;
+import dev.balsa.broker.api.GroupTopicCreation;
+import dev.balsa.broker.api.KnownLeaders;
+import dev.balsa.broker.api.MaintenanceApi;
+import dev.balsa.broker.api.MetadataApi;
+import dev.balsa.broker.api.OffsetApi;
+import dev.balsa.broker.api.PartitionPositions;
+import dev.balsa.broker.api.PartitionRouter;
+import dev.balsa.broker.api.ProduceApi;
+import dev.balsa.broker.api.ProducerIdBlocks;
+import dev.balsa.broker.api.TopicVisibility;
+import dev.balsa.broker.coordinator.group.GroupTopic;
+import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.peer.PeerClient;
+import dev.balsa.raft.runtime.MonotonicClock;
+import dev.balsa.raft.runtime.RaftHost;
+
+/** Assembles the application layer on top of the state machines and the control plane. */
+record ApplicationLayer(BrokerApi api, ClientMemory memory, PartitionPositions positions) {
+    static ApplicationLayer of(
+            BrokerContext context,
+            MetadataSource metadata,
+            RaftHost host,
+            StateMachines machines,
+            ControlPlane control) {
+        BrokerSettings settings = context.settings();
+        BrokerStorage storage = context.storage();
+        BrokerThreads threads = context.threads();
+        MonotonicClock clock = context.clock();
+        KnownLeaders leaders = control.leaders;
+        int brokerId = context.brokerId();
+
+        var memory = ClientMemory.withDefaults();
+        var peers = new PeerClient(control.peerChannels, control.groupChannels);
+        var visibility = new TopicVisibility(metadata, leaders, threads.control(), clock);
+        var groupTopic = new GroupTopicCreation(
+                () -> control.controller.createInternalTopic(
+                        GroupTopic.NAME, settings.groupTopicPartitions(), settings.groupTopicReplicationFactor()),
+                visibility);
+        var partitions = new PartitionRouter(brokerId, leaders, machines.replicas);
+        var groups = new GroupRouter(brokerId, metadata, leaders, machines.coordinators, groupTopic, threads.calls());
+        var controller = new ControllerRouter(brokerId, machines.controller, leaders, clock);
+        var positions = new PartitionPositions(partitions, peers, context.wallClock(), clock);
+        var producerIds = new ProducerIdBlocks(control.controller, storage.self());
+        var api = new BrokerApi(
+                context.identity(),
+                new ProduceApi(partitions, producerIds, memory.produce(), clock),
+                new FetchApi(partitions, clock, threads.responses()),
+                new GroupApi(groups, machines.topics, peers, clock),
+                new OffsetApi(groups, machines.topics, positions, context.wallClock(), clock),
+                new MetadataApi(metadata, leaders, control.session::isAlive),
+                new AdminApi(controller, partitions, visibility, settings.topicDefaults()),
+                new ClusterApi(control.health, host, machines.replicas, machines.coordinators, storage.logs()),
+                new MaintenanceApi(controller, control.recovery, leaders));
+        return new ApplicationLayer(api, memory, positions);
+    }
+}

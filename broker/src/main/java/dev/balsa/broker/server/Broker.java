@@ -1,0 +1,162 @@
+package dev.balsa.broker.server;
+
+import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.metadata.FeatureRange;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataPublisher;
+import dev.balsa.broker.peer.transport.GrpcPeerTransport;
+import dev.balsa.broker.replica.DiskMonitor;
+import dev.balsa.common.net.Endpoint;
+import dev.balsa.raft.ReplicaId;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The composition root of a running broker. It starts the components in dependency order, runs their periodic
+ * tasks, and closes them in reverse order.
+ */
+public final class Broker implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(Broker.class);
+    private static final long TICK_INTERVAL_MS = 50;
+    /** Bounds the log that a restart has to replay. */
+    private static final long STATE_FLUSH_INTERVAL_MS = 60_000;
+    /** Bounds how long segment deletion waits for the producer state to be flushed. */
+    private static final long REQUESTED_FLUSH_INTERVAL_MS = 5_000;
+
+    private final ResourceStack resources = new ResourceStack();
+    private final BrokerContext context;
+    private final MetadataPublisher metadata;
+    private final Replication replication;
+    private final StateMachines machines;
+    private final ControlPlane control;
+    private final Listeners listeners;
+    private volatile boolean closed;
+    /**
+     * Starts serving from recovered storage. Returns once the listeners are bound, without waiting for leaders.
+     *
+     * @throws IOException with the cause and a remedy, if the broker cannot start
+     */
+    Broker(BrokerSettings settings, Node node, Membership membership, FatalErrors fatal) throws IOException {
+        boolean started = false;
+        try {
+            FaultInjection faults = membership.faults();
+            BrokerStorage storage = membership.storage();
+            BrokerThreads threads = BrokerThreads.start(faults.ports().platform(), resources);
+            context = new BrokerContext(settings, faults, storage, threads, node.network(), fatal, resources);
+            metadata = new MetadataPublisher(storage.loaded());
+            replication = new Replication(context, metadata, node.prober(), membership.detector());
+            machines = new StateMachines(context, metadata, replication);
+            control = new ControlPlane(context, node, metadata, replication, machines, this::registration);
+            ApplicationLayer layer = ApplicationLayer.of(context, metadata, replication.host, machines, control);
+            listeners = new Listeners(context, node, replication, control, layer);
+            schedulePeriodicTasks();
+            started = true;
+        } finally {
+            if (!started) {
+                resources.close();
+            }
+        }
+        LOG.info(
+                "broker {} of cluster {} serves clients at {} and brokers at {}",
+                context.brokerId(),
+                clusterId(),
+                clientEndpoint(),
+                peerEndpoint());
+    }
+    /** The advertised address of the client listener, with the bound port. */
+    public Endpoint clientEndpoint() {
+        return listeners.clientEndpoint();
+    }
+    /** The advertised address of the peer listener, with the bound port. */
+    public Endpoint peerEndpoint() {
+        return listeners.peerEndpoint();
+    }
+    /** Whether the broker is registered and has applied the metadata log up to its registration. */
+    public boolean isReady() {
+        return control.session.isReady();
+    }
+
+    DiskMonitor disk() {
+        return control.disk;
+    }
+
+    MetadataImage image() {
+        return metadata.image();
+    }
+
+    List<ReplicaId> controllerVoters() {
+        return machines.controllerVoters();
+    }
+
+    GrpcPeerTransport peers() {
+        return replication.transport;
+    }
+
+    String clusterId() {
+        return context.identity().clusterId();
+    }
+
+    private BrokerRegistration registration() {
+        return new BrokerRegistration(
+                context.brokerId(),
+                context.storage().self().incarnation(),
+                clientEndpoint().toString(),
+                peerEndpoint().toString(),
+                context.settings().rack(),
+                context.settings().isControllerOnly(),
+                FeatureRange.SUPPORTED);
+    }
+
+    private void schedulePeriodicTasks() {
+        List<Future<?>> tasks = List.of(
+                schedule(0, TICK_INTERVAL_MS, context.faults().periodic(this::tick)),
+                schedule(STATE_FLUSH_INTERVAL_MS, STATE_FLUSH_INTERVAL_MS, machines.producers::flush),
+                schedule(
+                        REQUESTED_FLUSH_INTERVAL_MS,
+                        REQUESTED_FLUSH_INTERVAL_MS,
+                        machines.producers::writeRequestedSnapshots));
+        // The control thread itself must outlive the Raft event loops, which submit work to it.
+        resources.onClose("periodic tasks", () -> tasks.forEach(task -> task.cancel(false)));
+    }
+
+    private Future<?> schedule(long delayMs, long intervalMs, Runnable task) {
+        return context.threads().control().scheduleWithFixedDelay(task, delayMs, intervalMs, TimeUnit.MILLISECONDS);
+    }
+
+    private void tick() {
+        try {
+            control.disk.poll();
+            control.session.tick();
+            boolean ready = isReady();
+            machines.tick(control.controller, ready);
+            listeners.tick(ready);
+        } catch (RuntimeException e) {
+            // The executor would silently stop rescheduling the task. During shutdown, errors are expected.
+            if (!closed) {
+                context.fatal().accept("a periodic task failed: " + e);
+            }
+        }
+    }
+    /** Resigns leaderships, drains client requests and closes all components. Blocking, thread-safe and idempotent. */
+    @Override
+    public synchronized void close() {
+        if (!closed) {
+            closed = true;
+            resources.close();
+            LOG.info("broker {} has stopped", context.brokerId());
+        }
+    }
+    /** Drops all connections before closing, so that peers and clients observe a crash. For tests. */
+    synchronized void abort() {
+        if (!closed) {
+            closed = true;
+            replication.transport.close();
+            listeners.abort();
+            resources.close();
+        }
+    }
+}

@@ -1,0 +1,52 @@
+package dev.balsa.broker.server;
+
+import dev.balsa.broker.api.BrokerIdentity;
+import dev.balsa.broker.config.ControllerVoter;
+import dev.balsa.broker.peer.BrokerChannels;
+import dev.balsa.broker.peer.EndpointChannels;
+import dev.balsa.raft.runtime.MonotonicClock;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.function.IntFunction;
+
+/**
+ * The settings, storage and platform services that all components of a broker share.
+ *
+ * @param resources collects everything the components open, to be closed in reverse order
+ */
+record BrokerContext(
+        BrokerSettings settings,
+        FaultInjection faults,
+        BrokerStorage storage,
+        BrokerThreads threads,
+        BrokerNetwork network,
+        FatalErrors fatal,
+        ResourceStack resources) {
+    BrokerPorts ports() {
+        return faults.ports();
+    }
+
+    MonotonicClock clock() {
+        return ports().clock();
+    }
+
+    InstantSource wallClock() {
+        return ports().wallClock();
+    }
+
+    BrokerIdentity identity() {
+        return new BrokerIdentity(storage.identity().clusterId(), brokerId());
+    }
+
+    int brokerId() {
+        return storage.identity().brokerId();
+    }
+
+    List<Integer> initialControllerIds() {
+        return storage.controllers().stream().map(ControllerVoter::brokerId).toList();
+    }
+    /** Opens a separate set of connections to the other brokers. */
+    BrokerChannels openChannels(String name, IntFunction<String> endpoints) {
+        return resources.add(name, new EndpointChannels(endpoints, network.calls()));
+    }
+}

@@ -1,0 +1,40 @@
+package dev.balsa.broker.server;
+
+import dev.balsa.broker.grpc.limits.ClientConnections;
+import dev.balsa.broker.peer.CallChannels;
+import dev.balsa.broker.peer.transport.RaftChannels;
+import dev.balsa.broker.peer.transport.TransportSettings;
+import dev.balsa.common.net.Endpoint;
+import io.grpc.ServerBuilder;
+import java.io.IOException;
+import java.util.concurrent.Executor;
+
+/** Creates a broker's listeners and outbound channels. Close it after everything it created. */
+public interface BrokerNetwork extends AutoCloseable {
+    /** @param callsPerConnection maximum concurrent calls on one connection */
+    record ClientLimits(int connections, int callsPerConnection) {}
+
+    /** Returns the channel factory for Raft traffic. */
+    RaftChannels raftChannels(TransportSettings settings);
+
+    /** Returns the channel factory for other broker-to-broker RPCs. */
+    CallChannels calls();
+
+    /**
+     * @param executor runs all handlers except those of the Raft streams, which only decode and enqueue
+     * @throws IOException if the host cannot be resolved
+     */
+    ServerBuilder<?> peerListener(Endpoint endpoint, TransportSettings settings, Executor executor) throws IOException;
+
+    /**
+     * @param executor runs all handlers except those on the data path, which only decode and enqueue
+     * @param connections accounts for the memory that clients use
+     * @throws IOException if the host cannot be resolved
+     */
+    ServerBuilder<?> clientListener(
+            Endpoint endpoint, Executor executor, ClientConnections connections, ClientLimits limits)
+            throws IOException;
+
+    @Override
+    void close();
+}

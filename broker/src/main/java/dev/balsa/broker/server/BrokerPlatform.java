@@ -1,0 +1,47 @@
+package dev.balsa.broker.server;
+
+import dev.balsa.broker.store.StateStore;
+import dev.balsa.log.LogDirectories;
+import dev.balsa.log.LogStoreSettings;
+import dev.balsa.log.file.FileIo;
+import dev.balsa.raft.runtime.HostPorts;
+import dev.balsa.raft.runtime.HostSettings;
+import dev.balsa.raft.runtime.MultiRaftHost;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.ScheduledExecutorService;
+
+/**
+ * Provides a broker's threads, stores, event loops and network at startup. The simulator substitutes implementations
+ * that all run on one thread.
+ */
+public interface BrokerPlatform {
+    /** Creates a single-threaded scheduler, which the caller must shut down. */
+    ScheduledExecutorService timer(String name);
+
+    /**
+     * Creates a pool that starts threads on demand, which the caller must shut down.
+     *
+     * @param queueCapacity tasks beyond it are rejected; 0 for an unbounded queue, if the caller limits its submissions
+     */
+    ExecutorService workers(String name, int threads, int queueCapacity);
+
+    /** Runs the task on a dedicated thread, so it may block or close the broker. */
+    void runDetached(String name, Runnable task);
+
+    /** Recovers the logs. The caller holds the locks of the directories. */
+    LogDirectories logs(FileIo files, List<Path> directories, LogStoreSettings settings) throws IOException;
+
+    /** Opens the store for derived state. */
+    StateStore state(FileIo files, Path directory) throws IOException;
+
+    /**
+     * @param settings the platform may override the number of event loops
+     * @param network created by this platform; close it after the host, whose event loops may share its threads
+     */
+    MultiRaftHost host(HostSettings settings, HostPorts ports, BrokerNetwork network);
+
+    BrokerNetwork network();
+}

@@ -1,0 +1,39 @@
+package dev.balsa.broker.server;
+
+import dev.balsa.log.file.FileIo;
+import dev.balsa.log.file.NioFileIo;
+import dev.balsa.raft.runtime.MonotonicClock;
+import java.security.SecureRandom;
+import java.time.InstantSource;
+import java.util.UUID;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * A broker's sources of time, randomness and I/O, which tests and the simulator replace.
+ *
+ * @param seeds random seeds for election timeouts and jitter
+ * @param ids generates unique topic ids
+ */
+public record BrokerPorts(
+        MonotonicClock clock,
+        InstantSource wallClock,
+        LongSupplier seeds,
+        FileIo files,
+        Supplier<UUID> ids,
+        BrokerPlatform platform) {
+    /** Returns the production implementations. */
+    public static BrokerPorts system() {
+        return new BrokerPorts(
+                System::nanoTime,
+                InstantSource.system(),
+                new SecureRandom()::nextLong,
+                new NioFileIo(),
+                UUID::randomUUID,
+                new SystemPlatform());
+    }
+
+    public BrokerPorts withFiles(FileIo fileIo) {
+        return new BrokerPorts(clock, wallClock, seeds, fileIo, ids, platform);
+    }
+}

@@ -1,0 +1,91 @@
+package dev.balsa.broker.server;
+
+import dev.balsa.broker.config.BrokerConfig;
+import dev.balsa.broker.config.ConfigException;
+import java.io.IOException;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Runs one broker as a process until it is stopped or fails. */
+public final class BrokerServer {
+    /** Exit code after a requested shutdown. */
+    public static final int STOPPED = 0;
+
+    /** Exit code after a startup failure or fatal error; the last logged error gives the cause. */
+    public static final int FAILED = 1;
+
+    /** Exit code after a disk failure; check the data directory before reusing it. */
+    public static final int DISK_FAILED = 74;
+
+    private static final int CLOSE_AFTER_DISK_FAILURE_MS = 800;
+
+    private static final Logger LOG = LoggerFactory.getLogger(BrokerServer.class);
+
+    private BrokerServer() {}
+
+    /**
+     * Starts a broker and blocks until it stops. SIGTERM and SIGINT trigger a graceful shutdown.
+     *
+     * @return the exit code: {@link #STOPPED}, {@link #FAILED} or {@link #DISK_FAILED}
+     * @throws ConfigException if the configuration is invalid; nothing was started
+     * @throws IOException if the data directory or a listener cannot be used
+     */
+    public static int run(BrokerConfig config) throws ConfigException, IOException {
+        BrokerLogging.install();
+
+        BrokerSettings settings = BrokerSettings.of(config);
+        settings.warnings().forEach(LOG::warn);
+        CountDownLatch ended = new CountDownLatch(1);
+        AtomicInteger status = new AtomicInteger(STOPPED);
+        Node node = Node.start(settings, BrokerPorts.system(), reason -> {
+            status.set(FAILED);
+            ended.countDown();
+        });
+
+        Thread shutdownHook = Thread.ofPlatform().name("balsa-stop").unstarted(node::close);
+        Runtime.getRuntime().addShutdownHook(shutdownHook);
+        try {
+            ended.await();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        Broker broker = node.broker();
+        Exception failure = node.failure();
+        // While a broker runs, the node's own I/O is limited to the history file.
+        String diskFailure = broker == null
+                ? null
+                : failure instanceof IOException
+                        ? failure.toString()
+                        : broker.disk().failure();
+        if (diskFailure != null) {
+            exitAfterDiskFailure(node, diskFailure);
+            return DISK_FAILED;
+        }
+        node.close();
+        return switch (failure) {
+            case IOException e -> throw e;
+            case ConfigException e -> throw e;
+            case RuntimeException e -> throw e;
+            case null, default -> status.get();
+        };
+    }
+
+    /** Halts the JVM if closing is slow: a failing disk may hang, and a half-alive broker is worse than a dead one. */
+    private static void exitAfterDiskFailure(Node node, String failure) {
+        LOG.error(
+                "the disk has failed and this broker exits with {}; check the disk before its data directory is used again: {}",
+                DISK_FAILED,
+                failure);
+        Thread closing = Thread.ofPlatform().name("balsa-close").daemon().start(node::close);
+        try {
+            closing.join(CLOSE_AFTER_DISK_FAILURE_MS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        if (closing.isAlive()) {
+            Runtime.getRuntime().halt(DISK_FAILED);
+        }
+    }
+}

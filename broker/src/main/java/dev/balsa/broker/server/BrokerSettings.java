@@ -1,0 +1,371 @@
+package dev.balsa.broker.server;
+
+import dev.balsa.broker.cluster.session.SessionSettings;
+import dev.balsa.broker.config.BrokerConfig;
+import dev.balsa.broker.config.BrokerKeys;
+import dev.balsa.broker.config.ConfigException;
+import dev.balsa.broker.config.ControllerVoter;
+import dev.balsa.broker.config.ProcessRole;
+import dev.balsa.broker.controller.ControllerSettings;
+import dev.balsa.broker.coordinator.group.decide.GroupSettings;
+import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.metadata.TopicDefaults;
+import dev.balsa.broker.partition.common.PartitionSettings;
+import dev.balsa.broker.partition.retention.TopicPolicies;
+import dev.balsa.broker.retention.RetentionClock;
+import dev.balsa.broker.retention.RetentionPorts;
+import dev.balsa.broker.retention.RetentionSettings;
+import dev.balsa.common.config.ConfigKey;
+import dev.balsa.common.net.Endpoint;
+import dev.balsa.log.LogStoreSettings;
+import dev.balsa.log.RetentionPolicy;
+import dev.balsa.log.segment.SegmentSettings;
+import dev.balsa.proto.internal.v1.NodeState;
+import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.core.RaftSettings;
+import dev.balsa.raft.runtime.HostSettings;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/** Derives each component's settings from a {@link BrokerConfig}, after validating the options against each other. */
+public final class BrokerSettings {
+    static final int TICK_MS = 50;
+    private static final int EARLY_ELECTION_TICKS = 4;
+    private static final int JOURNAL_BLOCK_BYTES = 4 << 10;
+    private static final int SEGMENT_INDEX_INTERVAL_BYTES = 16 << 10;
+    private static final int MAX_PARTITIONS_PER_TOPIC = 2_000;
+    private static final int MAX_PARTITIONS = 20_000;
+    private static final int PRODUCER_ID_BLOCK = 1_000;
+    private static final long REGISTRATION_RETRY_MS = 100;
+
+    private final BrokerConfig config;
+    private final Map<Integer, Endpoint> controllerAddresses;
+
+    private BrokerSettings(BrokerConfig config, Map<Integer, Endpoint> controllerAddresses) {
+        this.config = config;
+        this.controllerAddresses = controllerAddresses;
+    }
+
+    /** @throws ConfigException listing all conflicting options */
+    public static BrokerSettings of(BrokerConfig config) throws ConfigException {
+        List<String> problems = new ArrayList<>();
+        checkDirectories(config, problems);
+        int heartbeatMs = config.get(BrokerKeys.HEARTBEAT_INTERVAL_MS);
+        int sessionMs = config.get(BrokerKeys.SESSION_TIMEOUT_MS);
+        if (sessionMs < 2 * heartbeatMs) {
+            problems.add("broker.session.timeout.ms=" + sessionMs
+                    + " must be at least twice broker.heartbeat.interval.ms=" + heartbeatMs);
+        }
+        checkJournal(config, problems);
+        checkGroups(config, problems);
+        Endpoint listener = config.get(BrokerKeys.LISTENER);
+        Endpoint peerListener = config.get(BrokerKeys.PEER_LISTENER);
+        if (listener.equals(peerListener) && listener.port() != 0) {
+            problems.add("listener and peer.listener are both " + listener + "; use different ports");
+        }
+        checkAdvertised(
+                listener, "listener", config.get(BrokerKeys.ADVERTISED_LISTENER).isPresent(), problems);
+        checkAdvertised(
+                peerListener,
+                "peer.listener",
+                config.get(BrokerKeys.ADVERTISED_PEER_LISTENER).isPresent(),
+                problems);
+        Map<Integer, Endpoint> addresses = addresses(config, BrokerKeys.CONTROLLER_ADDRESSES, problems);
+        if (!config.get(BrokerKeys.QUORUM_VOTERS).isEmpty()) {
+            addresses = addresses(config, BrokerKeys.QUORUM_VOTERS, problems);
+        }
+        if (!problems.isEmpty()) {
+            throw new ConfigException(problems);
+        }
+        return new BrokerSettings(config, addresses);
+    }
+
+    private static Map<Integer, Endpoint> addresses(
+            BrokerConfig config, ConfigKey<List<String>> key, List<String> problems) {
+        Map<Integer, Endpoint> addresses = new TreeMap<>();
+        for (String text : config.get(key)) {
+            try {
+                int at = text.indexOf('@');
+                int id = Integer.parseInt(at < 0 ? "" : text.substring(0, at));
+                Endpoint endpoint = Endpoint.parse(text.substring(at + 1));
+                if (id < 0 || endpoint.port() == 0) {
+                    problems.add(key.name() + ": '" + text + "' has a negative id or port 0");
+                } else if (addresses.containsValue(endpoint) || addresses.put(id, endpoint) != null) {
+                    problems.add(key.name() + ": '" + text + "' repeats an id or an address");
+                }
+            } catch (IllegalArgumentException e) {
+                problems.add(key.name() + ": '" + text + "' is not id@host:port");
+            }
+        }
+        return addresses;
+    }
+
+    /** Checks the options that a node with empty directories needs, and returns its id. */
+    int requireBootstrapOptions() throws ConfigException {
+        Optional<Integer> nodeId = config.get(BrokerKeys.NODE_ID);
+        if (nodeId.isEmpty() || config.get(BrokerKeys.QUORUM_VOTERS).isEmpty()) {
+            throw new ConfigException(
+                    dataDirectories().getFirst() + " is empty or does not exist; correct log.dir, or set node.id and"
+                            + " controller.quorum.voters=ID@HOST:PORT,... (all controllers) to create or join a cluster");
+        }
+        boolean isVoter = controllerAddresses.containsKey(nodeId.get());
+        List<ProcessRole> roles = config.get(BrokerKeys.PROCESS_ROLES);
+        if (!roles.isEmpty() && roles.contains(ProcessRole.CONTROLLER) != isVoter) {
+            throw new ConfigException(
+                    "process.roles " + (isVoter ? "leaves out" : "names") + " controller, but node " + nodeId.get()
+                            + " is " + (isVoter ? "" : "not ") + "in controller.quorum.voters; correct one of them");
+        }
+        return nodeId.get();
+    }
+
+    /** @param initial the stored controllers, which stand in for a missing controller.quorum.voters */
+    NodeState.Builder nodeState(ReplicaId self, List<ControllerVoter> initial) {
+        NodeState.Builder state = NodeState.newBuilder()
+                .setNodeId(self.brokerId())
+                .setIncarnation(self.incarnation().toString())
+                .setEndpoint(advertisedPeerListener(peerListener().port()).toString());
+        if (config.get(BrokerKeys.QUORUM_VOTERS).isEmpty()) {
+            initial.forEach(
+                    voter -> state.putVoters(voter.brokerId(), voter.endpoint().toString()));
+        }
+        controllerAddresses.forEach((id, endpoint) -> state.putVoters(id, endpoint.toString()));
+        return state;
+    }
+
+    private static void checkDirectories(BrokerConfig config, List<String> problems) {
+        String logDir = config.get(BrokerKeys.LOG_DIR);
+        List<String> logDirs = config.get(BrokerKeys.LOG_DIRS);
+        if (config.dataDirectories().isEmpty()) {
+            problems.add("log.dir is not set; set it to this broker's data directory");
+        } else if (!logDir.isEmpty() && !logDirs.isEmpty() && !logDirs.equals(List.of(logDir))) {
+            problems.add("log.dir and log.dirs are both set; name all data directories in log.dirs and remove log.dir");
+        }
+    }
+
+    private static void checkJournal(BrokerConfig config, List<String> problems) {
+        int fileBytes = config.get(BrokerKeys.JOURNAL_FILE_BYTES);
+        int batchBytes = config.get(BrokerKeys.MESSAGE_MAX_BYTES);
+        if (fileBytes % JOURNAL_BLOCK_BYTES != 0) {
+            problems.add("journal.file.bytes=" + fileBytes + " is not a multiple of " + JOURNAL_BLOCK_BYTES);
+        }
+        if (fileBytes < 2 * batchBytes) {
+            problems.add("journal.file.bytes=" + fileBytes + " must be at least twice message.max.bytes=" + batchBytes
+                    + ": a batch never spans two files");
+        }
+    }
+
+    private static void checkGroups(BrokerConfig config, List<String> problems) {
+        int minMs = config.get(BrokerKeys.GROUP_MIN_SESSION_TIMEOUT_MS);
+        int maxMs = config.get(BrokerKeys.GROUP_MAX_SESSION_TIMEOUT_MS);
+        if (minMs > maxMs) {
+            problems.add("group.min.session.timeout.ms=" + minMs + " is above group.max.session.timeout.ms=" + maxMs);
+        }
+    }
+
+    private static void checkAdvertised(Endpoint listener, String key, boolean isAdvertised, List<String> problems) {
+        boolean isWildcard =
+                listener.host().equals("0.0.0.0") || listener.host().equals("::");
+        if (isWildcard && !isAdvertised) {
+            problems.add(key + "=" + listener + " is a wildcard address; set advertised." + key
+                    + " to an address that other hosts can reach");
+        }
+    }
+
+    /** Returns the warnings to log at startup. */
+    public List<String> warnings() {
+        List<String> warnings = new ArrayList<>();
+        for (Endpoint endpoint : List.of(listener(), peerListener())) {
+            if (!endpoint.isLoopback()) {
+                warnings.add("NO SECURITY: anyone who can reach " + endpoint
+                        + " can read, write and delete everything; use it in a trusted network only");
+            }
+        }
+        if (isFaultInjectionEnabled()) {
+            warnings.add("FAULT INJECTION IS ON: anyone who can reach " + listener()
+                    + " can break this broker; remove fault.injection.enable in production");
+        }
+        return warnings;
+    }
+
+    boolean isFaultInjectionEnabled() {
+        return config.get(BrokerKeys.FAULT_INJECTION_ENABLE);
+    }
+
+    BrokerConfig config() {
+        return config;
+    }
+
+    List<Path> dataDirectories() {
+        return config.dataDirectories();
+    }
+
+    Endpoint listener() {
+        return config.get(BrokerKeys.LISTENER);
+    }
+
+    Endpoint peerListener() {
+        return config.get(BrokerKeys.PEER_LISTENER);
+    }
+
+    /** Returns the address advertised to clients, given the bound port. */
+    Endpoint advertisedListener(int port) {
+        return config.get(BrokerKeys.ADVERTISED_LISTENER).orElse(listener().withPort(port));
+    }
+
+    /** Returns the address advertised to other brokers, given the bound port. */
+    Endpoint advertisedPeerListener(int port) {
+        return config.get(BrokerKeys.ADVERTISED_PEER_LISTENER)
+                .orElse(peerListener().withPort(port));
+    }
+
+    /** The configured addresses of controllers. */
+    Map<Integer, Endpoint> controllerAddresses() {
+        return controllerAddresses;
+    }
+
+    String rack() {
+        return config.get(BrokerKeys.RACK);
+    }
+
+    boolean isControllerOnly() {
+        return config.get(BrokerKeys.PROCESS_ROLES).equals(List.of(ProcessRole.CONTROLLER));
+    }
+
+    ControllerSettings controller() {
+        return new ControllerSettings(
+                config.get(BrokerKeys.NUM_PARTITIONS),
+                config.get(BrokerKeys.DEFAULT_REPLICATION_FACTOR),
+                MAX_PARTITIONS_PER_TOPIC,
+                MAX_PARTITIONS,
+                PRODUCER_ID_BLOCK,
+                groupTopicReplicationFactor() == 0);
+    }
+
+    PartitionSettings partition() {
+        return PartitionSettings.DEFAULT.withMaxBatchBytes(config.get(BrokerKeys.MESSAGE_MAX_BYTES));
+    }
+
+    TopicDefaults topicDefaults() {
+        return new TopicDefaults(config.get(BrokerKeys.SEGMENT_BYTES));
+    }
+
+    /** @param metadata supplies the topic configurations */
+    RetentionPorts retention(BrokerPorts ports, MetadataSource metadata) {
+        RetentionSettings defaults = RetentionSettings.DEFAULT;
+        return new RetentionPorts(
+                new RetentionSettings(config.get(BrokerKeys.RETENTION_CHECK_INTERVAL_MS), defaults.maxPinnedBytes()),
+                new RetentionClock(ports.wallClock()::millis, ports.clock()),
+                new TopicPolicies(metadata, topicDefaults(), metadataRetention())::of);
+    }
+
+    /** No time-based retention applies, because the image contains the effect of every metadata record. */
+    private RetentionPolicy metadataRetention() {
+        return new RetentionPolicy(
+                RetentionPolicy.UNLIMITED,
+                config.get(BrokerKeys.METADATA_RETENTION_BYTES),
+                config.get(BrokerKeys.METADATA_SEGMENT_BYTES),
+                Long.MAX_VALUE);
+    }
+
+    GroupSettings groups() {
+        GroupSettings defaults = GroupSettings.DEFAULT;
+        int minMs = config.get(BrokerKeys.GROUP_MIN_SESSION_TIMEOUT_MS);
+        int maxMs = config.get(BrokerKeys.GROUP_MAX_SESSION_TIMEOUT_MS);
+        return new GroupSettings(
+                minMs,
+                maxMs,
+                Math.clamp(defaults.defaultSessionTimeoutMs(), minMs, maxMs),
+                defaults.defaultHeartbeatIntervalMs(),
+                defaults.defaultRebalanceTimeoutMs(),
+                Duration.ofMinutes(config.get(BrokerKeys.OFFSETS_RETENTION_MINUTES))
+                        .toMillis(),
+                config.get(BrokerKeys.GROUP_MAX_SIZE));
+    }
+
+    int groupTopicPartitions() {
+        return config.get(BrokerKeys.GROUP_TOPIC_PARTITIONS);
+    }
+
+    /** 0 for 3, or the number of brokers if that is lower. */
+    int groupTopicReplicationFactor() {
+        return config.get(BrokerKeys.GROUP_TOPIC_REPLICATION_FACTOR);
+    }
+
+    /**
+     * Returns the Raft settings for partitions: five heartbeats per minimum election timeout. More would waste CPU,
+     * since heartbeats dominate the load of a broker with thousands of idle partitions.
+     */
+    RaftSettings raft() {
+        return raft(Math.clamp(electionTicks() / 5, 1, 2 * RaftSettings.DEFAULT.heartbeatTicks()));
+    }
+
+    private int electionTicks() {
+        return Math.max(1, config.get(BrokerKeys.ELECTION_TIMEOUT_MS) / TICK_MS);
+    }
+
+    private RaftSettings raft(int heartbeatTicks) {
+        int minTicks = electionTicks();
+        RaftSettings defaults = RaftSettings.DEFAULT;
+        return new RaftSettings(
+                heartbeatTicks,
+                minTicks,
+                2 * minTicks,
+                defaults.reconnectTicksMin(),
+                defaults.reconnectTicksMax(),
+                0,
+                defaults.maxAppendBytes(),
+                defaults.maxInFlightBytes(),
+                defaults.maxUncommittedBytes(),
+                defaults.cacheBytes());
+    }
+
+    /**
+     * Returns the Raft settings for the metadata group. One controller campaigns early to speed up a cluster start; two
+     * would split the vote. Heartbeats keep the default rate because they propagate the commit index.
+     *
+     * @param controllerIndex position among the initial controllers, or -1
+     */
+    RaftSettings metadataRaft(int controllerIndex) {
+        RaftSettings settings = raft(RaftSettings.DEFAULT.heartbeatTicks());
+        return controllerIndex == 0 ? settings.withFirstElectionTicks(EARLY_ELECTION_TICKS) : settings;
+    }
+
+    HostSettings host(int cores) {
+        int loops = config.get(BrokerKeys.RAFT_LOOPS);
+        return loops == 0 ? HostSettings.forCores(cores) : HostSettings.DEFAULT.withLoops(loops);
+    }
+
+    LogStoreSettings store() {
+        return new LogStoreSettings(
+                config.get(BrokerKeys.JOURNAL_FILE_BYTES),
+                config.get(BrokerKeys.JOURNAL_FILES),
+                // Ignores the local segment.bytes: all replicas must roll at the same size until a committed entry
+                // changes it.
+                new SegmentSettings(SegmentSettings.DEFAULT.segmentBytes(), SEGMENT_INDEX_INTERVAL_BYTES));
+    }
+
+    SessionSettings session() {
+        return new SessionSettings(
+                Duration.ofMillis(config.get(BrokerKeys.HEARTBEAT_INTERVAL_MS)).toNanos(),
+                Duration.ofMillis(REGISTRATION_RETRY_MS).toNanos(),
+                3 * sessionTimeout().toNanos());
+    }
+
+    Duration sessionTimeout() {
+        return Duration.ofMillis(config.get(BrokerKeys.SESSION_TIMEOUT_MS));
+    }
+
+    BrokerNetwork.ClientLimits clientLimits() {
+        return new BrokerNetwork.ClientLimits(
+                config.get(BrokerKeys.MAX_CONNECTIONS), config.get(BrokerKeys.MAX_CALLS_PER_CONNECTION));
+    }
+
+    Duration shutdownTimeout() {
+        return Duration.ofMillis(config.get(BrokerKeys.SHUTDOWN_TIMEOUT_MS));
+    }
+}

@@ -1,0 +1,59 @@
+package dev.balsa.broker.server;
+
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * A broker's executors, apart from event loops, journal and network threads. Idle pool threads time out.
+ *
+ * @param control runs periodic tasks
+ * @param calls runs control RPC handlers; rejects tasks when its queue is full
+ * @param responses builds fetch responses; bounded by the limit on pending fetches
+ * @param replicas creates and deletes replicas serially; bounded by the replica count
+ * @param state writes derived state serially; bounded by the group count
+ * @param repairs fetches corrupt ranges from other brokers serially
+ * @param coldReads reads segments
+ */
+record BrokerThreads(
+        ScheduledExecutorService control,
+        ExecutorService calls,
+        ExecutorService responses,
+        ExecutorService replicas,
+        ExecutorService state,
+        ExecutorService repairs,
+        ExecutorService coldReads) {
+    private static final int CALL_THREADS = 2;
+    private static final int MAX_QUEUED_CALLS = 10_000;
+    private static final int COLD_READ_THREADS = 2;
+    private static final int MAX_QUEUED_COLD_READS = 1_000;
+    private static final long STOP_SECONDS = 10;
+
+    static BrokerThreads start(BrokerPlatform platform, ResourceStack opened) {
+        BrokerThreads threads = new BrokerThreads(
+                platform.timer("balsa-control"),
+                platform.workers("balsa-call-", CALL_THREADS, MAX_QUEUED_CALLS),
+                platform.workers("balsa-response-", 1, 0),
+                platform.workers("balsa-replicas-", 1, 0),
+                platform.workers("balsa-state-", 1, 0),
+                platform.workers("balsa-repair-", 1, 0),
+                platform.workers("balsa-cold-read-", COLD_READ_THREADS, MAX_QUEUED_COLD_READS));
+        opened.onClose("derived state writer", () -> stop(threads.state()));
+        opened.onClose("repairs", () -> stop(threads.repairs()));
+        opened.onClose("replica worker", () -> stop(threads.replicas()));
+        // Rejects new reads without waiting for those in flight.
+        opened.onClose("segment reads", threads.coldReads()::shutdown);
+        opened.onClose("responses", () -> stop(threads.responses()));
+        opened.onClose("calls", () -> stop(threads.calls()));
+        opened.onClose("control", () -> stop(threads.control()));
+        return threads;
+    }
+
+    /** Waits for submitted tasks. Never interrupts them, because that would close shared file channels. */
+    static void stop(ExecutorService executor) throws InterruptedException {
+        executor.shutdown();
+        if (!executor.awaitTermination(STOP_SECONDS, TimeUnit.SECONDS)) {
+            throw new IllegalStateException("tasks did not finish within " + STOP_SECONDS + " s");
+        }
+    }
+}

@@ -1,0 +1,56 @@
+package dev.balsa.broker.server;
+
+import dev.balsa.broker.cluster.bootstrap.Prober;
+import dev.balsa.broker.config.ControllerVoter;
+import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.peer.transport.PeerAddresses;
+import dev.balsa.common.net.Endpoint;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Resolves peer addresses. In increasing precedence: the stored initial controllers, broker registrations, the
+ * configuration, and the address at which a probe reached the broker. Thread-safe.
+ */
+final class ClusterAddresses implements PeerAddresses {
+    private final List<ControllerVoter> controllers;
+    private final MetadataSource metadata;
+    private final Map<Integer, Endpoint> configured;
+    private final Prober prober;
+
+    ClusterAddresses(
+            List<ControllerVoter> controllers,
+            MetadataSource metadata,
+            Map<Integer, Endpoint> configured,
+            Prober prober) {
+        this.prober = prober;
+        this.controllers = controllers;
+        this.metadata = metadata;
+        this.configured = configured;
+    }
+
+    @Override
+    public Map<Integer, Endpoint> current() {
+        Map<Integer, Endpoint> addresses = new TreeMap<>();
+        for (ControllerVoter controller : controllers) {
+            put(addresses, controller.brokerId(), controller.endpoint());
+        }
+        metadata.image().brokers().forEach((id, broker) -> put(addresses, id, Endpoint.parse(broker.peerEndpoint())));
+        configured.forEach((id, endpoint) -> put(addresses, id, endpoint));
+        prober.reached().forEach((id, endpoint) -> put(addresses, id, Endpoint.parse(endpoint)));
+        return addresses;
+    }
+
+    /** host:port, empty when unknown or when another node listens there. */
+    String endpoint(int brokerId) {
+        Endpoint address = current().get(brokerId);
+        return address == null || prober.isMisdirected(brokerId) ? "" : address.toString();
+    }
+
+    private static void put(Map<Integer, Endpoint> addresses, int id, Endpoint endpoint) {
+        if (endpoint.port() != 0) {
+            addresses.put(id, endpoint);
+        }
+    }
+}

@@ -1,0 +1,136 @@
+package dev.balsa.broker.server;
+
+import dev.balsa.broker.api.BrokerIdentity;
+import dev.balsa.broker.api.KnownLeaders;
+import dev.balsa.broker.cluster.health.BrokerInspector;
+import dev.balsa.broker.cluster.health.HealthChecker;
+import dev.balsa.broker.cluster.recovery.ClusterRecovery;
+import dev.balsa.broker.cluster.recovery.LocalRecovery;
+import dev.balsa.broker.cluster.session.BrokerSession;
+import dev.balsa.broker.cluster.session.BrokerStats;
+import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.peer.BrokerChannels;
+import dev.balsa.broker.peer.ControllerClient;
+import dev.balsa.broker.peer.ControllerHandler;
+import dev.balsa.broker.peer.ControllerService;
+import dev.balsa.broker.peer.MaintenanceClient;
+import dev.balsa.broker.peer.RecoveryService;
+import dev.balsa.broker.peer.RepairClient;
+import dev.balsa.broker.peer.RepairService;
+import dev.balsa.broker.peer.ReportClient;
+import dev.balsa.broker.peer.ReportService;
+import dev.balsa.broker.peer.transport.GrpcPeerTransport;
+import dev.balsa.broker.replica.DiskMonitor;
+import dev.balsa.raft.runtime.MonotonicClock;
+import io.grpc.BindableService;
+import java.util.List;
+import java.util.function.Supplier;
+
+/**
+ * Owns this broker's cooperation with its peers outside Raft: the controller session, health checks, disk repair
+ * and recovery. It provides both the clients and the peer services for these.
+ */
+final class ControlPlane {
+    final KnownLeaders leaders;
+    final BrokerChannels peerChannels;
+    final BrokerChannels clientChannels;
+    final BrokerChannels groupChannels;
+    final ControllerClient controller;
+    final DiskMonitor disk;
+    final BrokerSession session;
+    final HealthChecker health;
+    final MaintenanceClient maintenancePeers;
+    final ClusterRecovery recovery;
+    final List<BindableService> peerServices;
+    private final GrpcPeerTransport transport;
+    /** @param registration first called by {@link BrokerSession#tick}, once the listeners are bound */
+    ControlPlane(
+            BrokerContext context,
+            Node node,
+            MetadataSource metadata,
+            Replication replication,
+            StateMachines machines,
+            Supplier<BrokerRegistration> registration) {
+        BrokerIdentity identity = context.identity();
+        BrokerStorage storage = context.storage();
+        BrokerThreads threads = context.threads();
+        MonotonicClock clock = context.clock();
+        ClusterAddresses addresses = replication.addresses;
+        transport = replication.transport;
+        leaders = new KnownLeaders(metadata, replication.leaderships, this::isDead);
+        peerChannels = context.openChannels("peer requests", addresses::endpoint);
+        clientChannels = context.openChannels("forwarded requests", leaders::endpoint);
+        groupChannels = context.openChannels("forwarded group requests", leaders::endpoint);
+
+        disk = new DiskMonitor(
+                identity.brokerId(),
+                storage.logs(),
+                metadata,
+                new RepairClient(identity.clusterId(), peerChannels),
+                threads.repairs(),
+                clock,
+                storage.state()::failure,
+                context.fatal());
+        Supplier<BrokerStats> stats = () -> disk.stats(machines.replicas.leaders());
+
+        var handler = new ControllerHandler(identity, machines.controller, machines.liveness, metadata, clock);
+        controller = new ControllerClient(identity, handler, leaders, peerChannels, context.initialControllerIds());
+        session = new BrokerSession(
+                identity.brokerId(),
+                registration,
+                context.settings().session(),
+                controller,
+                metadata,
+                stats,
+                clock,
+                context.fatal());
+
+        BrokerChannels healthChannels = context.openChannels("health checks", addresses::endpoint);
+        var reports =
+                new ReportClient(identity, metadata, addresses, transport::isConnected, healthChannels, clientChannels);
+        var sources = new BrokerInspector.Sources(
+                storage.self(),
+                metadata,
+                replication.host,
+                machines.replicas,
+                storage.logs(),
+                stats,
+                session::isReady,
+                node::divergences,
+                BrokerSettings.TICK_MS);
+        var inspector = new BrokerInspector(sources, reports, threads.control(), clock);
+        health = new HealthChecker(
+                inspector,
+                reports,
+                metadata,
+                () -> machines.targetControllers().target().replicas(),
+                threads.control(),
+                clock);
+
+        var localRecovery =
+                new LocalRecovery(storage.self(), replication.host, node::fence, metadata, context.wallClock());
+        maintenancePeers = new MaintenanceClient(
+                identity, localRecovery, addresses::endpoint, context.network().calls());
+        recovery = new ClusterRecovery(
+                storage.self(),
+                () -> addresses.current().keySet(),
+                maintenancePeers,
+                metadata,
+                machines.controller,
+                clock);
+
+        peerServices = List.of(
+                new RepairService(identity.clusterId(), storage.logs()),
+                new ControllerService(handler),
+                new ReportService(identity, inspector),
+                new RecoveryService(identity.clusterId(), localRecovery));
+    }
+    /**
+     * Requires two witnesses: a broker that only this one or only the controller cannot reach may still serve
+     * clients.
+     */
+    private boolean isDead(int brokerId) {
+        return !session.isAlive(brokerId) && !transport.isConnected(brokerId);
+    }
+}

@@ -1,0 +1,105 @@
+package dev.balsa.broker.server;
+
+import dev.balsa.broker.api.BrokerIdentity;
+import dev.balsa.broker.fault.ActiveFaults;
+import dev.balsa.broker.fault.FaultyFiles;
+import dev.balsa.broker.fault.FaultyTransport;
+import dev.balsa.broker.fault.PauseInterceptor;
+import dev.balsa.broker.grpc.FaultService;
+import dev.balsa.proto.fault.v1alpha1.FaultServiceGrpc;
+import dev.balsa.raft.runtime.PeerListener;
+import dev.balsa.raft.runtime.PeerTransport;
+import io.grpc.ServerBuilder;
+import java.util.Random;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Wraps a broker's files, clock, transport and servers for fault injection. When that is disabled, it returns them
+ * unwrapped and instantiates nothing from the {@code fault} package.
+ */
+final class FaultInjection {
+    private static final int SIGKILL_EXIT_CODE = 137;
+
+    private final BrokerPorts ports;
+    private final ResourceStack opened;
+    private final @Nullable ActiveFaults faults;
+    private @Nullable FaultyTransport transport;
+
+    private FaultInjection(BrokerPorts ports, ResourceStack opened, @Nullable ActiveFaults faults) {
+        this.ports = ports;
+        this.opened = opened;
+        this.faults = faults;
+    }
+
+    static FaultInjection of(BrokerSettings settings, BrokerPorts system, ResourceStack opened) {
+        return of(settings, system, opened, () -> Runtime.getRuntime().halt(SIGKILL_EXIT_CODE));
+    }
+
+    /** @param halt terminates the process immediately */
+    static FaultInjection of(BrokerSettings settings, BrokerPorts system, ResourceStack opened, Runnable halt) {
+        if (!settings.isFaultInjectionEnabled()) {
+            return new FaultInjection(system, opened, null);
+        }
+        ActiveFaults faults = opened.add(
+                "faults",
+                new ActiveFaults(system.clock(), new Random(system.seeds().getAsLong()), halt));
+        return new FaultInjection(
+                new BrokerPorts(
+                        system.clock(),
+                        faults.clock(system.wallClock()),
+                        system.seeds(),
+                        new FaultyFiles(system.files(), faults),
+                        system.ids(),
+                        system.platform()),
+                opened,
+                faults);
+    }
+
+    /** Returns the ports that the broker must use for faults to take effect. */
+    BrokerPorts ports() {
+        return ports;
+    }
+
+    PeerTransport wrap(PeerTransport network) {
+        if (faults == null) {
+            return network;
+        }
+        FaultyTransport faulty = new FaultyTransport(network, faults);
+        transport = faulty;
+        return faulty;
+    }
+
+    PeerListener wrap(PeerListener host) {
+        FaultyTransport faulty = transport;
+        return faulty == null ? host : faulty.wrap(host);
+    }
+
+    /** Makes the peer server subject to pause faults. */
+    ServerBuilder<?> peers(ServerBuilder<?> builder) {
+        return faults == null
+                ? builder
+                : builder.intercept(new PauseInterceptor(faults, FaultServiceGrpc.SERVICE_NAME));
+    }
+
+    /**
+     * Makes the client server subject to pause faults and adds the fault service, which rejects calls when disabled.
+     */
+    ServerBuilder<?> clients(ServerBuilder<?> builder, BrokerIdentity identity) {
+        return peers(builder).addService(new FaultService(identity, faults));
+    }
+
+    /**
+     * Wraps a periodic task to be skipped during a pause. Call it last at startup, so that shutdown heals all faults
+     * first.
+     */
+    Runnable periodic(Runnable work) {
+        ActiveFaults enabled = faults;
+        if (enabled == null) {
+            return work;
+        }
+        // Shutdown must not wait for a fault's lease to expire.
+        opened.onClose("injected faults", () -> enabled.heal(Set.of()));
+        return enabled.unlessPaused(work);
+    }
+}

@@ -1,0 +1,93 @@
+package dev.balsa.broker.server;
+
+import dev.balsa.broker.api.BrokerApi;
+import dev.balsa.broker.api.ClientMemory;
+import dev.balsa.broker.grpc.ClientServices;
+import dev.balsa.broker.grpc.MaintenanceService;
+import dev.balsa.broker.grpc.limits.ClientConnections;
+import dev.balsa.broker.peer.PositionService;
+import dev.balsa.broker.peer.transport.TransportSettings;
+import dev.balsa.common.net.Endpoint;
+import dev.balsa.raft.runtime.MultiRaftHost;
+import io.grpc.Server;
+import io.grpc.ServerBuilder;
+import io.grpc.protobuf.services.ProtoReflectionServiceV1;
+import java.io.IOException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+
+/** Binds and owns the gRPC servers for peers and for clients. */
+final class Listeners {
+    private final BrokerContext context;
+    private final BrokerSettings settings;
+    private final Readiness readiness = new Readiness();
+    private final ClientConnections connections;
+    private final Server peerServer;
+    private final Server clientServer;
+    /** @throws IOException if an address cannot be resolved or bound */
+    Listeners(BrokerContext context, Node node, Replication replication, ControlPlane control, ApplicationLayer layer)
+            throws IOException {
+        this.context = context;
+        settings = context.settings();
+        connections = new ClientConnections(context.clock(), layer.memory(), ClientMemory.DEFAULT_BYTES);
+        readiness.publish(false);
+        peerServer = bindPeerServer(node, replication, control, layer);
+        context.resources().onClose("peer listener", () -> GrpcServers.shutdownNow(peerServer));
+        clientServer = bindClientServer(control, layer.api());
+        context.resources().onClose("client listener", () -> drain(replication.host));
+    }
+
+    Endpoint clientEndpoint() {
+        return settings.advertisedListener(clientServer.getPort());
+    }
+
+    Endpoint peerEndpoint() {
+        return settings.advertisedPeerListener(peerServer.getPort());
+    }
+    /** Evicts stalled clients and publishes the broker's readiness. Control thread only. */
+    void tick(boolean ready) {
+        connections.evictSlowClients();
+        readiness.publish(ready);
+    }
+    /** Drops all connections without draining them. */
+    void abort() {
+        peerServer.shutdownNow();
+        clientServer.shutdownNow();
+    }
+
+    private Server bindPeerServer(Node node, Replication replication, ControlPlane control, ApplicationLayer layer)
+            throws IOException {
+        Endpoint endpoint = settings.peerListener();
+        Executor executor = context.threads().calls();
+        ServerBuilder<?> builder = context.network().peerListener(endpoint, TransportSettings.DEFAULT, executor);
+        builder.addService(replication.transport.start(context.faults().wrap(replication.host)))
+                .addService(node.handOverPeerListener())
+                .addService(new MaintenanceService(layer.api().maintenance(), null))
+                .addService(new PositionService(layer.positions()));
+        control.peerServices.forEach(builder::addService);
+        return GrpcServers.bind(context.faults().peers(builder), "peer.listener", endpoint);
+    }
+
+    private Server bindClientServer(ControlPlane control, BrokerApi api) throws IOException {
+        Endpoint endpoint = settings.listener();
+        BrokerThreads threads = context.threads();
+        ServerBuilder<?> builder =
+                context.network().clientListener(endpoint, threads.calls(), connections, settings.clientLimits());
+        builder.addServices(ClientServices.of(
+                        api, control.clientChannels, control.groupChannels, threads.responses(), context.wallClock()))
+                .addService(new MaintenanceService(api.maintenance(), control.maintenancePeers))
+                .addService(readiness.service())
+                .addService(ProtoReflectionServiceV1.newInstance());
+        return GrpcServers.bind(context.faults().clients(builder, api.identity()), "listener", endpoint);
+    }
+
+    private void drain(MultiRaftHost host) throws InterruptedException {
+        readiness.shutdown();
+        clientServer.shutdown();
+        // Stop the replicas while responses can still be sent, so that uncommitted requests fail promptly.
+        host.close();
+        if (!clientServer.awaitTermination(settings.shutdownTimeout().toMillis(), TimeUnit.MILLISECONDS)) {
+            GrpcServers.shutdownNow(clientServer);
+        }
+    }
+}

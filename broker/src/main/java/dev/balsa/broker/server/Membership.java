@@ -1,0 +1,164 @@
+package dev.balsa.broker.server;
+
+import dev.balsa.broker.cluster.bootstrap.HistoryStore;
+import dev.balsa.broker.cluster.bootstrap.Prober;
+import dev.balsa.broker.cluster.bootstrap.RollbackDetector;
+import dev.balsa.broker.config.BrokerKeys;
+import dev.balsa.broker.config.ConfigException;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.PartitionAssignment;
+import dev.balsa.common.net.Endpoint;
+import dev.balsa.log.JournaledLogStore;
+import dev.balsa.proto.internal.v1.DirectoryStart;
+import dev.balsa.proto.internal.v1.NodeState;
+import dev.balsa.raft.ReplicaId;
+import java.io.IOException;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One incarnation's time in a {@link Node}: its open storage, its rollback detector and, once the check has passed, its
+ * {@link Broker}. Runs on the node's thread unless a method says otherwise.
+ */
+final class Membership implements RollbackDetector.Host, AutoCloseable {
+    private final BrokerSettings settings;
+    private final ResourceStack opened = new ResourceStack();
+    private final FaultInjection faults;
+    private final BrokerStorage storage;
+    private final HistoryStore histories;
+    private final RollbackDetector detector;
+    private final ClusterAddresses addresses;
+    private volatile @Nullable Broker broker;
+
+    /**
+     * Locks and recovers formatted directories.
+     *
+     * @param fresh this process formatted them, so there is no need to wait for an unreachable witness
+     */
+    Membership(BrokerSettings settings, BrokerPorts ports, Prober prober, boolean fresh)
+            throws IOException, ConfigException {
+        this.settings = settings;
+        faults = FaultInjection.of(settings, ports, opened);
+        try {
+            storage = BrokerStorage.open(settings, faults.ports(), opened);
+            List<JournaledLogStore> stores = storage.logs().stores();
+            NodeState self = settings.nodeState(storage.self(), storage.controllers())
+                    .setClusterId(storage.identity().clusterId())
+                    .addAllInitialControllers(storage.identity().initialControllers())
+                    .build();
+            // Not the current position: checkpoints written since recovery would hide a short rollback.
+            DirectoryStart start = DirectoryStart.newBuilder()
+                    .setId(ports.seeds().getAsLong())
+                    .setTimeMs(ports.wallClock().millis())
+                    .addAllPositions(stores.stream()
+                            .map(JournaledLogStore::recoveredJournalPosition)
+                            .toList())
+                    .build();
+            histories = HistoryStore.open(
+                    ports.files(),
+                    stores.getFirst().directory(),
+                    self,
+                    start,
+                    () -> stores.stream()
+                            .map(JournaledLogStore::journalPosition)
+                            .toList());
+            opened.onClose("directory histories", histories::flush);
+            addresses =
+                    new ClusterAddresses(storage.controllers(), this::image, settings.controllerAddresses(), prober);
+            detector = new RollbackDetector(
+                    self,
+                    histories,
+                    prober,
+                    this,
+                    fresh ? 0 : settings.config().get(BrokerKeys.ROLLBACK_CHECK_TIMEOUT_MS));
+        } catch (IOException | ConfigException | RuntimeException e) {
+            opened.close();
+            throw e;
+        }
+    }
+
+    void startBroker(Node node, FatalErrors fatal) throws IOException {
+        // Registered first, so that injected faults heal before the broker closes.
+        opened.onClose("broker", () -> Optional.ofNullable(broker).ifPresent(Broker::close));
+        broker = new Broker(settings, node, this, fatal);
+        detector.started();
+    }
+
+    /** Null until the rollback check has passed. Any thread. */
+    @Nullable
+    Broker broker() {
+        return broker;
+    }
+
+    FaultInjection faults() {
+        return faults;
+    }
+
+    BrokerStorage storage() {
+        return storage;
+    }
+
+    /** Durably fences the directories, disconnects them and returns all that are fenced. Runs on the node's thread. */
+    List<ReplicaId> fence(Collection<ReplicaId> replicas) throws IOException {
+        replicas.forEach(replica -> histories.fence(Map.of(replica.incarnation().toString(), replica.brokerId())));
+        histories.flush();
+        detector.maintain();
+        return histories.fenced().entrySet().stream()
+                .map(fenced -> new ReplicaId(fenced.getValue(), UUID.fromString(fenced.getKey())))
+                .sorted()
+                .toList();
+    }
+
+    RollbackDetector detector() {
+        return detector;
+    }
+
+    private MetadataImage image() {
+        Broker running = broker;
+        return running == null ? storage.loaded() : running.image();
+    }
+
+    @Override
+    public Map<Integer, Endpoint> addresses() {
+        return addresses.current();
+    }
+
+    @Override
+    public Collection<List<ReplicaId>> voterSets() {
+        Set<List<ReplicaId>> sets = new LinkedHashSet<>();
+        Broker running = broker;
+        if (running == null || !running.isReady()) {
+            // The stored image may be older than the logs.
+            storage.logs().stores().forEach(store -> sets.addAll(store.recoveredVoters()));
+        }
+        if (running != null) {
+            MetadataImage image = running.image();
+            sets.add(running.controllerVoters());
+            image.partitions().values().stream()
+                    .map(PartitionAssignment::partition)
+                    .filter(partition -> image.placedReplicas(partition).contains(storage.self()))
+                    .forEach(partition -> {
+                        sets.add(partition.replicas());
+                        sets.add(image.targetReplicas(partition));
+                    });
+        }
+        return sets;
+    }
+
+    @Override
+    public void admissionChanged(int nodeId, boolean admitted) {
+        Objects.requireNonNull(broker).peers().onAdmissionChanged(nodeId, admitted);
+    }
+
+    @Override
+    public void close() {
+        opened.close();
+    }
+}

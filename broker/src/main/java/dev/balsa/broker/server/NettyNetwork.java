@@ -1,0 +1,52 @@
+package dev.balsa.broker.server;
+
+import dev.balsa.broker.grpc.ClientListeners;
+import dev.balsa.broker.grpc.limits.ClientConnections;
+import dev.balsa.broker.peer.CallChannels;
+import dev.balsa.broker.peer.NettyCallChannels;
+import dev.balsa.broker.peer.transport.EventLoops;
+import dev.balsa.broker.peer.transport.NettyRaftChannels;
+import dev.balsa.broker.peer.transport.PeerListeners;
+import dev.balsa.broker.peer.transport.RaftChannels;
+import dev.balsa.broker.peer.transport.TransportSettings;
+import dev.balsa.common.net.Endpoint;
+import io.grpc.ServerBuilder;
+import java.io.IOException;
+import java.util.concurrent.Executor;
+
+/** The production network: Netty sockets on one shared event loop group. */
+record NettyNetwork(EventLoops loops) implements BrokerNetwork {
+    @Override
+    public RaftChannels raftChannels(TransportSettings settings) {
+        return new NettyRaftChannels(settings, loops);
+    }
+
+    @Override
+    public CallChannels calls() {
+        return new NettyCallChannels(loops);
+    }
+
+    @Override
+    public ServerBuilder<?> peerListener(Endpoint endpoint, TransportSettings settings, Executor executor)
+            throws IOException {
+        return PeerListeners.builder(GrpcServers.address(endpoint), settings, loops, executor);
+    }
+
+    @Override
+    public ServerBuilder<?> clientListener(
+            Endpoint endpoint, Executor executor, ClientConnections connections, ClientLimits limits)
+            throws IOException {
+        return ClientListeners.builder(
+                GrpcServers.address(endpoint),
+                loops,
+                executor,
+                connections,
+                limits.connections(),
+                limits.callsPerConnection());
+    }
+
+    @Override
+    public void close() {
+        loops.close();
+    }
+}

@@ -1,0 +1,349 @@
+package dev.balsa.broker.server;
+
+import dev.balsa.broker.cluster.bootstrap.ClusterFormation;
+import dev.balsa.broker.cluster.bootstrap.Discovery;
+import dev.balsa.broker.cluster.bootstrap.Eviction;
+import dev.balsa.broker.cluster.bootstrap.Prober;
+import dev.balsa.broker.cluster.bootstrap.RollbackDetector;
+import dev.balsa.broker.cluster.recovery.DirectoryFence;
+import dev.balsa.broker.config.BrokerKeys;
+import dev.balsa.broker.config.ConfigException;
+import dev.balsa.broker.peer.transport.DiscoveryService;
+import dev.balsa.broker.peer.transport.TransportSettings;
+import dev.balsa.common.net.Endpoint;
+import dev.balsa.log.DataDirectory;
+import dev.balsa.log.Provisioning;
+import dev.balsa.proto.internal.v1.NodeState;
+import dev.balsa.raft.ReplicaId;
+import io.grpc.BindableService;
+import io.grpc.Server;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One server process. It formats empty data directories once their cluster is known, checks with its peers that
+ * formatted ones are current, and then runs a {@link Broker}. If the directories may not keep their identity, it moves
+ * their contents to quarantine and starts over with a new incarnation.
+ *
+ * <p>Thread-safe. State changes happen on the node's own thread, under its monitor.
+ */
+public final class Node implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(Node.class);
+    private static final int TICKS_PER_SECOND = 1_000 / Prober.TICK_MS;
+
+    private final BrokerSettings settings;
+    private final BrokerPorts ports;
+    private final Consumer<String> end;
+    private final ResourceStack opened = new ResourceStack();
+    private final Provisioning directories;
+    private final BrokerNetwork network;
+    private final ScheduledExecutorService thread;
+    private final Prober prober;
+    private final DiscoveryService service;
+
+    private @Nullable ClusterFormation formation;
+    /** Serves discovery on the peer port while there is no broker. */
+    private @Nullable Server discoveryListener;
+
+    private Map<Integer, String> reached = Map.of();
+    private long ticks;
+    private final long createdNanos;
+    private boolean closed;
+    private volatile @Nullable Membership membership;
+    private volatile @Nullable Exception failure;
+    private volatile String waitingFor = "";
+    private volatile List<String> divergences = List.of();
+
+    private Node(BrokerSettings settings, BrokerPorts ports, Consumer<String> end) {
+        this.settings = settings;
+        this.ports = ports;
+        // A failing disk stops both the broker and the node's own thread.
+        AtomicBoolean ended = new AtomicBoolean();
+        this.end = reason -> {
+            if (ended.compareAndSet(false, true)) {
+                end.accept(reason);
+            }
+        };
+        createdNanos = ports.clock().nanos();
+        directories = new Provisioning(ports.files(), settings.dataDirectories(), ports.ids());
+        network = opened.add("network threads", ports.platform().network());
+        thread = ports.platform().timer("balsa-node");
+        opened.onClose("node thread", thread::shutdown);
+        prober = opened.add("probes", new Prober(network.calls()::open, this::submit));
+        service = new DiscoveryService(this::submit, this::respond);
+    }
+
+    /**
+     * Recovers formatted directories and binds the peer listener. Does not wait for other nodes.
+     *
+     * @param end called once, on a thread of its own if the node cannot continue; it must then close the node
+     * @throws IOException if a directory or the peer listener cannot be used
+     * @throws ConfigException if the configuration does not fit the directories
+     */
+    public static Node start(BrokerSettings settings, BrokerPorts ports, Consumer<String> end)
+            throws IOException, ConfigException {
+        Node node = new Node(settings, ports, end);
+        try {
+            node.open();
+        } catch (IOException | ConfigException | RuntimeException e) {
+            node.close();
+            throw e;
+        }
+        return node;
+    }
+
+    /** Returns the broker, or null while the node waits for its peers. A quarantine replaces it. */
+    public @Nullable Broker broker() {
+        Membership current = membership;
+        return current == null ? null : current.broker();
+    }
+
+    /** Returns whether the broker is registered and has caught up with the metadata. */
+    public boolean isReady() {
+        Broker broker = broker();
+        return broker != null && broker.isReady();
+    }
+
+    /** Describes each quarantined directory that may hold acknowledged records which the cluster has lost. */
+    public List<String> divergences() {
+        return divergences;
+    }
+
+    /** Returns why there is no broker yet; empty if there is one. */
+    String waitingFor() {
+        return waitingFor;
+    }
+
+    /** Returns the error that stopped the node's thread, if any. */
+    @Nullable
+    Exception failure() {
+        return failure;
+    }
+
+    /** Implements {@link DirectoryFence}. Peers learn of the fence, and a fenced node rejoins as a new replica. */
+    CompletableFuture<List<ReplicaId>> fence(Collection<ReplicaId> replicas) {
+        CompletableFuture<List<ReplicaId>> fenced = new CompletableFuture<>();
+        submit(() -> {
+            try {
+                fenced.complete(Objects.requireNonNull(membership).fence(replicas));
+            } catch (IOException e) {
+                fenced.completeExceptionally(e);
+            }
+        });
+        return fenced;
+    }
+
+    BrokerNetwork network() {
+        return network;
+    }
+
+    Prober prober() {
+        return prober;
+    }
+
+    /** Frees the peer port for the broker, which must serve the returned service there. */
+    BindableService handOverPeerListener() {
+        stopListening();
+        return service;
+    }
+
+    private synchronized void open() throws IOException, ConfigException {
+        // First, so that starting peers wait for this node during its recovery.
+        listen();
+        if (directories.recover()) {
+            join(false);
+        } else {
+            int nodeId = settings.requireBootstrapOptions();
+            ReplicaId self = new ReplicaId(nodeId, directories.reserveIncarnation(nodeId));
+            formation = new ClusterFormation(
+                    settings.nodeState(self, List.of()).build(),
+                    settings.config().get(BrokerKeys.CLUSTER_ID),
+                    prober,
+                    ports.ids());
+        }
+        LOG.info("Starting with listener={} and peer.listener={}", settings.listener(), settings.peerListener());
+        var _ = thread.scheduleWithFixedDelay(() -> run(this::tick), 0, Prober.TICK_MS, TimeUnit.MILLISECONDS);
+    }
+
+    private void submit(Runnable event) {
+        try {
+            thread.execute(() -> run(event));
+        } catch (RejectedExecutionException e) {
+            LOG.debug("Dropped a probe because the node has stopped", e);
+        }
+    }
+
+    private synchronized void run(Runnable event) {
+        if (closed || failure != null || (formation == null && membership == null)) {
+            return;
+        }
+        try {
+            event.run();
+            advance();
+            prober.poll(discovery());
+        } catch (UncheckedIOException e) {
+            fail(Objects.requireNonNull(e.getCause()));
+        } catch (IOException | ConfigException e) {
+            fail(e);
+        } catch (RuntimeException e) {
+            fail(e);
+            throw e;
+        }
+    }
+
+    private void fail(Exception cause) {
+        failure = cause;
+        new FatalErrors(end, ports.platform()).accept(cause.toString());
+    }
+
+    private Discovery discovery() {
+        return formation != null
+                ? formation
+                : Objects.requireNonNull(membership).detector();
+    }
+
+    private NodeState respond(NodeState request) {
+        try {
+            return discovery().onRequest(request);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private void tick() {
+        prober.tick(discovery());
+        ticks++;
+        if (!waitingFor.isEmpty() && ticks % (10 * TICKS_PER_SECOND) == 2 * TICKS_PER_SECOND) {
+            LOG.warn("{}", waitingFor);
+        }
+        if (!divergences.isEmpty() && ticks % TICKS_PER_SECOND == 0) {
+            try {
+                listDivergences();
+            } catch (IOException e) {
+                // The operator may be removing the files at this moment.
+                LOG.warn("Failed to list the quarantine; retrying", e);
+            }
+        }
+    }
+
+    private void advance() throws IOException, ConfigException {
+        if (formation != null) {
+            Optional<DataDirectory.Identity> identity = formation.decide();
+            if (identity.isEmpty()) {
+                waitingFor = formation.status();
+                return;
+            }
+            directories.format(identity.get());
+            LOG.info(
+                    "Formatted {} for cluster {} with incarnation {}",
+                    settings.dataDirectories(),
+                    identity.get().clusterId(),
+                    identity.get().incarnation());
+            formation = null;
+            join(true);
+        }
+        Membership current = Objects.requireNonNull(membership);
+        RollbackDetector detector = current.detector();
+        Optional<Eviction> eviction = detector.eviction();
+        Broker broker = current.broker();
+        if (eviction.isPresent()) {
+            quarantine(current, eviction.get());
+        } else if (broker != null) {
+            detector.maintain();
+            if (!reached.equals(prober.reached())) {
+                reached = prober.reached();
+                broker.peers().onAddressesChanged();
+            }
+        } else if (detector.mayStart()) {
+            waitingFor = "";
+            current.startBroker(this, new FatalErrors(reason -> brokerFailed(current, reason), ports.platform()));
+            LOG.info(
+                    "started in {} ms",
+                    TimeUnit.NANOSECONDS.toMillis(ports.clock().nanos() - createdNanos));
+        } else {
+            waitingFor = detector.status();
+        }
+    }
+
+    private void brokerFailed(Membership failed, String reason) {
+        if (failed.equals(membership)) {
+            end.accept(reason);
+        }
+    }
+
+    private void join(boolean fresh) throws IOException, ConfigException {
+        prober.restart();
+        membership = new Membership(settings, ports, prober, fresh);
+        listDivergences();
+        divergences.forEach(LOG::error);
+    }
+
+    private void quarantine(Membership current, Eviction eviction) throws IOException, ConfigException {
+        LOG.warn(
+                "{}. Moving the contents of {} to quarantine/ there and rejoining as a new replica",
+                eviction.reason(),
+                settings.dataDirectories());
+        membership = null;
+        current.close();
+        directories.quarantine(current.storage().identity(), eviction.reason());
+        join(true);
+        listen();
+    }
+
+    private void listDivergences() throws IOException {
+        divergences = directories.quarantined().stream()
+                .filter(one -> one.reason().startsWith(Eviction.Cause.DIVERGED.name()))
+                .map(one -> one.reason() + ". Read them with `balsa log dump " + one.path()
+                        + " --records`, then move or delete that directory")
+                .toList();
+    }
+
+    private void listen() throws IOException {
+        if (discoveryListener == null) {
+            Endpoint endpoint = settings.peerListener();
+            discoveryListener = GrpcServers.bind(
+                    network.peerListener(endpoint, TransportSettings.DEFAULT, Runnable::run)
+                            .addService(service),
+                    "peer.listener",
+                    endpoint);
+        }
+    }
+
+    private void stopListening() {
+        Server server = discoveryListener;
+        discoveryListener = null;
+        if (server != null) {
+            try (ResourceStack closing = new ResourceStack()) {
+                closing.onClose("discovery listener", () -> GrpcServers.shutdownNow(server));
+            }
+        }
+    }
+
+    /** Stops the node in any phase. Blocks; idempotent. */
+    @Override
+    public synchronized void close() {
+        if (!closed) {
+            closed = true;
+            stopListening();
+            Membership current = membership;
+            if (current != null) {
+                current.close();
+            }
+            opened.close();
+        }
+    }
+}

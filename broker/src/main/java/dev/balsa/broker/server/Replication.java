@@ -1,0 +1,82 @@
+package dev.balsa.broker.server;
+
+import dev.balsa.broker.cluster.bootstrap.Prober;
+import dev.balsa.broker.cluster.leadership.LeadershipTable;
+import dev.balsa.broker.metadata.FeatureLevel;
+import dev.balsa.broker.metadata.MetadataDelta;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.peer.transport.GrpcPeerTransport;
+import dev.balsa.broker.peer.transport.PeerAdmission;
+import dev.balsa.broker.peer.transport.PeerIdentity;
+import dev.balsa.broker.peer.transport.TransportSettings;
+import dev.balsa.log.journal.JournalFormat;
+import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.runtime.HostPorts;
+import dev.balsa.raft.runtime.HostSettings;
+import dev.balsa.raft.runtime.MultiRaftHost;
+import java.util.Random;
+import java.util.SplittableRandom;
+
+/** Owns the Raft host, the peer transport, and this broker's view of peer addresses and group leaders. */
+final class Replication {
+    private static final int MAX_KNOWN_GROUPS = 100_000;
+
+    final LeadershipTable leaderships;
+    final ClusterAddresses addresses;
+    final GrpcPeerTransport transport;
+    final MultiRaftHost host;
+    private final BrokerContext context;
+
+    Replication(BrokerContext context, MetadataSource metadata, Prober prober, PeerAdmission admission) {
+        this.context = context;
+        leaderships = new LeadershipTable(context.brokerId(), MAX_KNOWN_GROUPS);
+        addresses = new ClusterAddresses(
+                context.storage().controllers(), metadata, context.settings().controllerAddresses(), prober);
+        transport = context.resources().add("peer transport", openTransport(admission));
+        host = context.resources().add("Raft host", openHost());
+        enableFormats(metadata.image());
+    }
+
+    void onMetadataChange(MetadataDelta delta) {
+        enableFormats(delta.image());
+        delta.deleted()
+                .forEach(deleted -> leaderships.remove(deleted.partition().group()));
+        if (delta.brokersChanged()) {
+            context.threads().control().execute(transport::onAddressesChanged);
+        }
+    }
+
+    private void enableFormats(MetadataImage image) {
+        if (image.featureLevel() >= FeatureLevel.OPERATIONS) {
+            context.storage().logs().stores().forEach(store -> store.useJournalFormat(JournalFormat.V4));
+        }
+    }
+
+    private GrpcPeerTransport openTransport(PeerAdmission admission) {
+        ReplicaId self = context.storage().self();
+        return new GrpcPeerTransport(
+                new PeerIdentity(context.identity().clusterId(), self.brokerId(), self.incarnation()),
+                addresses,
+                admission,
+                leaderships,
+                context.network().raftChannels(TransportSettings.DEFAULT),
+                context.ports().platform().timer("balsa-peers"),
+                TransportSettings.DEFAULT,
+                context.clock(),
+                new Random(context.ports().seeds().getAsLong()));
+    }
+
+    private MultiRaftHost openHost() {
+        long seed = context.ports().seeds().getAsLong();
+        HostPorts ports = new HostPorts(
+                context.storage().logs(),
+                context.faults().wrap(transport),
+                context.clock(),
+                group -> new SplittableRandom(seed ^ group.value()),
+                context.threads().coldReads(),
+                context.fatal()::accept);
+        HostSettings settings = context.settings().host(Runtime.getRuntime().availableProcessors());
+        return context.ports().platform().host(settings, ports, context.network());
+    }
+}

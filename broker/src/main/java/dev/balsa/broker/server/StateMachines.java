@@ -1,0 +1,163 @@
+package dev.balsa.broker.server;
+
+import dev.balsa.broker.cluster.leadership.Leadership;
+import dev.balsa.broker.cluster.leadership.LeadershipTable;
+import dev.balsa.broker.cluster.reassignment.ControllerVoters;
+import dev.balsa.broker.cluster.reassignment.ReassignmentReporter;
+import dev.balsa.broker.cluster.session.ControllerLink;
+import dev.balsa.broker.config.ControllerVoter;
+import dev.balsa.broker.controller.BrokerLiveness;
+import dev.balsa.broker.controller.MetadataGroup;
+import dev.balsa.broker.controller.MetadataPorts;
+import dev.balsa.broker.coordinator.group.GroupTopic;
+import dev.balsa.broker.coordinator.group.host.CoordinatorPorts;
+import dev.balsa.broker.coordinator.group.host.Coordinators;
+import dev.balsa.broker.coordinator.group.host.KnownTopics;
+import dev.balsa.broker.coordinator.group.host.StoredGroups;
+import dev.balsa.broker.metadata.MetadataPublisher;
+import dev.balsa.broker.partition.PartitionPorts;
+import dev.balsa.broker.partition.Replicas;
+import dev.balsa.broker.partition.producerstate.StoredProducers;
+import dev.balsa.broker.replica.LifecyclePorts;
+import dev.balsa.broker.replica.ReplicaLifecycle;
+import dev.balsa.broker.statemachine.RecordEntryFactory;
+import dev.balsa.log.PartitionLog;
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.core.RaftStatus;
+import dev.balsa.raft.runtime.MultiRaftHost;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+/** Starts and owns everything that runs on Raft groups: partitions, group coordinators and the controller. */
+final class StateMachines {
+    final StoredProducers producers;
+    final Replicas replicas;
+    final KnownTopics topics;
+    final Coordinators coordinators;
+    final BrokerLiveness liveness;
+    final MetadataGroup controller;
+    private final BrokerContext context;
+    private final BrokerSettings settings;
+    private final BrokerStorage storage;
+    private final MetadataPublisher metadata;
+    private final LeadershipTable leaderships;
+    private final ReassignmentReporter reassignments;
+    private final ReplicaLifecycle lifecycle;
+    private volatile boolean caughtUp;
+    private volatile List<ReplicaId> controllerVoters = List.of();
+
+    StateMachines(BrokerContext context, MetadataPublisher metadata, Replication replication) throws IOException {
+        this.context = context;
+        this.metadata = metadata;
+        settings = context.settings();
+        storage = context.storage();
+        leaderships = replication.leaderships;
+        producers = new StoredProducers(
+                storage.state(), storage.snapshots(), context.threads().state(), context.fatal());
+        reassignments = new ReassignmentReporter(metadata);
+        replicas = new Replicas(replication.host, partitionPorts());
+        topics = new KnownTopics(storage.loaded());
+        coordinators = new Coordinators(replication.host, coordinatorPorts());
+        liveness = new BrokerLiveness(context.clock(), settings.sessionTimeout().toNanos());
+        lifecycle = context.resources().add("replica lifecycle", new ReplicaLifecycle(lifecyclePorts()));
+
+        // The controller starts last, so that no listener misses a metadata change.
+        metadata.listen(topics);
+        metadata.listen(lifecycle);
+        metadata.listen(replication::onMetadataChange);
+        lifecycle.startExisting(storage.loaded());
+        controller = startController(replication.host);
+    }
+    /** Reports completed reassignments and retries pending replica changes. Control thread only. */
+    void tick(ControllerLink link, boolean metadataCaughtUp) {
+        reassignments.report(link);
+        caughtUp = metadataCaughtUp;
+        lifecycle.retry();
+    }
+    /** The voters of the metadata group, as last reported by the local replica. */
+    List<ReplicaId> controllerVoters() {
+        return controllerVoters;
+    }
+
+    ControllerVoters targetControllers() {
+        return new ControllerVoters(
+                storage.controllers().stream().map(ControllerVoter::replicaId).toList(), metadata);
+    }
+
+    private PartitionPorts partitionPorts() {
+        return new PartitionPorts(
+                context.wallClock()::millis,
+                context.clock(),
+                producers,
+                leaderships::observe,
+                context.threads().coldReads(),
+                reassignments::of,
+                settings.retention(context.ports(), metadata));
+    }
+
+    private CoordinatorPorts coordinatorPorts() {
+        return new CoordinatorPorts(
+                settings.groups(),
+                topics,
+                group -> new StoredGroups(storage.state(), storage.snapshots(), group),
+                context.threads().state(),
+                context.wallClock(),
+                context.clock(),
+                leaderships::observe,
+                reassignments::of,
+                settings.retention(context.ports(), metadata),
+                context.fatal());
+    }
+
+    private LifecyclePorts lifecyclePorts() {
+        return new LifecyclePorts(
+                storage.self(),
+                storage.logs(),
+                replicas,
+                Map.of(GroupTopic.NAME, coordinators),
+                storage.images(),
+                producers,
+                settings.partition(),
+                settings.raft(),
+                context.threads().replicas(),
+                () -> caughtUp,
+                context.fatal());
+    }
+
+    private MetadataGroup startController(MultiRaftHost host) {
+        MetadataPorts ports = new MetadataPorts(
+                settings.controller(),
+                context.initialControllerIds(),
+                storage.images(),
+                metadata,
+                liveness,
+                context.ports().ids(),
+                context.wallClock(),
+                context.clock(),
+                this::onControllerStatus,
+                targetControllers(),
+                settings.retention(context.ports(), metadata),
+                context.threads().state(),
+                context.fatal());
+        MetadataGroup[] started = new MetadataGroup[1];
+        host.start(
+                storage.metadataLog(),
+                settings.metadataRaft(storage.controllerIndex()),
+                new RecordEntryFactory(context.wallClock()),
+                storage.images().attach((PartitionLog) storage.metadataLog()),
+                group -> {
+                    started[0] = new MetadataGroup(group, ports);
+                    return started[0].listener();
+                });
+        return Objects.requireNonNull(started[0], "the host creates the listener before start returns");
+    }
+
+    private void onControllerStatus(RaftStatus status) {
+        controllerVoters = status.configuration().voters();
+        ReplicaId leader = status.leader();
+        leaderships.observe(GroupId.METADATA, status.term(), leader == null ? Leadership.UNKNOWN : leader.brokerId());
+    }
+}

@@ -1,8 +1,0 @@
-/**
- * This broker's session with the controller: registration, heartbeats and peer liveness. Independent of the RPC
- * transport.
- */
-@NullMarked
-package dev.balsa.broker.session;
-
-import org.jspecify.annotations.NullMarked;

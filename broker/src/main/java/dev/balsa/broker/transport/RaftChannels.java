@@ -1,9 +1,0 @@
-package dev.balsa.broker.transport;
-
-import dev.balsa.common.net.Endpoint;
-import io.grpc.ManagedChannel;
-
-/** Opens gRPC channels for Raft traffic. The caller handles all reconnects and retries. */
-public interface RaftChannels {
-    ManagedChannel open(Endpoint address);
-}

@@ -1,0 +1,116 @@
+package dev.balsa.broker.coordinator.group.decide;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.balsa.broker.coordinator.group.codec.GroupFormatException;
+import dev.balsa.broker.coordinator.group.codec.GroupRows;
+import dev.balsa.broker.coordinator.group.state.Group;
+import dev.balsa.broker.coordinator.group.state.GroupsState;
+import dev.balsa.broker.coordinator.group.state.Member;
+import dev.balsa.broker.coordinator.group.state.PartitionKey;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** Invariants checked after every step of the model test. */
+final class GroupInvariants {
+    private GroupInvariants() {}
+
+    static void check(@Nullable Group before, TestCoordinator coordinator, String context) {
+        Group after = coordinator.state.group(TestCoordinator.GROUP);
+        if (after != null) {
+            eachPartitionHasOneOwnerAndOneTarget(after, context);
+            targetCoversAllPartitions(after, context);
+            if (before != null) {
+                assertTrue(after.epoch() >= before.epoch(), context + ": the group epoch decreased");
+                unmovedPartitionsAreUntouched(before, after, context);
+            }
+        }
+        assertEquals(coordinator.state, coordinator.follower, context + ": the follower differs");
+        assertEquals(
+                coordinator.state,
+                reloaded(coordinator.state),
+                context + ": the state does not survive a round trip through rows");
+    }
+
+    private static void eachPartitionHasOneOwnerAndOneTarget(Group group, String context) {
+        Map<PartitionKey, String> owners = new TreeMap<>();
+        Map<PartitionKey, String> targets = new TreeMap<>();
+        for (Member member : group.members().values()) {
+            for (PartitionKey partition : member.assigned().keySet()) {
+                assertNull(owners.put(partition, member.id()), context + ": two owners of " + partition);
+                assertNull(targets.put(partition, member.id()), context + ": two targets of " + partition);
+            }
+            for (PartitionKey partition : member.revoking().keySet()) {
+                assertNull(owners.put(partition, member.id()), context + ": two owners of " + partition);
+            }
+            for (PartitionKey partition : member.awaited()) {
+                assertNull(targets.put(partition, member.id()), context + ": two targets of " + partition);
+            }
+        }
+        for (Map.Entry<String, Member> entry : group.members().entrySet()) {
+            for (PartitionKey partition : entry.getValue().awaited()) {
+                assertTrue(owners.containsKey(partition), context + ": free but not assigned: " + partition);
+            }
+        }
+    }
+
+    private static void targetCoversAllPartitions(Group group, String context) {
+        int targets = 0;
+        for (Map.Entry<String, Member> entry : group.members().entrySet()) {
+            targets += entry.getValue().target().size();
+        }
+        int expected =
+                group.topics().values().stream().mapToInt(Integer::intValue).sum();
+        assertEquals(expected, targets, context + ": partitions missing from the target assignment");
+    }
+
+    /** A partition that does not move keeps its assignment epoch and is never revoked. */
+    private static void unmovedPartitionsAreUntouched(Group before, Group after, String context) {
+        for (Member now : after.members().values()) {
+            Member then = before.member(now.id());
+            if (then == null) {
+                continue;
+            }
+            assertTrue(now.epoch() >= then.epoch(), context + ": a member epoch decreased");
+            now.assigned().forEach((partition, since) -> {
+                Long sinceThen = then.assigned().get(partition);
+                assertTrue(
+                        sinceThen == null || sinceThen.equals(since), context + ": an unmoved partition was touched");
+            });
+            then.assigned().forEach((partition, since) -> {
+                boolean isTarget = now.target().contains(partition);
+                assertTrue(!isTarget || now.assigned().containsKey(partition), context + ": revoked without a reason");
+            });
+            if (!now.assigned().equals(then.assigned())) {
+                assertTrue(now.epoch() > then.epoch(), context + ": a change without a new epoch");
+            }
+        }
+    }
+
+    static GroupsState reloaded(GroupsState state) {
+        TreeMap<byte[], byte[]> rows = new TreeMap<>(java.util.Arrays::compareUnsigned);
+        List<GroupRows.Row> names = new ArrayList<>();
+        GroupRows.diff(GroupsState.EMPTY, state, names::add);
+        Iterator<GroupRows.Row> all = names.iterator();
+        while (all.hasNext()) {
+            GroupRows.Row row = all.next();
+            rows.put(GroupRows.key(row), Objects.requireNonNull(GroupRows.value(row, state)));
+        }
+        GroupRows.Reader reader = new GroupRows.Reader();
+        rows.forEach((key, value) -> {
+            try {
+                reader.add(key, value);
+            } catch (GroupFormatException e) {
+                throw new AssertionError(e);
+            }
+        });
+        return reader.state();
+    }
+}

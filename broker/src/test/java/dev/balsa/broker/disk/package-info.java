@@ -1,4 +1,0 @@
-@NullMarked
-package dev.balsa.broker.disk;
-
-import org.jspecify.annotations.NullMarked;

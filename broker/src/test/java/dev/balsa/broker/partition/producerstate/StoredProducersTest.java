@@ -1,0 +1,116 @@
+package dev.balsa.broker.partition.producerstate;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import dev.balsa.broker.partition.producerstate.ProducerStateStore.Change;
+import dev.balsa.broker.partition.producerstate.ProducerStateStore.Saved;
+import dev.balsa.broker.statemachine.SnapshotFiles;
+import dev.balsa.broker.store.MemoryStateStore;
+import dev.balsa.log.crash.CrashFs;
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.log.EntryId;
+import dev.balsa.raft.log.SnapshotChunk;
+import dev.balsa.raft.log.SnapshotMetadata;
+import dev.balsa.raft.membership.Configuration;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class StoredProducersTest {
+    private static final GroupId GROUP = new GroupId(7);
+    private static final EntryId AT = new EntryId(40, 3);
+
+    private final MemoryStateStore memory = new MemoryStateStore();
+    private final CrashFs disk = new CrashFs(1);
+    private final List<String> failed = new ArrayList<>();
+    private final StoredProducers store =
+            new StoredProducers(memory, new SnapshotFiles(disk, Path.of("/")), Runnable::run, failed::add);
+
+    private static ProducerState producer(long id, long index) {
+        return new ProducerState(id, 0, List.of(new WrittenBatch(0, 0, index, 1_000, index, 1)));
+    }
+
+    private static Change change(long appliedIndex, ProducerState... written) {
+        return new Change(appliedIndex, List.of(written), List.of());
+    }
+
+    private static SnapshotChunk chunk(EntryId snapshotId, long position, boolean isLast, int... bytes) {
+        byte[] data = new byte[bytes.length];
+        for (int i = 0; i < bytes.length; i++) {
+            data[i] = (byte) bytes[i];
+        }
+        return new SnapshotChunk(
+                new SnapshotMetadata(snapshotId, 0, Configuration.EMPTY, new byte[0]), position, data, isLast);
+    }
+
+    private StoredProducers reopened(MemoryStateStore survivor) {
+        return new StoredProducers(survivor, new SnapshotFiles(disk, Path.of("/")), Runnable::run, problem -> {
+            throw new AssertionError(problem);
+        });
+    }
+
+    @Test
+    void onlyFlushedStateIsDurable() throws IOException {
+        store.save(GROUP, change(5, producer(1, 5)), () -> {});
+        assertEquals(0, store.durableIndex(GROUP));
+        store.flush();
+        assertEquals(0, store.durableIndex(GROUP), "the database alone may be lost");
+        store.flushSoon(GROUP);
+        store.writeRequestedSnapshots();
+        store.save(GROUP, change(9, producer(2, 9)), () -> {});
+        store.load(GROUP);
+        assertEquals(5, store.durableIndex(GROUP));
+        StoredProducers survivor = reopened(memory.crashed(1));
+        assertEquals(new Saved(5, List.of(producer(1, 5))), survivor.load(GROUP));
+        assertEquals(5, survivor.durableIndex(GROUP), "it was read from files that survived");
+        store.writeRequestedSnapshots();
+        assertEquals(5, store.durableIndex(GROUP), "no flush was requested");
+        store.flushSoon(GROUP);
+        store.writeRequestedSnapshots();
+        assertEquals(9, store.durableIndex(GROUP));
+        assertEquals(store.load(GROUP), reopened(new MemoryStateStore()).load(GROUP), "lost database");
+        assertEquals(store.load(GROUP), survivor.load(GROUP), "older database");
+        store.delete(GROUP);
+        assertEquals(Saved.NONE, reopened(memory).load(GROUP));
+        assertEquals(0, store.durableIndex(GROUP));
+    }
+
+    @Test
+    void snapshotIsStagedAtomically() throws IOException {
+        store.stage(GROUP, chunk(AT, 0, false, 1, 2));
+        assertNull(store.staged(GROUP, AT), "the last chunk is missing");
+        store.stage(GROUP, chunk(AT, 2, true, 3));
+        assertArrayEquals(new byte[] {1, 2, 3}, store.staged(GROUP, AT));
+        assertNull(store.staged(GROUP, new EntryId(41, 3)), "a different snapshot");
+        assertArrayEquals(
+                new byte[] {1, 2, 3}, reopened(memory.crashed(99)).staged(GROUP, AT), "durable once complete");
+        store.stage(GROUP, chunk(AT, 0, false, 9));
+        assertNull(store.staged(GROUP, AT), "a new transfer has started");
+        store.stage(GROUP, chunk(AT, 1, true, 8));
+        assertArrayEquals(new byte[] {9, 8}, store.staged(GROUP, AT));
+        assertThrows(IOException.class, () -> store.stage(GROUP, chunk(AT, 64L << 20, true, 1)));
+    }
+
+    @Test
+    void snapshotDurablyReplacesOldState() throws IOException {
+        store.save(GROUP, change(5, producer(1, 5)), () -> {});
+        store.stage(GROUP, chunk(AT, 0, true, 1));
+        Saved other = new Saved(44, List.of(producer(2, 41), producer(3, 44)));
+        store.replace(GROUP, other);
+        assertEquals(44, store.durableIndex(GROUP));
+        assertNull(store.staged(GROUP, AT));
+        List<String> callbacks = new ArrayList<>();
+        store.save(GROUP, change(12, producer(1, 12)), () -> callbacks.add("saved"));
+        assertEquals(List.of("saved"), callbacks, "the callback still runs");
+        assertEquals(other, store.load(GROUP), "a late change to the replaced state is ignored");
+        assertEquals(other, reopened(memory.crashed(99)).load(GROUP));
+        store.save(GROUP, change(50, producer(2, 50)), () -> {});
+        assertEquals(new Saved(50, List.of(producer(2, 50), producer(3, 44))), store.load(GROUP));
+        assertEquals(List.of(), failed);
+    }
+}

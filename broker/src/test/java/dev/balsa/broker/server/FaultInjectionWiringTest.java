@@ -1,0 +1,72 @@
+package dev.balsa.broker.server;
+
+import static org.junit.jupiter.api.Assertions.assertNotSame;
+import static org.junit.jupiter.api.Assertions.assertSame;
+
+import dev.balsa.broker.config.ConfigReader;
+import dev.balsa.raft.runtime.GroupMessage;
+import dev.balsa.raft.runtime.PeerListener;
+import dev.balsa.raft.runtime.PeerTransport;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class FaultInjectionWiringTest {
+    @TempDir
+    Path directory;
+
+    private final ResourceStack opened = new ResourceStack();
+    private final BrokerPorts systemPorts = BrokerPorts.system();
+
+    private FaultInjection injection(boolean isEnabled) throws Exception {
+        return FaultInjection.of(
+                BrokerSettings.of(new ConfigReader()
+                        .overrides(Map.of(
+                                "log.dir", directory.toString(), "fault.injection.enable", Boolean.toString(isEnabled)))
+                        .read()),
+                systemPorts,
+                opened,
+                () -> {});
+    }
+
+    @Test
+    void wrapsNothingWhenDisabled() throws Exception {
+        FaultInjection injection = injection(false);
+        Runnable work = () -> {};
+        assertSame(systemPorts, injection.ports());
+        assertSame(NETWORK, injection.wrap(NETWORK));
+        assertSame(HOST, injection.wrap(HOST));
+        assertSame(work, injection.periodic(work));
+    }
+
+    @Test
+    void wrapsPortsAndTransportWhenEnabled() throws Exception {
+        FaultInjection injection = injection(true);
+        assertNotSame(systemPorts.files(), injection.ports().files());
+        assertNotSame(systemPorts.wallClock(), injection.ports().wallClock());
+        assertNotSame(NETWORK, injection.wrap(NETWORK));
+        assertNotSame(HOST, injection.wrap(HOST));
+        opened.close();
+    }
+
+    private static final PeerTransport NETWORK = new PeerTransport() {
+        @Override
+        public void send(int brokerId, List<GroupMessage> messages) {}
+
+        @Override
+        public void close() {}
+    };
+
+    private static final PeerListener HOST = new PeerListener() {
+        @Override
+        public void onMessages(List<GroupMessage> messages) {}
+
+        @Override
+        public void onUnreachable(int brokerId) {}
+
+        @Override
+        public void onConnectionRefused(int brokerId) {}
+    };
+}

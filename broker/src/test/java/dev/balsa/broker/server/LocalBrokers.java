@@ -1,0 +1,201 @@
+package dev.balsa.broker.server;
+
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import dev.balsa.broker.config.ConfigException;
+import dev.balsa.broker.config.ConfigReader;
+import dev.balsa.broker.config.PortBlock;
+import dev.balsa.log.file.FileIo;
+import dev.balsa.log.file.NioFileIo;
+import io.grpc.ManagedChannel;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+
+/** Real brokers in this process: own directories, real files, loopback ports. */
+final class LocalBrokers implements AutoCloseable {
+
+    private final Path directory;
+    private final int disks;
+    private final List<Integer> controllers;
+    private final PortBlock ports = PortBlock.reserve();
+    private final Map<String, String> overrides = new TreeMap<>();
+    private final Map<Integer, Node> running = new TreeMap<>();
+    private final Map<Integer, ManagedChannel> channels = new ConcurrentHashMap<>();
+    private final ConcurrentLinkedQueue<String> fatal = new ConcurrentLinkedQueue<>();
+
+    /** Configures brokers 1 to {@code brokers}, of which the first {@code voters} are controllers. */
+    LocalBrokers(Path directory, int brokers, int voters) throws IOException {
+        this(directory, brokers, voters, 1);
+    }
+
+    /** @param disks data directories of each broker */
+    LocalBrokers(Path directory, int brokers, int voters, int disks) throws IOException {
+        BrokerLogging.install();
+        this.directory = directory;
+        this.disks = disks;
+        controllers = IntStream.rangeClosed(1, voters).boxed().toList();
+        for (int id = 1; id <= brokers; id++) {
+            Files.createDirectories(directory(id));
+        }
+    }
+
+    String clusterId() {
+        return broker(runningIds().getFirst()).clusterId();
+    }
+
+    int clientPort(int id) {
+        return ports.first() + 2 * id;
+    }
+
+    int peerPort(int id) {
+        return clientPort(id) + 1;
+    }
+
+    /** Wipes the disk of a stopped broker. */
+    void replaceDisk(int id) throws IOException {
+        try (Stream<Path> files = Files.walk(directory(id))) {
+            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+                Files.delete(file);
+            }
+        }
+    }
+
+    /** The root of a broker's files. */
+    Path directory(int id) {
+        return directory.resolve("broker-" + id);
+    }
+
+    /** The data directories of a broker. */
+    List<Path> directories(int id) {
+        return disks == 1
+                ? List.of(directory(id))
+                : IntStream.rangeClosed(1, disks)
+                        .mapToObj(disk -> directory(id).resolve("disk-" + disk))
+                        .toList();
+    }
+
+    /** Sets an option for all brokers started afterwards. */
+    LocalBrokers option(String key, String value) {
+        overrides.put(key, value);
+        return this;
+    }
+
+    Map<String, String> options(int id) {
+        Map<String, String> options = new TreeMap<>(Map.of(
+                disks == 1 ? "log.dir" : "log.dirs",
+                String.join(",", directories(id).stream().map(Path::toString).toList()),
+                "listener",
+                "127.0.0.1:" + clientPort(id),
+                "peer.listener",
+                "127.0.0.1:" + peerPort(id),
+                "journal.file.bytes",
+                "4MiB",
+                "journal.files",
+                "4",
+                "segment.bytes",
+                "1MiB",
+                "shutdown.timeout.ms",
+                "200"));
+        options.put("node.id", Integer.toString(id));
+        options.put("rollback.check.timeout.ms", "0");
+        options.put(
+                "controller.quorum.voters",
+                controllers.stream()
+                        .map(voter -> voter + "@127.0.0.1:" + peerPort(voter))
+                        .collect(Collectors.joining(",")));
+        options.putAll(overrides);
+        return options;
+    }
+
+    Node start(int id) throws IOException, ConfigException {
+        return start(id, new NioFileIo());
+    }
+
+    /** Starts a node and waits until it serves. A new cluster serves only once its last controller is started. */
+    Node start(int id, FileIo files) throws IOException, ConfigException {
+        boolean formed = Files.exists(directories(id).getFirst().resolve("balsa.properties"))
+                || running.values().stream().anyMatch(other -> other.broker() != null);
+        Node node = launch(id, options(id), files);
+        if (formed) {
+            awaitServing(node);
+        } else if (running.keySet().containsAll(controllers)) {
+            running.values().forEach(LocalBrokers::awaitServing);
+        }
+        return node;
+    }
+
+    /** Starts a node without waiting for it. */
+    Node launch(int id, Map<String, String> options, FileIo files) throws IOException, ConfigException {
+        Node node = Node.start(
+                BrokerSettings.of(new ConfigReader().overrides(options).read()),
+                BrokerPorts.system().withFiles(files),
+                reason -> fatal.add("broker " + id + ": " + reason));
+        running.put(id, node);
+        return node;
+    }
+
+    private static void awaitServing(Node node) {
+        Awaitility.await()
+                .atMost(Duration.ofSeconds(60))
+                .pollInterval(Duration.ofMillis(10))
+                .failFast(() -> assertNull(node.failure()))
+                .untilAsserted(() -> assertNotNull(node.broker(), node::waitingFor));
+    }
+
+    Node node(int id) {
+        return Objects.requireNonNull(running.get(id));
+    }
+
+    Broker broker(int id) {
+        return Objects.requireNonNull(node(id).broker());
+    }
+
+    List<Integer> runningIds() {
+        return List.copyOf(running.keySet());
+    }
+
+    /** Stops a broker without a graceful shutdown, like SIGKILL. */
+    void kill(int id) {
+        broker(id).abort();
+        stop(id);
+    }
+
+    void stop(int id) {
+        Objects.requireNonNull(running.remove(id)).close();
+    }
+
+    ManagedChannel channel(int id) {
+        return channels.computeIfAbsent(
+                id,
+                _ -> NettyChannelBuilder.forAddress("127.0.0.1", clientPort(id))
+                        .usePlaintext()
+                        .maxInboundMessageSize(16 << 20)
+                        .build());
+    }
+
+    List<String> fatal() {
+        return List.copyOf(fatal);
+    }
+
+    @Override
+    public void close() {
+        channels.values().forEach(ManagedChannel::shutdownNow);
+        List.copyOf(running.keySet()).forEach(this::stop);
+        ports.close();
+    }
+}

@@ -1,0 +1,150 @@
+package dev.balsa.broker.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import dev.balsa.broker.config.ConfigReader;
+import dev.balsa.broker.metadata.FeatureLevel;
+import dev.balsa.broker.testing.Batches;
+import dev.balsa.client.TopicPartition;
+import dev.balsa.client.admin.BalsaAdmin;
+import dev.balsa.common.record.ProducerStamp;
+import dev.balsa.log.StoreInspection;
+import dev.balsa.log.file.FileIo;
+import dev.balsa.log.file.NioFileIo;
+import dev.balsa.proto.v1.PartitionWrite;
+import dev.balsa.proto.v1.PartitionWriteResult;
+import dev.balsa.proto.v1.ProduceRequest;
+import dev.balsa.proto.v1.ProduceServiceGrpc;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Collections;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipInputStream;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Assertions;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Opens a data directory written at feature level 1; {@code compatibility/level-1.sh} describes its contents. */
+class OldDataDirectoryTest {
+    /** A fixed clock keeps the fixture's offsets and producer state from expiring. */
+    private static final InstantSource WHEN_WRITTEN = InstantSource.fixed(Instant.parse("2026-12-25T12:05:00Z"));
+
+    private static final int JOURNAL_FORMAT_AT = 62;
+
+    @TempDir
+    private Path directory;
+
+    @Test
+    void contentsSurviveOpeningAndRaisingTheFeatureLevel() throws Exception {
+        try (LocalBrokers brokers = new LocalBrokers(directory, 1, 1);
+                BalsaAdmin admin = new BalsaAdmin(Map.of("bootstrap.servers", "127.0.0.1:" + brokers.clientPort(1)))) {
+            Path data = brokers.directory(1);
+            extractFixture(data);
+            try (StoreInspection store = StoreInspection.open(new NioFileIo(), data)) {
+                assertTrue(
+                        store.replicas().stream()
+                                .anyMatch(replica -> !replica.directEntries().isEmpty()),
+                        "the fixture needs journal record type 11");
+            }
+
+            try (Node _ = start(brokers)) {
+                assertContents(brokers, admin);
+                assertEquals(
+                        FeatureLevel.BASELINE,
+                        admin.maintenance().describeFeatures().level());
+            }
+            assertEquals(3, newestJournalFormat(data), "the old version must still be able to read the journal");
+
+            try (Node _ = start(brokers)) {
+                admin.maintenance().upgradeFeatures(FeatureLevel.LATEST);
+            }
+            try (Node _ = start(brokers)) {
+                assertContents(brokers, admin);
+                assertEquals(
+                        FeatureLevel.LATEST,
+                        admin.maintenance().describeFeatures().level());
+                assertEquals(
+                        11,
+                        BrokerCalls.produceWithRetry(brokers, 1, "orders", 0, "new")
+                                .getBaseOffset());
+            }
+            assertEquals(4, newestJournalFormat(data));
+        }
+    }
+
+    private static Node start(LocalBrokers brokers) throws Exception {
+        BrokerPorts machine = BrokerPorts.system();
+        return Node.start(
+                BrokerSettings.of(
+                        new ConfigReader().overrides(brokers.options(1)).read()),
+                new BrokerPorts(
+                        machine.clock(),
+                        WHEN_WRITTEN,
+                        machine.seeds(),
+                        machine.files(),
+                        machine.ids(),
+                        machine.platform()),
+                Assertions::fail);
+    }
+
+    private static void assertContents(LocalBrokers brokers, BalsaAdmin admin) {
+        Awaitility.await()
+                .atMost(Duration.ofSeconds(30))
+                .until(() -> admin.describeCluster().isHealthy());
+        assertEquals(Map.of("retention.ms", "-1"), admin.describeTopic("orders").configs());
+        assertEquals(Map.of(new TopicPartition("orders", 0), 4L), admin.groups().committed("billing"));
+
+        ByteBuffer firstBatch = Batches.bytes(new ProducerStamp(1, (short) 0, 0, false), "first");
+        PartitionWriteResult retry = ProduceServiceGrpc.newBlockingStub(brokers.channel(1))
+                .withWaitForReady()
+                .withDeadlineAfter(30, TimeUnit.SECONDS)
+                .produce(ProduceRequest.newBuilder()
+                        .addWrites(PartitionWrite.newBuilder()
+                                .setTarget(BrokerCalls.target("orders", 0))
+                                .setEncodedBatch(ByteString.copyFrom(firstBatch)))
+                        .build())
+                .getResults(0);
+        assertTrue(retry.getAppended().getDuplicate(), retry::toString);
+
+        assertEquals("first 1 2 3 4 5 6 7 8 9 last", String.join(" ", BrokerCalls.fetchAll(brokers, 1, "orders", 0)));
+        assertEquals(Collections.nCopies(81, "0".repeat(200_000)), BrokerCalls.fetchAll(brokers, 1, "large", 0));
+    }
+
+    private static int newestJournalFormat(Path data) throws IOException {
+        int newest = 0;
+        try (Stream<Path> files = Files.list(data.resolve("journal"))) {
+            for (Path file : files.toList()) {
+                ByteBuffer blocks = ByteBuffer.wrap(Files.readAllBytes(file));
+                for (int at = JOURNAL_FORMAT_AT; at < blocks.limit(); at += FileIo.BLOCK_BYTES) {
+                    newest = Math.max(newest, blocks.getShort(at));
+                }
+            }
+        }
+        return newest;
+    }
+
+    private static void extractFixture(Path data) throws IOException {
+        try (ZipInputStream zip =
+                new ZipInputStream(OldDataDirectoryTest.class.getResourceAsStream("/compatibility/level-1.zip"))) {
+            for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
+                Path path = data.resolve(entry.getName());
+                if (entry.isDirectory()) {
+                    Files.createDirectories(path);
+                } else {
+                    Files.copy(zip, path);
+                }
+            }
+        }
+    }
+}
