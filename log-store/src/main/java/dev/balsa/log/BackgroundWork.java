@@ -59,10 +59,6 @@ final class BackgroundWork {
         tasks.add(task);
     }
 
-    boolean isFailed() {
-        return failure.hasFailed();
-    }
-
     /** Runs one bounded step; returns nanoseconds until the next is due, 0 for immediately. */
     long runOnce(long nowNanos) {
         if (failure.hasFailed()) {

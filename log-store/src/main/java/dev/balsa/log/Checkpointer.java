@@ -1,15 +1,17 @@
 package dev.balsa.log;
 
 import dev.balsa.log.file.DiskFull;
+import dev.balsa.log.file.ParallelIo;
 import dev.balsa.log.journal.Journal;
 import dev.balsa.log.segment.SegmentPosition;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Deque;
 import java.util.Iterator;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
@@ -23,8 +25,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Runs incrementally on the background thread, so that segment writes continue.
  */
 final class Checkpointer {
-    /** Journal fill ratio at which a checkpoint starts. */
-    static final double START_FILL = 0.5;
     /**
      * A checkpoint aims to finish before this fraction of the initially free journal space is used, like PostgreSQL's
      * checkpoint_completion_target. While on schedule it spreads out segment fsyncs, which compete with the journal's.
@@ -49,30 +49,14 @@ final class Checkpointer {
     /** A checkpoint also starts when free space falls below this multiple of the bytes written during the last one. */
     private static final int HEADROOM_FACTOR = 2;
 
-    /** The store operations that a checkpoint needs. */
-    interface Store {
-        Collection<ReplicaLog> groups();
-
-        /** Dropped groups whose files still exist; their drop records must stay in the journal. */
-        Collection<ReplicaLog> droppedGroups();
-
-        void enqueue(ControlRequest request);
-
-        void makeDirectoryDurable(ReplicaLog group) throws IOException;
-
-        /** Fsyncs the groups' files in parallel, which is much faster than sequentially. */
-        void forceInParallel(List<ReplicaLog> groups) throws IOException;
-
-        /** A counter that advances with any store activity other than checkpointing. */
-        long activity();
-    }
-
     private final Journal journal;
     private final SegmentWriter segmentWriter;
-    private final Store store;
+    private final GroupCommit commit;
+    private final ReplicaRegistry replicas;
+    private final ParallelIo syncs;
 
     private final Deque<ReplicaLog> remaining = new ArrayDeque<>();
-    private final Deque<ReplicaLog> requested = new ArrayDeque<>();
+    private final SequencedSet<ReplicaLog> requested = new LinkedHashSet<>();
     private final List<ControlRequest> inFlight = new ArrayList<>();
     private ControlRequest.@Nullable Checkpoint sealing;
     private long boundaryLsn;
@@ -87,20 +71,23 @@ final class Checkpointer {
     private long bytesDuringLastCheckpoint;
     private final AtomicLong completed = new AtomicLong();
 
-    Checkpointer(Journal journal, SegmentWriter segmentWriter, Store store) {
+    Checkpointer(
+            Journal journal,
+            SegmentWriter segmentWriter,
+            GroupCommit commit,
+            ReplicaRegistry replicas,
+            ParallelIo syncs) {
         this.journal = journal;
         this.segmentWriter = segmentWriter;
-        this.store = store;
+        this.commit = commit;
+        this.replicas = replicas;
+        this.syncs = syncs;
         // A restarted broker is busy catching up, so defer the first checkpoint until another file is full.
         this.boundaryLsn = journal.isLowOnSpares() ? 0 : journal.currentFirstLsn();
     }
 
     long completed() {
         return completed.get();
-    }
-
-    boolean isRunning() {
-        return running;
     }
 
     /**
@@ -172,7 +159,9 @@ final class Checkpointer {
         // On a full disk every segment write is synced immediately, so groups are synced sequentially.
         int maxForces = (segmentWriter.isReadOnly() ? MAX_SEQUENTIAL_FORCES : MAX_IN_FLIGHT) - inFlight.size();
         List<ReplicaLog> next = remaining.stream()
-                .filter(group -> group.neededLsn() < boundaryLsn && !group.isDropped() && !group.statePending)
+                .filter(group -> group.neededLsn() < boundaryLsn
+                        && !group.isDropped()
+                        && !group.segmentState().isPaused())
                 .limit(Math.max(0, maxForces))
                 .toList();
         try {
@@ -193,33 +182,39 @@ final class Checkpointer {
         for (ReplicaLog group : groups) {
             storeWhatFits(group);
         }
-        store.forceInParallel(groups);
+        forceInParallel(groups);
+    }
+
+    private void forceInParallel(List<ReplicaLog> groups) throws IOException {
+        // Separate from the segments: these fsyncs need no disk space, so any error is a disk failure.
+        replicas.makeDirectoriesDurable(groups, syncs);
+        syncs.map(groups, log -> {
+            segmentWriter.force(log);
+            return log;
+        });
     }
 
     /** Schedules a state record for one group, even if no journal file needs freeing. */
     void request(ReplicaLog group) {
-        if (!group.stateRequested) {
-            group.stateRequested = true;
-            requested.add(group);
-        }
+        requested.add(group);
     }
 
     private void writeRequested() throws IOException {
-        for (ReplicaLog group = requested.peek();
-                group != null && !group.statePending && inFlight.size() < MAX_SEQUENTIAL_FORCES;
-                group = requested.peek()) {
+        while (!requested.isEmpty() && inFlight.size() < MAX_SEQUENTIAL_FORCES) {
+            ReplicaLog group = requested.getFirst();
+            if (group.segmentState().isPaused()) {
+                return;
+            }
             if (!group.isDropped()) {
                 try {
                     writeState(group, 0, false);
                 } catch (IOException failed) {
                     // Retry when there is space; move to the back so that other groups are not blocked.
-                    requested.add(group);
-                    requested.remove();
+                    requested.addLast(group);
                     throw DiskFull.rethrowUnlessFull(failed);
                 }
             }
-            group.stateRequested = false;
-            requested.remove();
+            requested.remove(group);
         }
     }
 
@@ -229,7 +224,7 @@ final class Checkpointer {
     }
 
     private boolean begin() {
-        boolean isDue = journal.fill() >= START_FILL
+        boolean isDue = journal.fill() >= Journal.CHECKPOINT_FILL
                 || journal.isLowOnSpares()
                 || journal.freeDataBytes() < HEADROOM_FACTOR * bytesDuringLastCheckpoint;
         long current = journal.currentFirstLsn();
@@ -239,7 +234,7 @@ final class Checkpointer {
         }
         // Entries that cannot go to segments are copied forward. If they fill most of the journal, each checkpoint
         // would trigger the next.
-        long activity = store.activity();
+        long activity = commit.partsDone() + segmentWriter.storedBatches();
         if (activity == activityBefore) {
             return false;
         }
@@ -247,8 +242,8 @@ final class Checkpointer {
         boundaryLsn = current;
         running = true;
         writebackStarted = false;
-        remaining.addAll(store.groups());
-        remaining.addAll(store.droppedGroups());
+        remaining.addAll(replicas.groups());
+        remaining.addAll(replicas.droppedGroups());
         groupsAtStart = remaining.size();
         freeBytesAtStart = journal.freeDataBytes();
         return true;
@@ -261,7 +256,7 @@ final class Checkpointer {
             if (request.done().isDone()) {
                 each.remove();
                 if (request instanceof ControlRequest.State state) {
-                    state.group().statePending = false;
+                    state.group().segmentState().resume();
                     segmentWriter.add(state.group());
                 }
             }
@@ -277,7 +272,7 @@ final class Checkpointer {
             submit(new ControlRequest.Drop(group, new CompletableFuture<>()));
             return 0;
         }
-        if (group.statePending) {
+        if (group.segmentState().isPaused()) {
             // A requested state record is in flight. It copies nothing forward, so another must follow.
             remaining.addLast(group);
             return 0;
@@ -296,13 +291,10 @@ final class Checkpointer {
         if (copiedBeforeLsn > 0 && !hasSpaceToCopy(group)) {
             return;
         }
-        store.makeDirectoryDurable(group);
+        replicas.makeDirectoryDurable(group);
         segmentWriter.force(group);
         SegmentPosition position = group.segments().end();
-        // Pause segment writes until the state is durable: an entry that left memory now would be durable only in
-        // frames that the state supersedes.
-        group.statePending = true;
-        group.directBytes = 0;
+        group.segmentState().pauseForStateRecord();
         submit(new ControlRequest.State(group, position, copiedBeforeLsn, resetCount));
     }
 
@@ -330,21 +322,21 @@ final class Checkpointer {
 
     private void submit(ControlRequest request) {
         inFlight.add(request);
-        store.enqueue(request);
+        commit.enqueue(request);
     }
 
     private void seal() {
         long liveLsn = boundaryLsn;
         int count = 0;
-        for (ReplicaLog group : store.groups()) {
+        for (ReplicaLog group : replicas.groups()) {
             liveLsn = Math.min(liveLsn, group.neededLsn());
             count++;
         }
-        for (ReplicaLog group : store.droppedGroups()) {
+        for (ReplicaLog group : replicas.droppedGroups()) {
             liveLsn = Math.min(liveLsn, group.neededLsn());
         }
         sealing = new ControlRequest.Checkpoint(liveLsn, count, new CompletableFuture<>());
-        store.enqueue(sealing);
+        commit.enqueue(sealing);
     }
 
     private boolean finish(ControlRequest.Checkpoint seal) {

@@ -51,7 +51,7 @@ sealed interface ControlRequest {
 
         @Override
         public void onDurable(long lsn) {
-            group.setNeededLsn(lsn);
+            group.journalState().setNeededLsn(lsn);
             done.complete(null);
         }
     }
@@ -68,7 +68,7 @@ sealed interface ControlRequest {
 
         @Override
         public void onDurable(long lsn) {
-            group.setNeededLsn(lsn);
+            group.journalState().setNeededLsn(lsn);
             done.complete(null);
         }
     }
@@ -159,17 +159,17 @@ sealed interface ControlRequest {
                     group,
                     new JournalRecord.GroupState(
                             group.descriptor(),
-                            group.hardState(),
+                            group.journalState().hardState(),
                             position,
                             sinceLsn,
-                            Math.max(position.lastIndex(), group.hintedIndex())),
+                            Math.max(position.lastIndex(), group.journalState().hintedIndex())),
                     limit);
         }
 
         @Override
         public void onDurable(long lsn) {
             if (!isObsolete) {
-                group.onStateDurable(sinceLsn, CheckpointedLog.at(position));
+                group.journalState().onStateDurable(sinceLsn, CheckpointedLog.at(position));
             }
             done.complete(null);
         }

@@ -30,10 +30,10 @@ final class DirectSegmentWrites {
 
     private final Set<ReplicaLog> written = new HashSet<>();
 
-    DirectSegmentWrites(LogStoreSettings settings, DirectWriteSyncer syncs) {
+    DirectSegmentWrites(long minFrameBytes, long minGroupBytes, DirectWriteSyncer syncs) {
         this.syncs = syncs;
-        this.minFrameBytes = settings.minDirectFrameBytes();
-        this.minGroupBytes = settings.minDirectGroupBytes();
+        this.minFrameBytes = minFrameBytes;
+        this.minGroupBytes = minGroupBytes;
     }
 
     /** Whether the frame is large enough, and has few enough groups, for direct-to-segment writes. */
@@ -97,7 +97,7 @@ final class DirectSegmentWrites {
         // Entries being moved to segments right now leave a gap here; the next frame can try again.
         boolean isContiguous = direct.baseOffset() == checkpointedSegment
                 && direct.skip(group.tail().range(direct.nextIndex(), Long.MAX_VALUE))
-                && direct.nextIndex() == group.lastDurableIndex() + 1;
+                && direct.nextIndex() == group.journalState().lastDurableIndex() + 1;
         if (!isContiguous) {
             direct.close();
             return null;

@@ -52,7 +52,9 @@ final class FramePlan {
 
     /** Body size after adding {@code extraBytes} for this group. */
     int bytesWith(ReplicaLog group, int extraBytes) {
-        return journal.groupsSize(groupCount + (group.plannedIn == number ? 0 : 1)) + recordBytes + extraBytes;
+        return journal.groupsSize(groupCount + (group.journalState().isInPlan(number) ? 0 : 1))
+                + recordBytes
+                + extraBytes;
     }
 
     void addBefore(JournalRecord record) {
@@ -85,8 +87,8 @@ final class FramePlan {
     }
 
     private void registerGroup(ReplicaLog group) {
-        if (group.plannedIn != number) {
-            group.plannedIn = number;
+        if (!group.journalState().isInPlan(number)) {
+            group.journalState().onPlanned(number);
             if (groupCount == groups.length) {
                 groups = Arrays.copyOf(groups, 2 * groupCount);
             }

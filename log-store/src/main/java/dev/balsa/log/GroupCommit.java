@@ -93,7 +93,8 @@ final class GroupCommit {
 
     GroupCommit(
             Journal journal,
-            LogStoreSettings settings,
+            long queueBytes,
+            long memoryBytes,
             SyncGauge syncs,
             DirectSegmentWrites directWrites,
             StoreFailure failure,
@@ -106,13 +107,13 @@ final class GroupCommit {
         this.background = background;
         this.tailBytes = tailBytes;
         this.wakeJournal = wakeJournal;
-        this.queueBytes = settings.queueBytes();
-        this.memoryBytes = settings.memoryBytes();
+        this.queueBytes = queueBytes;
+        this.memoryBytes = memoryBytes;
         this.plan = new FramePlan(journal);
         this.directWrites = directWrites;
     }
 
-    // ---- any thread -------------------------------------------------------------------------------------------------
+    // ---- any thread ----
 
     /** Rejects entries too large for any frame. */
     void checkSize(ReplicaLog group, Persist write) {
@@ -192,8 +193,7 @@ final class GroupCommit {
         wakeJournal.run();
     }
 
-    // ---- journal thread
-    // -------------------------------------------------------------------------------------------------
+    // ---- journal thread ----
 
     /**
      * Writes and fsyncs at most one frame.
@@ -265,7 +265,7 @@ final class GroupCommit {
         int controlCapacity = journal.capacity(isClosing ? FramePriority.CHECKPOINT : FramePriority.CONTROL);
         boolean memoryFull = tailBytes.sum() > memoryBytes && background.hasBacklog();
         for (PendingWrite next = writes.peek(); next != null && !isFull(); next = writes.peek()) {
-            if (next.reset() != null && next.group().plannedIn == plan.number()) {
+            if (next.reset() != null && next.group().journalState().isInPlan(plan.number())) {
                 // A reset must be its group's first record in a frame, since recovery treats earlier records
                 // differently.
                 return;
@@ -352,8 +352,8 @@ final class GroupCommit {
             if (group == null) {
                 break;
             }
-            JournalRecord.CommitHint hint =
-                    new JournalRecord.CommitHint(group.descriptor().group(), group.hintableIndex());
+            JournalRecord.CommitHint hint = new JournalRecord.CommitHint(
+                    group.descriptor().group(), group.journalState().hintableIndex());
             if (plan.bytes() + Journal.sizeOf(hint) > limit) {
                 break;
             }
@@ -364,11 +364,11 @@ final class GroupCommit {
                 // Its last commit index is never written, so it would be requeued forever.
                 continue;
             }
-            if (hint.commitIndex() > group.hintedIndex()) {
+            if (hint.commitIndex() > group.journalState().hintedIndex()) {
                 plan.addBefore(hint);
-                group.onHintWritten(hint.commitIndex());
+                group.journalState().onHintWritten(hint.commitIndex());
             }
-            if (group.hasMoreToHint()) {
+            if (group.journalState().hasMoreToHint()) {
                 requeue.add(group);
             }
         }
@@ -409,7 +409,7 @@ final class GroupCommit {
         if (!onlyAppends) {
             notifyWriters();
         }
-        if (!controlInPlan.isEmpty() || journal.fill() >= Checkpointer.START_FILL || journal.isLowOnSpares()) {
+        if (!controlInPlan.isEmpty() || journal.fill() >= Journal.CHECKPOINT_FILL || journal.isLowOnSpares()) {
             background.wake();
         }
     }
@@ -420,9 +420,16 @@ final class GroupCommit {
             if (!pending.group().isDropped()) {
                 LogPrefix reset = part.head() ? pending.reset() : null;
                 if (reset != null) {
-                    pending.group().onResetDurable(reset, lsn);
+                    pending.group().journalState().onResetDurable(reset, lsn);
                 }
-                pending.group().onWriteDurable(part, directWrites.contains(pending.group()), lsn);
+                pending.group()
+                        .journalState()
+                        .onWriteDurable(
+                                pending.write(),
+                                part.head(),
+                                part.entries(),
+                                directWrites.contains(pending.group()),
+                                lsn);
             }
         }
     }

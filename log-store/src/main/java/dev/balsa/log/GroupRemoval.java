@@ -1,13 +1,9 @@
 package dev.balsa.log;
 
-import dev.balsa.log.file.FileIo;
-import dev.balsa.raft.GroupId;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 
 /**
  * Deletes a group's files once its drop record is durable; deletion is never inferred from missing records. The
@@ -16,25 +12,22 @@ import java.util.function.Consumer;
 final class GroupRemoval {
     private record Removal(ReplicaLog group, CompletableFuture<Void> durable, CompletableFuture<Void> done) {}
 
-    private final FileIo io;
-    private final StoreLayout layout;
-    private final Consumer<ControlRequest> journal;
-    private final Consumer<ReplicaLog> onRemoved;
+    private final ReplicaRegistry replicas;
+    private final GroupCommit commit;
+    private final SegmentWriter segmentWriter;
     private final Deque<Removal> removals = new ArrayDeque<>();
 
-    /** @param onRemoved called when nothing of the group is left on disk */
-    GroupRemoval(FileIo io, StoreLayout layout, Consumer<ControlRequest> journal, Consumer<ReplicaLog> onRemoved) {
-        this.io = io;
-        this.layout = layout;
-        this.journal = journal;
-        this.onRemoved = onRemoved;
+    GroupRemoval(ReplicaRegistry replicas, GroupCommit commit, SegmentWriter segmentWriter) {
+        this.replicas = replicas;
+        this.commit = commit;
+        this.segmentWriter = segmentWriter;
     }
 
     void begin(ReplicaLog group, CompletableFuture<Void> done) {
-        group.drop();
+        replicas.drop(group);
         ControlRequest.Drop request = new ControlRequest.Drop(group, new CompletableFuture<>());
         removals.add(new Removal(group, request.done(), done));
-        journal.accept(request);
+        commit.enqueue(request);
     }
 
     /** Performs the next removal if its drop record is durable; returns whether it did. */
@@ -46,12 +39,8 @@ final class GroupRemoval {
         if (next.durable().isCompletedExceptionally()) {
             return false;
         }
-        ReplicaLog group = next.group();
-        GroupId id = group.descriptor().group();
-        group.segments().close();
-        group.tail().clear();
-        removeDirectory(io, layout, layout.group(group.descriptor()), id);
-        onRemoved.accept(group);
+        replicas.delete(next.group());
+        segmentWriter.onRemoved(next.group());
         // Dequeue last, so that a store failure during the deletion still fails the future.
         removals.remove();
         next.done().complete(null);
@@ -62,30 +51,5 @@ final class GroupRemoval {
         for (Removal removal : removals) {
             removal.done().completeExceptionally(cause);
         }
-    }
-
-    /** Durably moves a dropped group's directory aside, then deletes it. */
-    static void removeDirectory(FileIo io, StoreLayout layout, Path directory, GroupId group) throws IOException {
-        Path trash = layout.droppedGroup(group);
-        io.createDirectories(layout.dropped());
-        if (io.exists(directory)) {
-            if (io.exists(trash)) {
-                deleteDirectory(io, trash);
-            }
-            io.rename(directory, trash);
-            io.syncDirectory(layout.dropped());
-            io.syncDirectory(layout.topics());
-        }
-        if (io.exists(trash)) {
-            deleteDirectory(io, trash);
-            io.syncDirectory(layout.dropped());
-        }
-    }
-
-    static void deleteDirectory(FileIo io, Path directory) throws IOException {
-        for (String name : io.list(directory)) {
-            io.delete(directory.resolve(name));
-        }
-        io.delete(directory);
     }
 }

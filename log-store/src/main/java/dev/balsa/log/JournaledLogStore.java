@@ -8,13 +8,10 @@ import dev.balsa.log.journal.JournalFormat;
 import dev.balsa.log.segment.CorruptRange;
 import dev.balsa.log.segment.LogPrefix;
 import dev.balsa.log.segment.SegmentPool;
-import dev.balsa.log.segment.SegmentPosition;
-import dev.balsa.log.segment.SegmentedLog;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.log.DiskState;
 import dev.balsa.raft.log.Entry;
-import dev.balsa.raft.log.RecoveredLog;
 import dev.balsa.raft.runtime.GroupDescriptor;
 import dev.balsa.raft.runtime.GroupLog;
 import dev.balsa.raft.runtime.LogJournal;
@@ -22,16 +19,13 @@ import dev.balsa.raft.runtime.LogWriter;
 import dev.balsa.raft.runtime.MonotonicClock;
 import dev.balsa.raft.runtime.WriterListener;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
@@ -55,7 +49,6 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
      */
     private static final int IO_PARALLELISM = 8;
 
-    private final FileIo io;
     private final StoreLayout layout;
     private final SegmentPool pool;
     private final Journal journal;
@@ -64,10 +57,9 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
     private final RecoveryReport report;
 
     private final StoreFailure failure = new StoreFailure();
-    private final Map<GroupId, ReplicaLog> groups = new ConcurrentSkipListMap<>();
-    private final Map<GroupId, ReplicaLog> droppedGroups = new ConcurrentSkipListMap<>();
+    private final ReplicaRegistry replicas;
     private final List<GroupLog> recoveredGroups;
-    private final Set<List<ReplicaId>> recoveredVoters = new LinkedHashSet<>();
+    private final Set<List<ReplicaId>> recoveredVoters;
     private final LongAdder tailBytes;
     private final GroupCommit commit;
     private final SegmentWriter segmentWriter;
@@ -92,7 +84,6 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
             RecoveredStore opened,
             ParallelIo checkpoints,
             ParallelIo directSyncs) {
-        this.io = io;
         this.clock = clock;
         this.layout = opened.layout();
         this.pool = opened.pool();
@@ -100,45 +91,28 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
         this.recoveredPosition = journal.position();
         this.report = opened.report();
         this.tailBytes = opened.tailBytes();
+        this.recoveredVoters = opened.voters();
+        this.replicas = new ReplicaRegistry(io, layout, pool, tailBytes, host);
         this.reserve = new SpaceReserve(io, layout.root(), settings.reserveBytes() / 2);
-        this.segmentWriter = new SegmentWriter(new SegmentCallbacks(), reserve::isReadOnly, settings);
+        this.segmentWriter = new SegmentWriter(
+                new SegmentCallbacks(), reserve::isReadOnly, settings.maxDirtyBytes(), settings.maxDirectBytes());
         this.syncs = new SyncGauge(clock);
         this.commit = new GroupCommit(
                 journal,
-                settings,
+                settings.queueBytes(),
+                settings.memoryBytes(),
                 syncs,
-                new DirectSegmentWrites(settings, new DirectWriteSyncer(directSyncs, clock)),
+                new DirectSegmentWrites(
+                        settings.minDirectFrameBytes(),
+                        settings.minDirectGroupBytes(),
+                        new DirectWriteSyncer(directSyncs, clock)),
                 failure,
-                new GroupCommit.Background() {
-                    @Override
-                    public boolean hasBacklog() {
-                        return segmentWriter.hasBacklog();
-                    }
-
-                    @Override
-                    public boolean isDiskFull() {
-                        return reserve.isReadOnly();
-                    }
-
-                    @Override
-                    public void expedite() {
-                        segmentWriter.expedite();
-                        wakeBackground();
-                    }
-
-                    @Override
-                    public void wake() {
-                        wakeBackground();
-                    }
-                },
+                new BackgroundCallbacks(),
                 tailBytes,
                 this::wakeJournal);
-        this.checkpointer = new Checkpointer(
-                journal,
-                segmentWriter,
-                new CheckpointedGroups(io, layout, groups, droppedGroups, commit, segmentWriter, checkpoints));
-        this.removal = new GroupRemoval(io, layout, commit::enqueue, this::onGroupRemoved);
-        this.scrubber = new Scrubber(groups::values, clock.nanos());
+        this.checkpointer = new Checkpointer(journal, segmentWriter, commit, replicas, checkpoints);
+        this.removal = new GroupRemoval(replicas, commit, segmentWriter);
+        this.scrubber = new Scrubber(replicas::groups, clock.nanos());
         this.background = new BackgroundWork(
                 journal,
                 segmentWriter,
@@ -151,15 +125,6 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
                 clock.nanos());
         for (RecoveredStore.Group recovered : opened.groups()) {
             GroupReplay replay = recovered.replay();
-            var changes = recovered.log().configurations();
-            // The last change may be uncommitted, so the configuration before it counts too.
-            if (changes.size() < 2) {
-                recoveredVoters.add(recovered.log().baseConfiguration().voters());
-            }
-            changes.reversed().stream()
-                    .limit(2)
-                    .forEach(
-                            change -> recoveredVoters.add(change.configuration().voters()));
             ReplicaLog group = new ReplicaLog(
                     replay.descriptor(),
                     replay.segments(),
@@ -168,27 +133,42 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
                     replay.sinceLsn(),
                     replay.checkpointed(),
                     host);
-            groups.put(replay.descriptor().group(), group);
+            replicas.add(group);
             if (replay.isReset()) {
                 checkpointer.request(group);
             }
         }
-        this.recoveredGroups = List.copyOf(groups.values());
+        this.recoveredGroups = List.copyOf(replicas.groups());
     }
 
-    private void onGroupRemoved(ReplicaLog group) {
-        droppedGroups.remove(group.descriptor().group());
-        segmentWriter.onRemoved(group);
+    private final class BackgroundCallbacks implements GroupCommit.Background {
+        @Override
+        public boolean hasBacklog() {
+            return segmentWriter.hasBacklog();
+        }
+
+        @Override
+        public boolean isDiskFull() {
+            return reserve.isReadOnly();
+        }
+
+        @Override
+        public void expedite() {
+            segmentWriter.expedite();
+            wakeBackground();
+        }
+
+        @Override
+        public void wake() {
+            wakeBackground();
+        }
     }
 
     /** Background thread only. */
     private final class SegmentCallbacks implements SegmentWriter.Callbacks {
         @Override
         public void resetSegments(ReplicaLog group, LogPrefix prefix) throws IOException {
-            group.segments().close();
-            GroupDescriptor descriptor = group.descriptor();
-            group.onSegmentsReset(
-                    prefix, SegmentedLog.resetTo(pool, descriptor.group(), layout.group(descriptor), prefix));
+            replicas.resetSegments(group, prefix);
             checkpointer.request(group);
         }
 
@@ -207,7 +187,7 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
      */
     public static JournaledLogStore open(FileIo io, Path directory, LogStoreSettings settings) throws IOException {
         ParallelIo ioThreads = new ParallelIo(IO_PARALLELISM);
-        RecoveredStore opened = RecoveredStore.open(io, directory, settings, ParallelIo.perProcessor(), ioThreads);
+        RecoveredStore opened = recover(io, directory, settings, ParallelIo.perProcessor(), ioThreads);
         JournaledLogStore store = new JournaledLogStore(
                 io, settings, System::nanoTime, opened, ioThreads, new ParallelIo(DirectWriteSyncer.PARALLELISM));
         store.startThreads(directory);
@@ -222,12 +202,26 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
             throws IOException {
         ParallelIo sequential = ParallelIo.sequential();
         return new JournaledLogStore(
-                io,
-                settings,
-                clock,
-                RecoveredStore.open(io, directory, settings, sequential, sequential),
-                sequential,
-                sequential);
+                io, settings, clock, recover(io, directory, settings, sequential, sequential), sequential, sequential);
+    }
+
+    private static RecoveredStore recover(
+            FileIo io, Path directory, LogStoreSettings settings, ParallelIo threads, ParallelIo directories)
+            throws IOException {
+        settings.requireFileDescriptors(io, 1);
+        try {
+            SpaceReserve.releaseForStartup(io, directory, settings.reserveBytes() / 2);
+            return RecoveredStore.recover(
+                    io,
+                    directory,
+                    settings.journal(),
+                    settings.segments(),
+                    settings.memoryBytes(),
+                    threads,
+                    directories);
+        } catch (AccessDeniedException e) {
+            throw DataDirectory.accessDenied(directory, e);
+        }
     }
 
     private void startThreads(Path directory) {
@@ -310,7 +304,7 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
 
     /** The current number of groups. Thread-safe. */
     public int groupCount() {
-        return groups.size();
+        return replicas.groups().size();
     }
 
     /** Thread-safe. */
@@ -321,18 +315,15 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
     /** Creates replicas durably. Blocks. Creating a group that exists with the same descriptor returns it. */
     public List<GroupLog> create(List<GroupDescriptor> descriptors) throws IOException {
         synchronized (adminLock) {
-            DirectoryOwners owners = new DirectoryOwners(groups.values());
-            for (GroupDescriptor descriptor : descriptors) {
-                owners.requireFree(descriptor, groups.get(descriptor.group()));
-            }
+            replicas.requireNoConflict(descriptors);
             List<GroupLog> result = new ArrayList<>();
             CompletableFuture<Void> last = CompletableFuture.completedFuture(null);
             try {
                 for (GroupDescriptor descriptor : descriptors) {
-                    ReplicaLog existing = groups.get(descriptor.group());
+                    ReplicaLog existing = replicas.get(descriptor.group());
                     if (existing == null) {
-                        existing = createLog(descriptor);
-                        groups.put(descriptor.group(), existing);
+                        existing = replicas.createLog(descriptor);
+                        replicas.add(existing);
                         last = new CompletableFuture<>();
                         commit.enqueue(new ControlRequest.Create(existing, last));
                     }
@@ -347,42 +338,16 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
         }
     }
 
-    /**
-     * Creates the files before the journal record, so that a failure leaves no record; a crash in between leaves an
-     * orphan directory.
-     */
-    private ReplicaLog createLog(GroupDescriptor descriptor) throws IOException {
-        Path directory = layout.group(descriptor);
-        if (io.exists(directory)) {
-            StoreLayout.moveAside(io, directory, layout.orphans());
-        }
-        io.createDirectories(directory);
-        MetaFile.write(io, directory, descriptor);
-        SegmentedLog segments = SegmentedLog.open(pool, descriptor.group(), directory, SegmentPosition.EMPTY);
-        return new ReplicaLog(
-                descriptor,
-                segments,
-                new EntryTail(tailBytes),
-                RecoveredLog.empty(descriptor.initialConfiguration()),
-                Long.MAX_VALUE,
-                CheckpointedLog.NONE,
-                host);
-    }
-
     /** Drops a group durably and deletes its files. Blocks. The group must receive no further writes. */
     public void drop(GroupId group) throws IOException {
         synchronized (adminLock) {
-            ReplicaLog storage = groups.get(group);
-            if (storage == null) {
+            ReplicaLog log = replicas.get(group);
+            if (log == null) {
                 return;
             }
             CompletableFuture<Void> done = new CompletableFuture<>();
             // Serialized with checkpoints: the drop record must follow any state record of the group.
-            background.execute(() -> {
-                droppedGroups.put(group, storage);
-                groups.remove(group);
-                removal.begin(storage, done);
-            });
+            background.execute(() -> removal.begin(log, done));
             wakeBackground();
             await(done);
         }
@@ -407,7 +372,7 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
 
     /** Returns the distinct voter sets that the logs had when the store was opened. Any thread. */
     public Set<List<ReplicaId>> recoveredVoters() {
-        return Collections.unmodifiableSet(recoveredVoters);
+        return recoveredVoters;
     }
 
     public RecoveryReport recoveryReport() {
@@ -461,12 +426,12 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
 
     /** Returns null if there is no such group. Thread-safe. */
     public @Nullable PartitionLog log(GroupId group) {
-        return groups.get(group);
+        return replicas.get(group);
     }
 
     /** Logs with known corrupt ranges. Thread-safe. */
     public List<PartitionLog> corruptLogs() {
-        return groups.values().stream()
+        return replicas.groups().stream()
                 .filter(group -> !group.corruption().isEmpty())
                 .map(PartitionLog.class::cast)
                 .toList();
@@ -548,7 +513,7 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
         reserve.close();
         try (pool;
                 journal) {
-            for (ReplicaLog group : groups.values()) {
+            for (ReplicaLog group : replicas.groups()) {
                 group.segments().close();
             }
         }

@@ -45,7 +45,7 @@ public final class LogDirectories implements LogStore {
      */
     public static LogDirectories open(FileIo io, List<Path> directories, LogStoreSettings settings) throws IOException {
         LogStoreSettings share = settings.shareOf(directories.size());
-        RecoveredStore.requireFileDescriptors(io, share, directories.size());
+        share.requireFileDescriptors(io, directories.size());
         List<JournaledLogStore> stores = new ArrayList<>();
         List<Throwable> failures = recover(io, directories, share, stores);
         try {

@@ -1,6 +1,9 @@
 package dev.balsa.log;
 
+import dev.balsa.log.file.FileIo;
+import dev.balsa.log.journal.JournalSettings;
 import dev.balsa.log.segment.SegmentSettings;
+import java.io.IOException;
 
 /**
  * Settings of a log store.
@@ -24,6 +27,10 @@ public record LogStoreSettings(
     private static final int DIRTY_BYTES_DIVISOR = 8;
     private static final int DIRECT_FRAME_DIVISOR = 64;
     private static final int DIRECT_GROUP_DIVISOR = 8;
+    private static final int STAGING_BYTES = 4 << 20;
+
+    /** Allowance for the state store, connections and jars. Failing at startup is better than running out later. */
+    private static final int OTHER_FILES = 256;
 
     /** 4 files of 64 MiB. */
     public static final LogStoreSettings DEFAULT = new LogStoreSettings(64 << 20, 4, SegmentSettings.DEFAULT);
@@ -70,5 +77,22 @@ public record LogStoreSettings(
                 queueBytes,
                 Math.max(1, memoryBytes / directories),
                 reserveBytes);
+    }
+
+    JournalSettings journal() {
+        return new JournalSettings(journalFileBytes, journalFiles, Math.min(STAGING_BYTES, journalFileBytes));
+    }
+
+    /** @param directories number of directories that the process opens with these settings */
+    void requireFileDescriptors(FileIo io, int directories) throws IOException {
+        long perDirectory = (long) segments.maxOpenFiles() + journalFiles;
+        long needed = perDirectory * directories + OTHER_FILES;
+        long allowed = io.maxOpenFiles();
+        if (allowed < needed) {
+            throw new IOException("This process may open " + allowed + " files and needs " + needed
+                    + ". Raise the limit: ulimit -n " + 4 * needed
+                    + " in the shell that starts the broker, or LimitNOFILE="
+                    + 4 * needed + " in its service.");
+        }
     }
 }

@@ -131,8 +131,8 @@ final class PendingWrite {
             if (reset != null) {
                 // All earlier writes of the group are in earlier frames, so its durable hard state is current.
                 ReplicaLog log = part.pending().group;
-                records.add(
-                        new JournalRecord.LogReset(log.descriptor(), state == null ? log.hardState() : state, reset));
+                records.add(new JournalRecord.LogReset(
+                        log.descriptor(), state == null ? log.journalState().hardState() : state, reset));
             } else if (state != null) {
                 records.add(new JournalRecord.HardStateSet(group, state));
             }

@@ -6,11 +6,15 @@ import dev.balsa.log.journal.Journal;
 import dev.balsa.log.journal.JournalRecovery;
 import dev.balsa.log.journal.JournalSettings;
 import dev.balsa.log.segment.SegmentPool;
+import dev.balsa.log.segment.SegmentSettings;
+import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.log.RecoveredLog;
 import java.io.IOException;
-import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
+import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
 
 /** The components of a recovered data directory, from which a store is built. */
@@ -21,52 +25,25 @@ record RecoveredStore(
         LongAdder tailBytes,
         List<Group> groups,
         RecoveryReport report) {
-    private static final int STAGING_BYTES = 4 << 20;
     /** Kept small, because the garbage collector repeatedly copies long-lived entries. */
     private static final long MAX_REPLAY_BYTES = 3 << 20;
-
-    /** Allowance for the state store, connections and jars. Failing at startup is better than running out later. */
-    private static final int OTHER_FILES = 256;
 
     /** @param log the Raft core's initial log state */
     record Group(GroupReplay replay, RecoveredLog log) {}
 
-    /** Checks the file descriptor limit and recovers the directory; see {@link StoreRecovery}. */
-    static RecoveredStore open(
-            FileIo io, Path directory, LogStoreSettings settings, ParallelIo threads, ParallelIo directories)
-            throws IOException {
-        requireFileDescriptors(io, settings, 1);
-        try {
-            SpaceReserve.releaseForStartup(io, directory, settings.reserveBytes() / 2);
-            return recover(io, directory, settings, threads, directories);
-        } catch (AccessDeniedException e) {
-            throw DataDirectory.accessDenied(directory, e);
-        }
-    }
-
-    /** @param directories number of directories that the process opens with these settings */
-    static void requireFileDescriptors(FileIo io, LogStoreSettings settings, int directories) throws IOException {
-        long perDirectory = (long) settings.segments().maxOpenFiles() + settings.journalFiles();
-        long needed = perDirectory * directories + OTHER_FILES;
-        long allowed = io.maxOpenFiles();
-        if (allowed < needed) {
-            throw new IOException("This process may open " + allowed + " files and needs " + needed
-                    + ". Raise the limit: ulimit -n " + 4 * needed
-                    + " in the shell that starts the broker, or LimitNOFILE="
-                    + 4 * needed + " in its service.");
-        }
-    }
-
-    private static RecoveredStore recover(
-            FileIo io, Path directory, LogStoreSettings settings, ParallelIo threads, ParallelIo directories)
+    /** Recovers the directory; {@code memoryBytes} is the store's limit on entries not yet in segments. */
+    static RecoveredStore recover(
+            FileIo io,
+            Path directory,
+            JournalSettings journalSettings,
+            SegmentSettings segments,
+            long memoryBytes,
+            ParallelIo threads,
+            ParallelIo directories)
             throws IOException {
         StoreLayout layout = new StoreLayout(directory);
         long owner = DataDirectory.readIdentity(io, directory).journalOwner();
-        JournalSettings journalSettings = new JournalSettings(
-                settings.journalFileBytes(),
-                settings.journalFiles(),
-                Math.min(STAGING_BYTES, settings.journalFileBytes()));
-        SegmentPool pool = new SegmentPool(io, settings.segments());
+        SegmentPool pool = new SegmentPool(io, segments);
         LongAdder tailBytes = new LongAdder();
         try (JournalRecovery journalRecovery =
                 JournalRecovery.open(io, layout.journal(), journalSettings, owner, threads)) {
@@ -76,7 +53,7 @@ record RecoveredStore(
                     pool,
                     journalRecovery,
                     tailBytes,
-                    Math.min(MAX_REPLAY_BYTES, settings.memoryBytes() / 4),
+                    Math.min(MAX_REPLAY_BYTES, memoryBytes / 4),
                     threads,
                     directories);
             try {
@@ -103,5 +80,21 @@ record RecoveredStore(
             journal.close();
             throw e;
         }
+    }
+
+    /** The distinct voter sets of the recovered logs. */
+    Set<List<ReplicaId>> voters() {
+        Set<List<ReplicaId>> voters = new LinkedHashSet<>();
+        for (Group recovered : groups) {
+            var changes = recovered.log().configurations();
+            // The last change may be uncommitted, so the configuration before it counts too.
+            if (changes.size() < 2) {
+                voters.add(recovered.log().baseConfiguration().voters());
+            }
+            changes.reversed().stream()
+                    .limit(2)
+                    .forEach(change -> voters.add(change.configuration().voters()));
+        }
+        return Collections.unmodifiableSet(voters);
     }
 }

@@ -49,11 +49,11 @@ final class SegmentWriter {
     /**
      * @param readOnly whether the disk is full
      */
-    SegmentWriter(Callbacks callbacks, BooleanSupplier readOnly, LogStoreSettings settings) {
+    SegmentWriter(Callbacks callbacks, BooleanSupplier readOnly, long maxDirtyBytes, long maxDirectBytes) {
         this.callbacks = callbacks;
         this.readOnly = readOnly;
-        this.writeback = new WritebackLimiter(settings.maxDirtyBytes());
-        this.maxDirectBytes = settings.maxDirectBytes();
+        this.writeback = new WritebackLimiter(maxDirtyBytes);
+        this.maxDirectBytes = maxDirectBytes;
     }
 
     /** Queues a group that may have entries to store; returns true if a round should start immediately. */
@@ -114,7 +114,7 @@ final class SegmentWriter {
         for (ReplicaLog group = waiting.poll(); group != null; group = waiting.poll()) {
             // Clear first, so that a concurrent commit requeues the group.
             group.awaitsStore.set(false);
-            if (!group.isDropped() && !group.statePending) {
+            if (!group.isDropped() && !group.segmentState().isPaused()) {
                 try {
                     store(group);
                 } catch (IOException failed) {
@@ -132,17 +132,18 @@ final class SegmentWriter {
 
     /** Stores one group's eligible entries. Call {@link #add} when more become eligible. */
     void store(ReplicaLog group) throws IOException {
+        SegmentState state = group.segmentState();
         LogPrefix prefix = group.pendingReset();
         if (prefix != null) {
             callbacks.resetSegments(group, prefix);
             writeback.forget(group);
         }
-        if (readOnly.getAsBoolean() && group.unforcedBytes + group.directBytes > 0) {
+        if (readOnly.getAsBoolean() && state.unforcedBytes() + state.directBytes() > 0) {
             force(group);
         }
         // Do not defer this to the next fsync: until then a new leader would keep bypassing the page cache.
-        group.segments().setServesReaders(group.servesReaders);
-        EntryTail.Front front = group.storable(BATCH_BYTES);
+        group.segments().setServesReaders(group.servesReaders());
+        EntryTail.Front front = state.storable(BATCH_BYTES);
         while (!front.entries().isEmpty()) {
             move(group, front);
             long bytes = 0;
@@ -150,23 +151,23 @@ final class SegmentWriter {
                 bytes += entry.sizeBytes();
             }
             if (front.areDirect()) {
-                group.directBytes += bytes;
+                state.addDirectBytes(bytes);
             } else {
-                group.unforcedBytes += bytes;
+                state.addUnforcedBytes(bytes);
                 writeback.onStored(group, bytes);
             }
             // On a nearly full disk, write the files that a checkpoint needs while there is still space.
-            if (group.unforcedBytes >= UNFORCED_BYTES || readOnly.getAsBoolean()) {
+            if (state.unforcedBytes() >= UNFORCED_BYTES || readOnly.getAsBoolean()) {
                 force(group);
             }
-            front = group.storable(BATCH_BYTES);
+            front = state.storable(BATCH_BYTES);
         }
-        group.reportStored();
-        if (group.retireSegments()) {
+        state.reportStored();
+        if (state.retireSegments()) {
             force(group);
         }
-        group.reportStart();
-        if (group.awaitsCheckpointToRetire() || needsCheckpointForDirectWrites(group)) {
+        state.reportStart();
+        if (state.awaitsCheckpointToRetire() || needsCheckpointForDirectWrites(group)) {
             callbacks.requestCheckpoint(group);
         }
     }
@@ -178,7 +179,8 @@ final class SegmentWriter {
     private boolean needsCheckpointForDirectWrites(ReplicaLog group) {
         boolean isNewSegment = group.segments().end().segmentBaseOffset()
                 != group.checkpointed().baseOffset();
-        return group.directBytes >= maxDirectBytes || (group.directBytes > 0 && isNewSegment);
+        long directBytes = group.segmentState().directBytes();
+        return directBytes >= maxDirectBytes || (directBytes > 0 && isNewSegment);
     }
 
     private void move(ReplicaLog group, EntryTail.Front front) throws IOException {
@@ -188,15 +190,14 @@ final class SegmentWriter {
             // Even after a partial write, stored entries must leave the tail, or they would be stored twice.
             long end = group.segments().end().lastIndex();
             if (end >= front.entries().getFirst().index()) {
-                group.onStored(end);
+                group.segmentState().onStored(end);
                 storedBatches++;
             }
         }
     }
 
     void force(ReplicaLog group) throws IOException {
-        group.segments().force();
-        group.unforcedBytes = 0;
+        group.segmentState().force();
         writeback.forget(group);
     }
 

@@ -106,4 +106,29 @@ record StoreLayout(Path root) {
                 .forEach(c -> out.append(c < ' ' || c > '~' ? String.format("\\u%04x", c) : String.valueOf((char) c)));
         return out.append(text.length() > 64 ? "...\"" : "\"").toString();
     }
+
+    /** Durably moves a dropped group's directory aside, then deletes it. */
+    void removeDirectory(FileIo io, Path directory, GroupId group) throws IOException {
+        Path trash = droppedGroup(group);
+        io.createDirectories(dropped());
+        if (io.exists(directory)) {
+            if (io.exists(trash)) {
+                deleteDirectory(io, trash);
+            }
+            io.rename(directory, trash);
+            io.syncDirectory(dropped());
+            io.syncDirectory(topics());
+        }
+        if (io.exists(trash)) {
+            deleteDirectory(io, trash);
+            io.syncDirectory(dropped());
+        }
+    }
+
+    static void deleteDirectory(FileIo io, Path directory) throws IOException {
+        for (String name : io.list(directory)) {
+            io.delete(directory.resolve(name));
+        }
+        io.delete(directory);
+    }
 }

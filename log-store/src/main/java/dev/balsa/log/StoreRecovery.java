@@ -192,11 +192,11 @@ final class StoreRecovery {
             Path directory = layout.topics().resolve(name);
             GroupDescriptor meta = MetaFile.read(io, directory);
             if (meta != null && dropped.containsKey(meta.group())) {
-                GroupRemoval.removeDirectory(io, layout, directory, meta.group());
+                layout.removeDirectory(io, directory, meta.group());
             }
         }
         for (String name : io.list(layout.dropped())) {
-            GroupRemoval.deleteDirectory(io, layout.dropped().resolve(name));
+            StoreLayout.deleteDirectory(io, layout.dropped().resolve(name));
         }
     }
 

@@ -32,9 +32,9 @@ final class StoreWriter implements LogWriter {
         SnapshotMetadata snapshot = write.snapshot();
         LogPrefix reset = snapshot == null ? null : LogPrefix.of(snapshot);
         if (reset == null) {
-            group.submit(write, this);
+            group.submitState().submit(write, listener);
         } else {
-            group.submitReset(reset, write, this);
+            group.submitState().submitReset(reset, write, listener);
         }
         long ticket = ++tickets;
         commit.enqueue(new PendingWrite(group, write, this, ticket, reset));

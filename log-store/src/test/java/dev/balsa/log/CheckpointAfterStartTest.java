@@ -3,6 +3,7 @@ package dev.balsa.log;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.log.journal.Journal;
 import dev.balsa.log.segment.SegmentSettings;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
@@ -29,7 +30,7 @@ class CheckpointAfterStartTest {
         log = fixture.log(1);
         log.recovered();
         fixture.runUntilIdle();
-        assertTrue(fixture.store().stats().journalFill() >= Checkpointer.START_FILL, "the new file counts as used");
+        assertTrue(fixture.store().stats().journalFill() >= Journal.CHECKPOINT_FILL, "the new file counts as used");
         assertEquals(0, fixture.store().stats().checkpoints());
 
         fixture.fill(log, last + 1, last + StoreFixture.JOURNAL_FILE_BYTES / ENTRY_BYTES, ENTRY_BYTES);

@@ -25,10 +25,20 @@ import org.jspecify.annotations.Nullable;
 public final class NioFileIo implements FileIo {
     private static final Path LIMITS = Path.of("/proc/self/limits");
     private static final String OPEN_FILES = "Max open files";
-    private static final @Nullable OpenOption DIRECT_IO = findDirectIoOption();
 
     private final Set<Path> locked = ConcurrentHashMap.newKeySet();
-    private final PageCache cache = new PageCache();
+    private final PageCache cache;
+    private final @Nullable OpenOption directIo;
+
+    /** Uses direct I/O and page cache control if the platform has them, and buffered I/O otherwise. */
+    public NioFileIo() {
+        this(new PageCache(), findDirectIoOption());
+    }
+
+    NioFileIo(PageCache cache, @Nullable OpenOption directIo) {
+        this.cache = cache;
+        this.directIo = directIo;
+    }
 
     @Override
     public FileHandle create(Path path) throws IOException {
@@ -42,13 +52,12 @@ public final class NioFileIo implements FileIo {
 
     @Override
     public FileHandle openDirect(Path path) throws IOException {
-        // Some file systems lack direct I/O or require larger blocks.
-        if (DIRECT_IO != null && BLOCK_BYTES % Files.getFileStore(path).getBlockSize() == 0) {
-            try {
-                return openChannel(path, StandardOpenOption.WRITE, DIRECT_IO);
-            } catch (FileSystemException | UnsupportedOperationException unsupported) {
-                return open(path);
+        try {
+            if (directIo != null && BLOCK_BYTES % Files.getFileStore(path).getBlockSize() == 0) {
+                return openChannel(path, StandardOpenOption.WRITE, directIo);
             }
+        } catch (FileSystemException | UnsupportedOperationException unsupported) {
+            // Some file systems lack direct I/O or report no block size. Any other error recurs below.
         }
         return open(path);
     }
@@ -144,9 +153,8 @@ public final class NioFileIo implements FileIo {
     @Override
     public @Nullable Closeable tryLock(Path path) throws IOException {
         Path key = path.toAbsolutePath().normalize();
-        // On Linux closing any descriptor of a file drops every lock that the process has on it: a second attempt from
-        // here
-        // must fail before it opens the file, or its clean-up would silently unlock the first.
+        // Closing any descriptor of a file releases all of the process's locks on it, so a second attempt must fail
+        // before it opens the file.
         if (!locked.add(key)) {
             return null;
         }

@@ -7,17 +7,32 @@ import java.lang.foreign.SymbolLookup;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
 import java.nio.file.Path;
+import java.util.NoSuchElementException;
 import org.jspecify.annotations.Nullable;
 
 /** Controls the Linux page cache through libc, since the JDK has no API for it. A no-op elsewhere. Thread-safe. */
 final class PageCache {
-    private static final boolean IS_LINUX = System.getProperty("os.name", "").equals("Linux");
     private static final int O_RDONLY = 0;
     private static final int POSIX_FADV_DONTNEED = 4;
     private static final int SYNC_FILE_RANGE_WRITE = 2;
 
+    private final SymbolLookup symbols;
+
     /** Linked lazily, which saves 100 ms at startup. */
     private @Nullable Libc libc;
+
+    private boolean supported;
+
+    PageCache() {
+        this(
+                System.getProperty("os.name", ""),
+                name -> Linker.nativeLinker().defaultLookup().find(name));
+    }
+
+    PageCache(String osName, SymbolLookup symbols) {
+        this.symbols = symbols;
+        this.supported = osName.equals("Linux");
+    }
 
     private static final class Libc {
         private final MethodHandle open;
@@ -26,9 +41,8 @@ final class PageCache {
         private final MethodHandle close;
 
         @SuppressWarnings("restricted") // The four functions take only integers and a path.
-        Libc() {
+        Libc(SymbolLookup library) {
             Linker linker = Linker.nativeLinker();
-            SymbolLookup library = linker.defaultLookup();
             open = linker.downcallHandle(
                     library.findOrThrow("open"),
                     FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.ADDRESS, ValueLayout.JAVA_INT),
@@ -75,10 +89,10 @@ final class PageCache {
 
     /** Opens a second descriptor, since Java hides its own; the page cache is per file. */
     private void withDescriptor(Path path, Call call) {
-        if (!IS_LINUX) {
+        Libc library = libc();
+        if (library == null) {
             return;
         }
-        Libc library = libc();
         try (Arena arena = Arena.ofConfined()) {
             int descriptor = (int) library.open.invokeExact(arena.allocateFrom(path.toString()), O_RDONLY);
             if (descriptor >= 0) {
@@ -90,12 +104,15 @@ final class PageCache {
         }
     }
 
-    private synchronized Libc libc() {
-        Libc linked = libc;
-        if (linked == null) {
-            linked = new Libc();
-            libc = linked;
+    private synchronized @Nullable Libc libc() {
+        if (supported && libc == null) {
+            try {
+                libc = new Libc(symbols);
+            } catch (NoSuchElementException | UnsupportedOperationException | IllegalCallerException unavailable) {
+                // A function is missing, or the JVM has no linker or denies native access. The calls are only hints.
+                supported = false;
+            }
         }
-        return linked;
+        return libc;
     }
 }

@@ -12,6 +12,9 @@ import java.util.List;
  * clean.
  */
 public final class Journal implements AutoCloseable {
+    /** The {@link #fill} ratio at which a checkpoint starts. */
+    public static final double CHECKPOINT_FILL = 0.5;
+
     private static final long[] NO_GROUPS = {};
     /** 1/n of the largest frame is reserved for group lists and record headers. */
     private static final int OVERHEAD_DIVISOR = 16;

@@ -26,7 +26,13 @@ public final class DirectSegmentWriter implements AutoCloseable {
         this.directory = directory;
         this.header = segment.header();
         this.file = directory.lease(segment.path());
-        this.directIo = directory.leaseDirect(segment.path());
+        try {
+            this.directIo = directory.leaseDirect(segment.path());
+        } catch (IOException | RuntimeException e) {
+            try (file) {
+                throw e;
+            }
+        }
         this.policy = new RollPolicy(
                 end.filePosition(),
                 end.lastKind(),

@@ -2,6 +2,8 @@ package dev.balsa.log.segment;
 
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.StoredEntries;
+import dev.balsa.log.file.FileHandle;
+import dev.balsa.log.file.SyncFailedException;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryId;
@@ -21,16 +23,18 @@ import org.jspecify.annotations.Nullable;
 public final class SegmentedLog implements AutoCloseable {
     private final SegmentDirectory directory;
     private final GroupId group;
-    private final SegmentSyncs syncs;
     private final SegmentReader reader;
     private final SegmentScrub scrub;
     private final CorruptRanges corruption;
-    private final RetiredSegments retired;
 
     /** Rolled but not forced, oldest first. Writer only, as is everything below but {@code view}. */
     private final ArrayDeque<ActiveSegment> rolled = new ArrayDeque<>();
 
+    /** Removed from the log but not yet deleted, oldest first. */
+    private final ArrayDeque<ClosedSegment> retired = new ArrayDeque<>();
+
     private @Nullable ActiveSegment active;
+    private @Nullable IOException syncFailure;
     private boolean directoryChanged;
     private boolean manifestStale;
 
@@ -39,10 +43,8 @@ public final class SegmentedLog implements AutoCloseable {
     private SegmentedLog(SegmentDirectory directory, GroupId group, SegmentLoader.Result opened, SegmentPosition end) {
         this.directory = directory;
         this.group = group;
-        this.syncs = new SegmentSyncs(directory);
         this.reader = new SegmentReader(directory);
         this.scrub = new SegmentScrub(directory);
-        this.retired = new RetiredSegments(directory);
         this.corruption = new CorruptRanges(opened.corruption());
         this.active = opened.active();
         this.directoryChanged = opened.directoryChanged();
@@ -167,30 +169,30 @@ public final class SegmentedLog implements AutoCloseable {
         }
         ActiveSegment segment = active;
         if (segment != null) {
-            segment.force(syncs::force);
+            segment.force(this::forceFile);
             // With no earlier segment, the index file is the only backup of the header.
             boolean needsHeaderBackup = view.closed().isEmpty() && segment.needsHeaderBackup();
             if (needsHeaderBackup || segment.isIndexBehind(directory.settings.indexFlushBytes())) {
-                segment.writeIndex(segment.summary(), syncs::force);
+                segment.writeIndex(segment.summary(), this::forceFile);
                 directoryChanged = true;
             }
         }
-        if (reader.writeRebuiltIndexes(view.prefix().startOffset(), syncs::force)) {
+        if (reader.writeRebuiltIndexes(view.prefix().startOffset(), this::forceFile)) {
             directoryChanged = true;
         }
         if (manifestStale) {
             List<SegmentSummary> summaries =
                     view.closed().stream().map(ClosedSegment::summary).toList();
             new Manifest(group, view.prefix().startOffset(), summaries)
-                    .write(directory.io, directory.manifest(), syncs::force);
+                    .write(directory.io, directory.manifest(), this::forceFile);
             manifestStale = false;
             directoryChanged = true;
         }
         if (directoryChanged) {
-            syncs.forceDirectory();
+            forceDirectory();
             directoryChanged = false;
         }
-        directoryChanged = retired.delete();
+        directoryChanged = deleteRetired();
     }
 
     /**
@@ -216,7 +218,7 @@ public final class SegmentedLog implements AutoCloseable {
             return false;
         }
         List<ClosedSegment> removed = closed.subList(0, count);
-        retired.add(removed);
+        retired.addAll(removed);
         corruption.removeIf(
                 range -> removed.stream().anyMatch(segment -> segment.path().equals(range.file())));
         view = new LogView(closed.subList(count, closed.size()), view.active(), view.end());
@@ -345,9 +347,9 @@ public final class SegmentedLog implements AutoCloseable {
             return;
         }
         if (active != null && active.path().equals(range.file())) {
-            active.force(syncs::force);
+            active.force(this::forceFile);
         }
-        corruption.onRepaired(range, SegmentRepair.write(directory, segment, range, entries, syncs::force));
+        corruption.onRepaired(range, SegmentRepair.write(directory, segment, range, entries, this::forceFile));
         if (!corruption.affects(range.file())) {
             rebuildAfterRepair(segment);
         }
@@ -372,7 +374,7 @@ public final class SegmentedLog implements AutoCloseable {
                 SegmentSummary summary = stats.summary()
                         .withFile(stats.position(), FileChecksum.of(directory, segment.path(), stats.position()));
                 new IndexFile(summary, stats.index())
-                        .write(directory.io, directory.index(segment.header().baseOffset()), syncs::force);
+                        .write(directory.io, directory.index(segment.header().baseOffset()), this::forceFile);
                 directory.cacheIndex(segment.path(), stats.index());
                 List<ClosedSegment> segments = new ArrayList<>(view.closed());
                 segments.set(segments.indexOf(closed), new ClosedSegment(segment.path(), summary, null));
@@ -417,10 +419,11 @@ public final class SegmentedLog implements AutoCloseable {
     }
 
     /**
-     * Entries from the one that holds {@code offset} on, at least one, control entries included; empty at the end. Otherwise as {@link #readFromIndex}.
+     * Like {@link #readFromIndex}, but starts at the entry that contains {@code offset}. Includes control entries;
+     * empty at the log end.
      *
-     * @throws CorruptEntryException if the first entry asked for cannot be read
-     * @throws IOException if {@code offset} lies before the log's start, or the disk fails
+     * @throws CorruptEntryException if the first entry is unreadable
+     * @throws IOException if {@code offset} is below the log start, or the disk fails
      */
     public StoredEntries readFromOffset(long offset, int maxBytes) throws IOException {
         LogView current = readable();
@@ -476,13 +479,13 @@ public final class SegmentedLog implements AutoCloseable {
 
     /** Fsyncs a rolled segment and, unless it is corrupt, writes its index file. */
     private void finish(ActiveSegment segment) throws IOException {
-        segment.force(syncs::force);
+        segment.force(this::forceFile);
         manifestStale = true;
         if (segment.isCorrupt()) {
             return;
         }
         SegmentSummary summary = segment.finalSummary();
-        segment.writeIndex(summary, syncs::force);
+        segment.writeIndex(summary, this::forceFile);
         directoryChanged = true;
         directory.cacheIndex(segment.path(), segment.index());
         List<ClosedSegment> segments = new ArrayList<>(view.closed());
@@ -499,6 +502,46 @@ public final class SegmentedLog implements AutoCloseable {
 
     private void requireUsable() throws IOException {
         readable();
-        syncs.requireNoFailure();
+        if (syncFailure != null) {
+            throw new IOException(
+                    "a sync of " + directory.path() + " failed before; restart after checking the disk", syncFailure);
+        }
+    }
+
+    private void forceFile(FileHandle file) throws IOException {
+        try {
+            file.force();
+            directory.onForced(file);
+        } catch (IOException failed) {
+            syncFailure = new SyncFailedException("a file of " + directory.path() + " cannot be synced", failed);
+            throw syncFailure;
+        }
+    }
+
+    private void forceDirectory() throws IOException {
+        try {
+            directory.io.syncDirectory(directory.path());
+        } catch (IOException failed) {
+            syncFailure = new SyncFailedException(directory.path() + " cannot be synced", failed);
+            throw syncFailure;
+        }
+    }
+
+    /**
+     * Deletes the retired files. The manifest that omits them must be durable, so that recovery recognizes files that
+     * reappear after a crash.
+     *
+     * @return whether the directory changed and needs a later fsync
+     */
+    private boolean deleteRetired() throws IOException {
+        boolean isChanged = false;
+        for (ClosedSegment segment = retired.peek(); segment != null; segment = retired.peek()) {
+            directory.invalidateIndex(segment.path());
+            directory.delete(segment.path());
+            directory.delete(directory.index(segment.header().baseOffset()));
+            retired.remove();
+            isChanged = true;
+        }
+        return isChanged;
     }
 }

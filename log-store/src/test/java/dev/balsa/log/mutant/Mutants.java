@@ -59,7 +59,7 @@ final class Mutants {
                     LOG + "Checkpointer.java",
                     HistoryProbe.class,
                     List.of(
-                            new Edit("store.forceInParallel(groups);", ""),
+                            new Edit("forceInParallel(groups);", ""),
                             new Edit(
                                     "segmentWriter.force(group);",
                                     "if (!isForced) {\n            segmentWriter.force(group);\n        }"))),
@@ -100,19 +100,16 @@ final class Mutants {
                                     + "descriptor.group(), directory, reset);"))),
             new Mutant(
                     "segments-deleted-before-a-newer-checkpoint",
-                    LOG + "ReplicaLog.java",
+                    LOG + "SegmentState.java",
                     HistoryProbe.class,
-                    List.of(
-                            new Edit(
-                                    "segments.retire(bounds.logStartOffset(), retainedFromIndex, bounds.baseOffset());",
-                                    "segments.retire(segments.control().logStartOffset(), retainedFromIndex, Long.MAX_VALUE);"))),
+                    List.of(new Edit(
+                            "bounds.logStartOffset(), log.retainedFromIndex, bounds.baseOffset()",
+                            "log.segments.control().logStartOffset(), log.retainedFromIndex, Long.MAX_VALUE"))),
             new Mutant(
                     "term-lost-on-log-reset",
                     LOG + "PendingWrite.java",
                     HistoryProbe.class,
-                    List.of(new Edit(
-                            "state == null ? log.hardState() : state, reset",
-                            "state == null ? HardState.INITIAL : state, reset"))));
+                    List.of(new Edit("log.journalState().hardState()", "HardState.INITIAL"))));
 
     private Mutants() {}
 }
