@@ -12,7 +12,7 @@ import dev.balsa.client.producer.BalsaProducer;
 import dev.balsa.client.producer.ProducerRecord;
 import dev.balsa.client.serialization.StringDeserializer;
 import dev.balsa.client.serialization.StringSerializer;
-import dev.balsa.log.file.NioFileIo;
+import dev.balsa.log.io.NioFileIo;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.io.PrintWriter;

@@ -13,7 +13,7 @@ import dev.balsa.client.producer.BalsaProducer;
 import dev.balsa.client.producer.ProducerRecord;
 import dev.balsa.client.serialization.StringDeserializer;
 import dev.balsa.client.serialization.StringSerializer;
-import dev.balsa.log.file.NioFileIo;
+import dev.balsa.log.io.NioFileIo;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

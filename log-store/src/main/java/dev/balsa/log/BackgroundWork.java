@@ -1,7 +1,13 @@
 package dev.balsa.log;
 
-import dev.balsa.log.file.DiskFull;
+import dev.balsa.log.checkpoint.Checkpointer;
+import dev.balsa.log.checkpoint.GroupRemoval;
+import dev.balsa.log.directory.SpaceReserve;
+import dev.balsa.log.io.DiskFull;
 import dev.balsa.log.journal.Journal;
+import dev.balsa.log.scrub.Scrubber;
+import dev.balsa.log.write.SegmentWriter;
+import dev.balsa.log.write.StoreFailure;
 import java.io.IOException;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;

@@ -1,6 +1,9 @@
 package dev.balsa.log;
 
-import dev.balsa.log.file.FileIo;
+import dev.balsa.log.directory.DirectorySet;
+import dev.balsa.log.io.FileIo;
+import dev.balsa.log.replica.PartitionLog;
+import dev.balsa.log.replica.ReplicaLog;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.runtime.GroupDescriptor;
 import dev.balsa.raft.runtime.GroupLog;

@@ -1,6 +1,6 @@
 package dev.balsa.log;
 
-import dev.balsa.log.file.FileIo;
+import dev.balsa.log.io.FileIo;
 import dev.balsa.log.journal.JournalSettings;
 import dev.balsa.log.segment.SegmentSettings;
 import java.io.IOException;

@@ -1,8 +1,11 @@
 package dev.balsa.log;
 
-import dev.balsa.log.file.FileIo;
+import dev.balsa.log.directory.DataDirectory;
+import dev.balsa.log.directory.StoreLayout;
+import dev.balsa.log.io.FileIo;
 import dev.balsa.log.journal.JournalInspection;
 import dev.balsa.log.journal.JournalRecord;
+import dev.balsa.log.recovery.DirectEntryTracker;
 import dev.balsa.log.segment.EntryRefs;
 import dev.balsa.log.segment.SegmentInspection;
 import dev.balsa.log.segment.SegmentPosition;

@@ -3,6 +3,7 @@ package dev.balsa.log;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.log.replica.ReplicaLog;
 import dev.balsa.raft.GroupId;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;

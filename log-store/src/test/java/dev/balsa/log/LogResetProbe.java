@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.crash.PowerCutException;
+import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.log.segment.ControlState;
 import dev.balsa.log.segment.LogPrefix;
 import dev.balsa.raft.core.Persist;

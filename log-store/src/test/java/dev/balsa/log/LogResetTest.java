@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.entry.AppendState;
+import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.log.segment.ControlState;
 import dev.balsa.log.segment.LogPrefix;
 import dev.balsa.raft.core.Persist;

@@ -9,12 +9,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /** Records a store's callbacks. */
-final class RecordingListener implements WriterListener {
+public final class RecordingListener implements WriterListener {
     final List<Long> tickets = new CopyOnWriteArrayList<>();
     final Map<GroupLog, Long> stored = new ConcurrentHashMap<>();
     final Map<GroupLog, SnapshotMetadata> starts = new ConcurrentHashMap<>();
     final List<String> failures = new CopyOnWriteArrayList<>();
-    volatile long durableTicket;
+    public volatile long durableTicket;
 
     @Override
     public void onDurable(long ticket) {

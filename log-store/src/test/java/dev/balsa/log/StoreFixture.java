@@ -1,10 +1,13 @@
 package dev.balsa.log;
 
 import dev.balsa.log.crash.CrashFs;
+import dev.balsa.log.directory.DataDirectory;
 import dev.balsa.log.entry.TestEntries;
-import dev.balsa.log.file.FileIo;
+import dev.balsa.log.io.FileIo;
+import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.log.segment.CorruptRange;
 import dev.balsa.log.segment.SegmentSettings;
+import dev.balsa.log.write.SegmentWriter;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.Persist;
@@ -22,33 +25,33 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** A manually stepped store on an in-memory disk. */
-final class StoreFixture {
-    static final Path DIRECTORY = Path.of("/data");
+public final class StoreFixture {
+    public static final Path DIRECTORY = Path.of("/data");
     static final ReplicaId SELF = new ReplicaId(1, new UUID(3, 4));
-    static final int JOURNAL_FILE_BYTES = 64 << 10;
+    public static final int JOURNAL_FILE_BYTES = 64 << 10;
     /** Four journal files of 64 KiB, segments of 16 KiB. */
     static final LogStoreSettings SMALL = settings(0);
 
-    final SplittableRandom random = new SplittableRandom(1);
-    final RecordingListener listener = new RecordingListener();
+    public final SplittableRandom random = new SplittableRandom(1);
+    public final RecordingListener listener = new RecordingListener();
     private final LogStoreSettings settings;
     private final UnaryOperator<FileIo> ioDecorator;
 
-    CrashFs disk;
+    public CrashFs disk;
     private long nowNanos;
     private long seq;
     private @Nullable JournaledLogStore store;
     private @Nullable LogWriter writer;
 
-    StoreFixture(LogStoreSettings settings) throws IOException {
+    public StoreFixture(LogStoreSettings settings) throws IOException {
         this(settings, new CrashFs(1));
     }
 
-    StoreFixture(LogStoreSettings settings, CrashFs disk) throws IOException {
+    public StoreFixture(LogStoreSettings settings, CrashFs disk) throws IOException {
         this(settings, disk, UnaryOperator.identity());
     }
 
-    StoreFixture(LogStoreSettings settings, CrashFs disk, UnaryOperator<FileIo> ioDecorator) throws IOException {
+    public StoreFixture(LogStoreSettings settings, CrashFs disk, UnaryOperator<FileIo> ioDecorator) throws IOException {
         this.settings = settings;
         this.ioDecorator = ioDecorator;
         this.disk = disk;
@@ -61,14 +64,14 @@ final class StoreFixture {
                 JOURNAL_FILE_BYTES, 4, new SegmentSettings(16 << 10, 512), 4L << 20, 64 << 10, reserveBytes);
     }
 
-    void open() throws IOException {
+    public void open() throws IOException {
         JournaledLogStore opened =
                 JournaledLogStore.openManual(ioDecorator.apply(disk), DIRECTORY, settings, () -> nowNanos);
         store = opened;
         writer = opened.openWriter(listener);
     }
 
-    JournaledLogStore store() {
+    public JournaledLogStore store() {
         JournaledLogStore open = store;
         if (open == null) {
             throw new IllegalStateException("not open");
@@ -82,7 +85,7 @@ final class StoreFixture {
                 .toList();
     }
 
-    LogWriter writer() {
+    public LogWriter writer() {
         LogWriter open = writer;
         if (open == null) {
             throw new IllegalStateException("not open");
@@ -95,7 +98,7 @@ final class StoreFixture {
                 new GroupId(group), "t", new UUID(9, group), (int) group, SELF, Configuration.ofVoters(List.of(SELF)));
     }
 
-    PartitionLog create(long group) throws IOException {
+    public PartitionLog create(long group) throws IOException {
         PartitionLog log =
                 (PartitionLog) store().create(List.of(descriptor(group))).getFirst();
         log.recovered();
@@ -103,27 +106,27 @@ final class StoreFixture {
     }
 
     /** The log of a group recovered when the store was reopened. */
-    PartitionLog log(long group) {
+    public PartitionLog log(long group) {
         return (PartitionLog) store().groups().stream()
                 .filter(log -> log.descriptor().group().value() == group)
                 .findFirst()
                 .orElseThrow();
     }
 
-    static Path topic(long group) {
+    public static Path topic(long group) {
         return DIRECTORY.resolve("topics/t-" + group);
     }
 
     /** An entry with one record whose offset is one less than its index. */
-    Entry data(long index, int bytes) {
+    public Entry data(long index, int bytes) {
         return TestEntries.data(index, 1, index - 1, 1, 1000 + index, bytes, random);
     }
 
-    Entry data(long index, int term, long offset, int bytes) {
+    public Entry data(long index, int term, long offset, int bytes) {
         return TestEntries.data(index, term, offset, 1, 1000 + index, bytes, random);
     }
 
-    Persist write(Entry... entries) {
+    public Persist write(Entry... entries) {
         return new Persist(++seq, 0, null, List.of(entries), List.of());
     }
 
@@ -132,7 +135,7 @@ final class StoreFixture {
     }
 
     /** Appends and commits entries of one record each, one write each. */
-    void fill(PartitionLog log, long fromIndex, long toIndex, int bytes) {
+    public void fill(PartitionLog log, long fromIndex, long toIndex, int bytes) {
         for (long index = fromIndex; index <= toIndex; index++) {
             writer().append(log, write(data(index, bytes)));
             log.onCommitted(index);
@@ -141,14 +144,14 @@ final class StoreFixture {
         runUntilIdle();
     }
 
-    void step() {
+    public void step() {
         nowNanos += SegmentWriter.ROUND_NANOS;
         store().stepJournal();
         store().stepBackground();
     }
 
     /** Requires several idle steps, since journal and background work may each be waiting for the other. */
-    void runUntilIdle() {
+    public void runUntilIdle() {
         int idle = 0;
         for (int i = 0; i < 20_000 && idle < 15; i++) {
             nowNanos += SegmentWriter.ROUND_NANOS;
@@ -158,7 +161,7 @@ final class StoreFixture {
     }
 
     /** Simulates a process kill and reopens the store. */
-    void kill() throws IOException {
+    public void kill() throws IOException {
         disk = disk.afterKill();
         open();
     }

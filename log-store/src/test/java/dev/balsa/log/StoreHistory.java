@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.crash.PowerCutException;
+import dev.balsa.log.directory.DataDirectory;
+import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.log.segment.SegmentSettings;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;

@@ -8,7 +8,7 @@ import dev.balsa.client.producer.BalsaProducer;
 import dev.balsa.client.producer.ProducerRecord;
 import dev.balsa.client.serialization.ByteArraySerializer;
 import dev.balsa.log.StoreInspection;
-import dev.balsa.log.file.ReadOnlyFileIo;
+import dev.balsa.log.io.ReadOnlyFileIo;
 import dev.balsa.log.journal.JournalInspection;
 import java.io.IOException;
 import java.io.PrintStream;

@@ -1,10 +1,10 @@
 package dev.balsa.bench.store;
 
-import dev.balsa.log.file.FileHandle;
-import dev.balsa.log.file.FileIo;
-import dev.balsa.log.file.ForwardingFileHandle;
-import dev.balsa.log.file.ForwardingFileIo;
-import dev.balsa.log.file.NioFileIo;
+import dev.balsa.log.io.FileHandle;
+import dev.balsa.log.io.FileIo;
+import dev.balsa.log.io.ForwardingFileHandle;
+import dev.balsa.log.io.ForwardingFileIo;
+import dev.balsa.log.io.NioFileIo;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

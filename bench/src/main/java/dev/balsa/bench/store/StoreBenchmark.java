@@ -2,9 +2,9 @@ package dev.balsa.bench.store;
 
 import dev.balsa.log.JournaledLogStore;
 import dev.balsa.log.LogStoreSettings;
-import dev.balsa.log.PartitionLog;
-import dev.balsa.log.file.FileHandle;
-import dev.balsa.log.file.NioFileIo;
+import dev.balsa.log.io.FileHandle;
+import dev.balsa.log.io.NioFileIo;
+import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.log.segment.SegmentSettings;
 import java.io.IOException;
 import java.nio.ByteBuffer;

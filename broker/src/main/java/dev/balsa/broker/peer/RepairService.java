@@ -2,7 +2,7 @@ package dev.balsa.broker.peer;
 
 import com.google.protobuf.UnsafeByteOperations;
 import dev.balsa.log.LogDirectories;
-import dev.balsa.log.PartitionLog;
+import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.proto.internal.v1.ReadEntriesRequest;
 import dev.balsa.proto.internal.v1.ReadEntriesResponse;
 import dev.balsa.proto.internal.v1.RepairServiceGrpc;

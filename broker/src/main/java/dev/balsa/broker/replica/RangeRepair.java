@@ -1,7 +1,7 @@
 package dev.balsa.broker.replica;
 
 import dev.balsa.log.LogDirectories;
-import dev.balsa.log.PartitionLog;
+import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.log.segment.CorruptRange;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.log.Entry;

@@ -1,9 +1,9 @@
 package dev.balsa.broker.retention;
 
-import dev.balsa.log.PartitionLog;
-import dev.balsa.log.RetentionPlan;
-import dev.balsa.log.RetentionPolicy;
 import dev.balsa.log.entry.ControlPayload;
+import dev.balsa.log.replica.PartitionLog;
+import dev.balsa.log.retention.RetentionPlan;
+import dev.balsa.log.retention.RetentionPolicy;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.core.Role;
 import dev.balsa.raft.log.EntryKind;

@@ -1,6 +1,6 @@
 package dev.balsa.broker.retention;
 
-import dev.balsa.log.RetentionPolicy;
+import dev.balsa.log.retention.RetentionPolicy;
 import dev.balsa.raft.GroupId;
 import java.util.Optional;
 import java.util.function.Function;

@@ -1,6 +1,6 @@
 package dev.balsa.broker.retention;
 
-import dev.balsa.log.LogMaintenance;
+import dev.balsa.log.replica.LogMaintenance;
 import dev.balsa.raft.runtime.RaftGroup;
 import java.util.concurrent.TimeUnit;
 

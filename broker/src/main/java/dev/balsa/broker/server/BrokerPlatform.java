@@ -3,7 +3,7 @@ package dev.balsa.broker.server;
 import dev.balsa.broker.store.StateStore;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.log.LogStoreSettings;
-import dev.balsa.log.file.FileIo;
+import dev.balsa.log.io.FileIo;
 import dev.balsa.raft.runtime.HostPorts;
 import dev.balsa.raft.runtime.HostSettings;
 import dev.balsa.raft.runtime.MultiRaftHost;

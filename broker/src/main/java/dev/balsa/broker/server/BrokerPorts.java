@@ -1,7 +1,7 @@
 package dev.balsa.broker.server;
 
-import dev.balsa.log.file.FileIo;
-import dev.balsa.log.file.NioFileIo;
+import dev.balsa.log.io.FileIo;
+import dev.balsa.log.io.NioFileIo;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.security.SecureRandom;
 import java.time.InstantSource;

@@ -18,7 +18,7 @@ import dev.balsa.broker.retention.RetentionSettings;
 import dev.balsa.common.config.ConfigKey;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.log.LogStoreSettings;
-import dev.balsa.log.RetentionPolicy;
+import dev.balsa.log.retention.RetentionPolicy;
 import dev.balsa.log.segment.SegmentSettings;
 import dev.balsa.proto.internal.v1.NodeState;
 import dev.balsa.raft.ReplicaId;

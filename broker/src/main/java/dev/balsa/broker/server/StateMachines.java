@@ -21,7 +21,7 @@ import dev.balsa.broker.partition.producerstate.StoredProducers;
 import dev.balsa.broker.replica.LifecyclePorts;
 import dev.balsa.broker.replica.ReplicaLifecycle;
 import dev.balsa.broker.statemachine.RecordEntryFactory;
-import dev.balsa.log.PartitionLog;
+import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftStatus;

@@ -5,7 +5,7 @@ import dev.balsa.broker.store.RocksStateStore;
 import dev.balsa.broker.store.StateStore;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.log.LogStoreSettings;
-import dev.balsa.log.file.FileIo;
+import dev.balsa.log.io.FileIo;
 import dev.balsa.raft.runtime.HostPorts;
 import dev.balsa.raft.runtime.HostSettings;
 import dev.balsa.raft.runtime.MultiRaftHost;

@@ -1,6 +1,6 @@
 package dev.balsa.broker.statemachine;
 
-import dev.balsa.log.PartitionLog;
+import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.core.RaftSettings;
 import java.io.IOException;

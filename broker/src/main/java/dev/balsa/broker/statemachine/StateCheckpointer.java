@@ -1,7 +1,7 @@
 package dev.balsa.broker.statemachine;
 
 import dev.balsa.broker.retention.DerivedState;
-import dev.balsa.log.file.DiskFull;
+import dev.balsa.log.io.DiskFull;
 import dev.balsa.raft.log.SnapshotChunk;
 import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.runtime.GroupSnapshots;

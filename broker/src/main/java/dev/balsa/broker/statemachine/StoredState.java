@@ -6,7 +6,7 @@ import dev.balsa.broker.store.StateKeys;
 import dev.balsa.broker.store.StateRows;
 import dev.balsa.broker.store.StateStore;
 import dev.balsa.broker.store.StateStore.Family;
-import dev.balsa.log.PartitionLog;
+import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.SnapshotChunk;

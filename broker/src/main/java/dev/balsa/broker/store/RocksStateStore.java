@@ -2,7 +2,7 @@ package dev.balsa.broker.store;
 
 import dev.balsa.broker.store.StateBatch.Change;
 import dev.balsa.broker.store.StateStore.Family;
-import dev.balsa.log.file.FileIo;
+import dev.balsa.log.io.FileIo;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

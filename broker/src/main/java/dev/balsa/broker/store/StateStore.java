@@ -23,7 +23,7 @@ public interface StateStore extends StateRows, AutoCloseable {
     /**
      * Makes all earlier writes durable. Blocking.
      *
-     * @throws IOException on failure; retriable if the cause is {@link dev.balsa.log.file.DiskFull}
+     * @throws IOException on failure; retriable if the cause is {@link dev.balsa.log.io.DiskFull}
      */
     void flush() throws IOException;
 

@@ -14,7 +14,7 @@ import dev.balsa.broker.statemachine.Checkpoint;
 import dev.balsa.broker.store.MemoryStateStore;
 import dev.balsa.broker.store.RocksStateStore;
 import dev.balsa.broker.testing.TestState;
-import dev.balsa.log.file.NioFileIo;
+import dev.balsa.log.io.NioFileIo;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
 import java.io.IOException;

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.log.file.NioFileIo;
+import dev.balsa.log.io.NioFileIo;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.peer.transport.EventLoops;
-import dev.balsa.log.DataDirectory;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.log.LogStoreSettings;
 import dev.balsa.log.crash.CrashFs;
+import dev.balsa.log.directory.DataDirectory;
 import dev.balsa.log.segment.SegmentSettings;
 import dev.balsa.raft.runtime.GroupMessage;
 import dev.balsa.raft.runtime.HostPorts;

@@ -8,10 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.store.StateStore.Family;
-import dev.balsa.log.file.DiskFull;
-import dev.balsa.log.file.FileHandle;
-import dev.balsa.log.file.ForwardingFileIo;
-import dev.balsa.log.file.NioFileIo;
+import dev.balsa.log.io.DiskFull;
+import dev.balsa.log.io.FileHandle;
+import dev.balsa.log.io.ForwardingFileIo;
+import dev.balsa.log.io.NioFileIo;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -1,8 +1,8 @@
 package dev.balsa.broker.testing;
 
-import dev.balsa.log.LogMaintenance;
-import dev.balsa.log.RetentionPlan;
-import dev.balsa.log.RetentionPolicy;
+import dev.balsa.log.replica.LogMaintenance;
+import dev.balsa.log.retention.RetentionPlan;
+import dev.balsa.log.retention.RetentionPolicy;
 import dev.balsa.log.segment.CorruptRange;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.SnapshotMetadata;

@@ -3,7 +3,7 @@ package dev.balsa.broker.testing;
 import dev.balsa.broker.retention.RetentionClock;
 import dev.balsa.broker.retention.RetentionPorts;
 import dev.balsa.broker.retention.RetentionSettings;
-import dev.balsa.log.RetentionPolicy;
+import dev.balsa.log.retention.RetentionPolicy;
 import java.util.Optional;
 
 /** One policy for all partitions, none at first. */

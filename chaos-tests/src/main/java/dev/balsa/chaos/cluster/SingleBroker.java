@@ -7,7 +7,7 @@ import dev.balsa.broker.server.BrokerPorts;
 import dev.balsa.broker.server.BrokerSettings;
 import dev.balsa.broker.server.Node;
 import dev.balsa.common.net.GrpcChannels;
-import dev.balsa.log.file.FileIo;
+import dev.balsa.log.io.FileIo;
 import dev.balsa.proto.v1.CreateTopicRequest;
 import dev.balsa.proto.v1.TopicServiceGrpc;
 import java.io.IOException;

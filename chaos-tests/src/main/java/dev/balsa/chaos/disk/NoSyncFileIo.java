@@ -1,9 +1,9 @@
 package dev.balsa.chaos.disk;
 
-import dev.balsa.log.file.FileHandle;
-import dev.balsa.log.file.ForwardingFileHandle;
-import dev.balsa.log.file.ForwardingFileIo;
-import dev.balsa.log.file.NioFileIo;
+import dev.balsa.log.io.FileHandle;
+import dev.balsa.log.io.ForwardingFileHandle;
+import dev.balsa.log.io.ForwardingFileIo;
+import dev.balsa.log.io.NioFileIo;
 import java.nio.file.Path;
 
 /** Real file I/O whose fsync is a no-op. A negative control, showing that a durability test can detect data loss. */

@@ -1,9 +1,9 @@
 package dev.balsa.chaos.disk;
 
-import dev.balsa.log.file.FileHandle;
-import dev.balsa.log.file.FileIo;
-import dev.balsa.log.file.ForwardingFileHandle;
-import dev.balsa.log.file.ForwardingFileIo;
+import dev.balsa.log.io.FileHandle;
+import dev.balsa.log.io.FileIo;
+import dev.balsa.log.io.ForwardingFileHandle;
+import dev.balsa.log.io.ForwardingFileIo;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

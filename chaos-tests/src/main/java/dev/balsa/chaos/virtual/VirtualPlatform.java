@@ -6,7 +6,7 @@ import dev.balsa.broker.store.StateStore;
 import dev.balsa.log.JournaledLogStore;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.log.LogStoreSettings;
-import dev.balsa.log.file.FileIo;
+import dev.balsa.log.io.FileIo;
 import dev.balsa.log.segment.SegmentSettings;
 import dev.balsa.raft.runtime.HostPorts;
 import dev.balsa.raft.runtime.HostSettings;

@@ -2,8 +2,8 @@ package dev.balsa.cli.local;
 
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
-import dev.balsa.log.Provisioning;
-import dev.balsa.log.file.NioFileIo;
+import dev.balsa.log.directory.Provisioning;
+import dev.balsa.log.io.NioFileIo;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;

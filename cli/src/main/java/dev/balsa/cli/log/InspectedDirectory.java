@@ -2,7 +2,7 @@ package dev.balsa.cli.log;
 
 import dev.balsa.log.StoreInspection;
 import dev.balsa.log.StoreInspection.Replica;
-import dev.balsa.log.file.ReadOnlyFileIo;
+import dev.balsa.log.io.ReadOnlyFileIo;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,8 +1,8 @@
 package dev.balsa.log.crash;
 
-import dev.balsa.log.file.FileHandle;
-import dev.balsa.log.file.FileIo;
-import dev.balsa.log.file.ForwardingFileHandle;
+import dev.balsa.log.io.FileHandle;
+import dev.balsa.log.io.FileIo;
+import dev.balsa.log.io.ForwardingFileHandle;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 

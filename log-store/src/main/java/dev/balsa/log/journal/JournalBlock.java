@@ -1,6 +1,6 @@
 package dev.balsa.log.journal;
 
-import dev.balsa.log.file.FileIo;
+import dev.balsa.log.io.FileIo;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 

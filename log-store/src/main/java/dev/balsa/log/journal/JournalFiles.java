@@ -1,6 +1,6 @@
 package dev.balsa.log.journal;
 
-import dev.balsa.log.file.FileIo;
+import dev.balsa.log.io.FileIo;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;

@@ -1,7 +1,7 @@
 package dev.balsa.log.journal;
 
-import dev.balsa.log.file.FileIo;
-import dev.balsa.log.file.ParallelIo;
+import dev.balsa.log.io.FileIo;
+import dev.balsa.log.io.ParallelIo;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package dev.balsa.log.segment;
 
-import dev.balsa.log.file.FileIo;
+import dev.balsa.log.io.FileIo;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.function.IntFunction;

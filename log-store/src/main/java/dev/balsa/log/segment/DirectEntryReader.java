@@ -3,7 +3,7 @@ package dev.balsa.log.segment;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.EntryHeader;
-import dev.balsa.log.file.FileHandle;
+import dev.balsa.log.io.FileHandle;
 import dev.balsa.raft.log.Entry;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,7 +1,7 @@
 package dev.balsa.log.segment;
 
 import dev.balsa.log.entry.EntryFrame;
-import dev.balsa.log.file.FileIo;
+import dev.balsa.log.io.FileIo;
 import dev.balsa.raft.log.Entry;
 import java.io.IOException;
 import java.nio.ByteBuffer;

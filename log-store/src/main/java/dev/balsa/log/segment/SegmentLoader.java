@@ -3,7 +3,7 @@ package dev.balsa.log.segment;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.EntryHeader;
-import dev.balsa.log.file.FileHandle;
+import dev.balsa.log.io.FileHandle;
 import dev.balsa.raft.GroupId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -308,7 +308,7 @@ final class SegmentLoader {
         Path path = directory.log(header.baseOffset());
         long endPosition = checkpoint.filePosition();
         if (endPosition < header.encodedBytes() || checkpoint.lastIndex() < header.baseIndex() - 1) {
-            throw new IOException("checkpoint " + checkpoint + " lies before the first entry of " + path);
+            throw new IOException("checkpoint " + checkpoint + " is before the first entry of " + path);
         }
         detectLeftovers(path, endPosition);
         Path indexPath = directory.index(header.baseOffset());

@@ -1,6 +1,6 @@
 package dev.balsa.log.segment;
 
-import dev.balsa.log.file.FileHandle;
+import dev.balsa.log.io.FileHandle;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;

@@ -2,8 +2,8 @@ package dev.balsa.log.segment;
 
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.StoredEntries;
-import dev.balsa.log.file.FileHandle;
-import dev.balsa.log.file.SyncFailedException;
+import dev.balsa.log.io.FileHandle;
+import dev.balsa.log.io.SyncFailedException;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryId;
@@ -431,7 +431,7 @@ public final class SegmentedLog implements AutoCloseable {
             return StoredEntries.NONE;
         }
         if (offset < current.prefix().startOffset()) {
-            throw new IOException("offset " + offset + " lies before the start of " + directory.path() + " at "
+            throw new IOException("offset " + offset + " is before the start of " + directory.path() + " at "
                     + current.prefix().startOffset());
         }
         try {

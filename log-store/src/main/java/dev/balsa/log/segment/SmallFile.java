@@ -1,7 +1,7 @@
 package dev.balsa.log.segment;
 
-import dev.balsa.log.file.FileHandle;
-import dev.balsa.log.file.FileIo;
+import dev.balsa.log.io.FileHandle;
+import dev.balsa.log.io.FileIo;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

@@ -3,7 +3,7 @@ package dev.balsa.log.journal;
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.crash.PowerCut;
 import dev.balsa.log.entry.TestEntries;
-import dev.balsa.log.file.ParallelIo;
+import dev.balsa.log.io.ParallelIo;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.HardState;

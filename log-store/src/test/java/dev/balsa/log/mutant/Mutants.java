@@ -19,7 +19,7 @@ final class Mutants {
                     List.of(new Edit("writer.end();\n        writer.force();", "writer.end();"))),
             new Mutant(
                     "acknowledged-before-force",
-                    LOG + "GroupCommit.java",
+                    LOG + "write/GroupCommit.java",
                     HistoryProbe.class,
                     List.of(
                             new Edit(
@@ -31,12 +31,12 @@ final class Mutants {
                                             + "        if (!controlInPlan.isEmpty()"))),
             new Mutant(
                     "direct-write-without-fsync",
-                    LOG + "DirectWriteSyncer.java",
+                    LOG + "write/DirectWriteSyncer.java",
                     HistoryProbe.class,
                     List.of(new Edit("writer.force();", ""))),
             new Mutant(
                     "direct-write-to-uncheckpointed-segment",
-                    LOG + "DirectSegmentWrites.java",
+                    LOG + "write/DirectSegmentWrites.java",
                     HistoryProbe.class,
                     List.of(new Edit("direct.baseOffset() == checkpointedSegment", "direct.baseOffset() >= 0"))),
             new Mutant(
@@ -51,12 +51,12 @@ final class Mutants {
                     List.of(new Edit(" && !directory.keepsDirectEntries", ""))),
             new Mutant(
                     "file-reused-before-the-segment-sync",
-                    LOG + "Checkpointer.java",
+                    LOG + "checkpoint/Checkpointer.java",
                     HistoryProbe.class,
                     List.of(new Edit("segmentWriter.force(group);", ""))),
             new Mutant(
                     "late-checkpoint-without-sync",
-                    LOG + "Checkpointer.java",
+                    LOG + "checkpoint/Checkpointer.java",
                     HistoryProbe.class,
                     List.of(
                             new Edit("forceInParallel(groups);", ""),
@@ -92,7 +92,7 @@ final class Mutants {
                             new Edit("if (!corruption.isEmpty()) {", "if (lsn < 0) {"))),
             new Mutant(
                     "log-reset-before-its-record-is-durable",
-                    LOG + "StoreRecovery.java",
+                    LOG + "recovery/StoreRecovery.java",
                     LogResetProbe.class,
                     List.of(new Edit(
                             "SegmentedLog segments = null;",
@@ -100,14 +100,14 @@ final class Mutants {
                                     + "descriptor.group(), directory, reset);"))),
             new Mutant(
                     "segments-deleted-before-a-newer-checkpoint",
-                    LOG + "SegmentState.java",
+                    LOG + "replica/SegmentState.java",
                     HistoryProbe.class,
                     List.of(new Edit(
                             "bounds.logStartOffset(), log.retainedFromIndex, bounds.baseOffset()",
                             "log.segments.control().logStartOffset(), log.retainedFromIndex, Long.MAX_VALUE"))),
             new Mutant(
                     "term-lost-on-log-reset",
-                    LOG + "PendingWrite.java",
+                    LOG + "write/PendingWrite.java",
                     HistoryProbe.class,
                     List.of(new Edit("log.journalState().hardState()", "HardState.INITIAL"))));
 

@@ -8,7 +8,7 @@ import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.EntryHeader;
 import dev.balsa.log.entry.TestEntries;
-import dev.balsa.log.file.FileHandle;
+import dev.balsa.log.io.FileHandle;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryKind;

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.TestEntries;
-import dev.balsa.log.file.NioFileIo;
+import dev.balsa.log.io.NioFileIo;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.log.Entry;
 import java.io.IOException;

@@ -10,7 +10,7 @@ import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.TestEntries;
-import dev.balsa.log.file.FileHandle;
+import dev.balsa.log.io.FileHandle;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryKind;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package dev.balsa.broker.cluster.bootstrap;
 
-import dev.balsa.log.DataDirectory;
+import dev.balsa.log.directory.DataDirectory;
 import dev.balsa.proto.internal.v1.NodeState;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;

@@ -1,6 +1,6 @@
 package dev.balsa.broker.cluster.bootstrap;
 
-import dev.balsa.log.file.FileIo;
+import dev.balsa.log.io.FileIo;
 import dev.balsa.proto.internal.v1.DirectoryHistory;
 import dev.balsa.proto.internal.v1.DirectoryStart;
 import dev.balsa.proto.internal.v1.HistoryState;

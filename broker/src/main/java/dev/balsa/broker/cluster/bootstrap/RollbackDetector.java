@@ -2,7 +2,7 @@ package dev.balsa.broker.cluster.bootstrap;
 
 import dev.balsa.broker.peer.transport.PeerAdmission;
 import dev.balsa.common.net.Endpoint;
-import dev.balsa.log.file.DiskFull;
+import dev.balsa.log.io.DiskFull;
 import dev.balsa.proto.internal.v1.DirectoryHistory;
 import dev.balsa.proto.internal.v1.NodeState;
 import dev.balsa.proto.internal.v1.PeerHello;

@@ -7,7 +7,7 @@ import dev.balsa.broker.store.StateBatch;
 import dev.balsa.broker.store.StateKeys;
 import dev.balsa.broker.store.StateStore;
 import dev.balsa.broker.store.StateStore.Family;
-import dev.balsa.log.file.DiskFull;
+import dev.balsa.log.io.DiskFull;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.SnapshotChunk;

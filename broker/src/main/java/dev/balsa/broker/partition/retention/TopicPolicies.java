@@ -7,7 +7,7 @@ import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.metadata.TopicOption;
-import dev.balsa.log.RetentionPolicy;
+import dev.balsa.log.retention.RetentionPolicy;
 import dev.balsa.raft.GroupId;
 import java.util.Map;
 import java.util.Optional;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.crash.PowerCutException;
-import dev.balsa.log.file.FileHandle;
+import dev.balsa.log.io.FileHandle;
 import dev.balsa.proto.internal.v1.DirectoryHistory;
 import dev.balsa.proto.internal.v1.DirectoryStart;
 import dev.balsa.proto.internal.v1.NodeState;

@@ -2,7 +2,7 @@ package dev.balsa.broker.coordinator.group.host;
 
 import dev.balsa.broker.statemachine.RecordEntryFactory;
 import dev.balsa.broker.statemachine.ReplicaFactory;
-import dev.balsa.log.PartitionLog;
+import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.runtime.RaftHost;

@@ -1,0 +1,134 @@
+package dev.balsa.log.directory;
+
+import dev.balsa.log.io.FileIo;
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.runtime.GroupDescriptor;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.regex.Pattern;
+
+/**
+ * The paths within a data directory.
+ *
+ * <pre>
+ * balsa.properties                   directory identity
+ * balsa.lock                         held while a broker runs
+ * journal/&lt;20 digits&gt;.journal
+ * topics/&lt;topic&gt;-&lt;partition&gt;/  meta file and segments of a group
+ * orphans/                           directories of no known group; never deleted by Balsa
+ * dropped/&lt;group&gt;/             dropped groups pending deletion
+ * </pre>
+ */
+public record StoreLayout(Path root) {
+    private static final Pattern TOPIC = Pattern.compile("[a-zA-Z0-9._-]{1,249}");
+    private static final int MAX_NAME_BYTES = 255;
+
+    Path identity() {
+        return root.resolve("balsa.properties");
+    }
+
+    Path lock() {
+        return root.resolve("balsa.lock");
+    }
+
+    public Path journal() {
+        return root.resolve("journal");
+    }
+
+    public Path topics() {
+        return root.resolve("topics");
+    }
+
+    public Path orphans() {
+        return root.resolve("orphans");
+    }
+
+    public Path dropped() {
+        return root.resolve("dropped");
+    }
+
+    Path droppedGroup(GroupId group) {
+        return dropped().resolve(Long.toString(group.value()));
+    }
+
+    public Path group(GroupDescriptor descriptor) {
+        return topics().resolve(directoryName(descriptor.topic(), descriptor.partition()));
+    }
+
+    /**
+     * The name of a partition's directory. Also the last line of defence against path traversal.
+     *
+     * @throws IllegalArgumentException if the topic or partition is invalid
+     */
+    public static String directoryName(String topic, int partition) {
+        if (!TOPIC.matcher(topic).matches() || topic.equals(".") || topic.equals("..")) {
+            throw new IllegalArgumentException("illegal topic name " + printable(topic)
+                    + ": use 1 to 249 of the characters a-z A-Z 0-9 . _ - and not . or .. alone");
+        }
+        if (partition < 0) {
+            throw new IllegalArgumentException("illegal partition " + partition + " of topic " + topic);
+        }
+        String name = topic + "-" + partition;
+        if (name.getBytes(StandardCharsets.UTF_8).length > MAX_NAME_BYTES) {
+            throw new IllegalArgumentException(
+                    "the directory name of partition " + partition + " of topic " + topic + " would exceed 255 bytes");
+        }
+        return name;
+    }
+
+    /** Moves a directory that belongs to no group to {@code orphans} and syncs both parents. */
+    public static Path moveAside(FileIo io, Path directory, Path orphans) throws IOException {
+        io.createDirectories(orphans);
+        Path root = orphans.getParent();
+        if (root != null) {
+            // Sync before the move: if a power cut lost the orphans directory, its contents would be lost too.
+            io.syncDirectory(root);
+        }
+        String name = String.valueOf(directory.getFileName());
+        Path target = orphans.resolve(name);
+        for (int i = 1; io.exists(target); i++) {
+            target = orphans.resolve(name + "~" + i);
+        }
+        io.rename(directory, target);
+        io.syncDirectory(orphans);
+        Path parent = directory.getParent();
+        if (parent != null) {
+            io.syncDirectory(parent);
+        }
+        return target;
+    }
+
+    private static String printable(String text) {
+        StringBuilder out = new StringBuilder("\"");
+        text.chars()
+                .limit(64)
+                .forEach(c -> out.append(c < ' ' || c > '~' ? String.format("\\u%04x", c) : String.valueOf((char) c)));
+        return out.append(text.length() > 64 ? "...\"" : "\"").toString();
+    }
+
+    /** Durably moves a dropped group's directory aside, then deletes it. */
+    public void removeDirectory(FileIo io, Path directory, GroupId group) throws IOException {
+        Path trash = droppedGroup(group);
+        io.createDirectories(dropped());
+        if (io.exists(directory)) {
+            if (io.exists(trash)) {
+                deleteDirectory(io, trash);
+            }
+            io.rename(directory, trash);
+            io.syncDirectory(dropped());
+            io.syncDirectory(topics());
+        }
+        if (io.exists(trash)) {
+            deleteDirectory(io, trash);
+            io.syncDirectory(dropped());
+        }
+    }
+
+    public static void deleteDirectory(FileIo io, Path directory) throws IOException {
+        for (String name : io.list(directory)) {
+            io.delete(directory.resolve(name));
+        }
+        io.delete(directory);
+    }
+}

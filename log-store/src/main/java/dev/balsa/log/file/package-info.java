@@ -1,5 +1,0 @@
-/** The file system abstraction. No other log store package may open a file. */
-@NullMarked
-package dev.balsa.log.file;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,41 @@
+package dev.balsa.log.io;
+
+import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.util.Locale;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Distinguishes temporary disk-full errors from permanent disk failures. */
+public final class DiskFull {
+    /** Linux's messages for ENOSPC and EDQUOT; Java does not expose errno. */
+    private static final Set<String> REASONS = Set.of("no space left on device", "disk quota exceeded");
+
+    private DiskFull() {}
+
+    /**
+     * Whether a write or file creation failed only for lack of space. Never true for a failed fsync, which may have
+     * dropped pages and must not be retried.
+     */
+    public static boolean isCauseOf(IOException failure) {
+        if (failure instanceof SyncFailedException) {
+            return false;
+        }
+        return matchesReason(failure.getMessage())
+                || (failure instanceof FileSystemException atFile && matchesReason(atFile.getReason()))
+                || (failure.getCause() instanceof IOException cause && isCauseOf(cause));
+    }
+
+    /** Returns a disk-full error for the caller to handle, and throws any other. */
+    public static IOException rethrowUnlessFull(IOException failure) throws IOException {
+        if (!isCauseOf(failure)) {
+            throw failure;
+        }
+        return failure;
+    }
+
+    private static boolean matchesReason(@Nullable String message) {
+        String text = message == null ? "" : message.toLowerCase(Locale.ROOT);
+        return REASONS.stream().anyMatch(text::contains);
+    }
+}

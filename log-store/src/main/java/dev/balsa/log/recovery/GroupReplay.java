@@ -1,0 +1,273 @@
+package dev.balsa.log.recovery;
+
+import dev.balsa.log.entry.CorruptEntryException;
+import dev.balsa.log.journal.JournalRecord;
+import dev.balsa.log.journal.JournalRecovery;
+import dev.balsa.log.replica.CheckpointedLog;
+import dev.balsa.log.replica.EntryTail;
+import dev.balsa.log.segment.CorruptRange;
+import dev.balsa.log.segment.EntryRefs;
+import dev.balsa.log.segment.LogPrefix;
+import dev.balsa.log.segment.SegmentPool;
+import dev.balsa.log.segment.SegmentPosition;
+import dev.balsa.log.segment.SegmentedLog;
+import dev.balsa.raft.log.Entry;
+import dev.balsa.raft.log.EntryId;
+import dev.balsa.raft.log.HardState;
+import dev.balsa.raft.log.RecoveredLog;
+import dev.balsa.raft.log.RecoveredLog.ConfigurationAt;
+import dev.balsa.raft.log.UnreadableEntry;
+import dev.balsa.raft.runtime.GroupDescriptor;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Rebuilds one group from its journal records. Entries up to the commit hint go to segments; only possibly uncommitted
+ * entries stay in memory.
+ */
+public final class GroupReplay {
+    private static final long BATCH_BYTES = 1 << 20;
+
+    private final GroupDescriptor descriptor;
+    private final long sinceLsn;
+    private final @Nullable LogPrefix reset;
+    private @Nullable SegmentedLog segments;
+    private final SegmentPosition checkpoint;
+    private final CheckpointedLog checkpointed;
+    private final EntryTail tail;
+    private final JournalRecovery journal;
+    private HardState hardState;
+    private long commitHint;
+    private long lastIndex;
+    private long storedEntries;
+    /** The next entry was not found at the segment position that the journal references. */
+    private boolean isDirectEntryMissing;
+
+    /**
+     * @param reset the point to which the log was reset, or null if it continues its segments. The reset record may not
+     *     be durable yet, so the old segments are kept until {@link #applyReset}
+     */
+    GroupReplay(
+            JournalRecord.GroupState state,
+            @Nullable SegmentedLog segments,
+            @Nullable LogPrefix reset,
+            EntryTail tail,
+            JournalRecovery journal) {
+        this.descriptor = state.descriptor();
+        this.sinceLsn = state.sinceLsn();
+        this.segments = segments;
+        this.reset = reset;
+        this.checkpoint = state.position();
+        this.checkpointed = segments == null ? CheckpointedLog.NONE : CheckpointedLog.at(checkpoint);
+        this.hardState = state.hardState();
+        // Not the state's hint: it applies at the state record's position, and replay starts earlier.
+        this.commitHint = checkpoint.lastIndex();
+        this.tail = tail;
+        this.journal = journal;
+        this.lastIndex = checkpoint.lastIndex();
+    }
+
+    void replay(long lsn, JournalRecord record) throws IOException {
+        if (lsn < sinceLsn) {
+            return;
+        }
+        switch (record) {
+            case JournalRecord.HardStateSet set -> keepHigher(set.state());
+            case JournalRecord.Entries entries -> append(lsn, entries.entries(), false);
+            case JournalRecord.DirectEntries entries -> appendDirect(lsn, entries.refs());
+            case JournalRecord.Truncated truncated -> truncate(truncated.fromIndex());
+            case JournalRecord.CommitHint hint -> commitHint = Math.max(commitHint, hint.commitIndex());
+            case JournalRecord.GroupState state -> commitHint = Math.max(commitHint, state.commitHint());
+            case JournalRecord.GroupCreated ignored -> {}
+            case JournalRecord.GroupDropped ignored -> {}
+            case JournalRecord.LogReset ignored -> {}
+            case JournalRecord.Checkpoint ignored -> {}
+        }
+    }
+
+    private void keepHigher(HardState state) {
+        boolean higher = state.term() > hardState.term();
+        if (higher || (state.term() == hardState.term() && state.votedFor() != null)) {
+            hardState = state;
+        }
+    }
+
+    /**
+     * Replays direct-to-segment entries. They are overwritten only after their truncation is journaled, so a truncation
+     * record must follow a missing one. Until then nothing can be appended.
+     */
+    private void appendDirect(long lsn, EntryRefs refs) throws IOException {
+        SegmentedLog log = segments;
+        append(lsn, log == null ? List.of() : log.read(refs, lastIndex + 1), true);
+        isDirectEntryMissing |= lastIndex < refs.lastIndex();
+        if (tail.bytes() >= BATCH_BYTES) {
+            // References are small, so one chunk of the journal can refer to more entries than fit in memory.
+            store();
+        }
+    }
+
+    private void append(long lsn, List<Entry> entries, boolean areDirect) throws IOException {
+        List<Entry> fresh = new ArrayList<>();
+        for (Entry entry : entries) {
+            if (entry.index() <= lastIndex) {
+                // A duplicate: already in the checkpointed segments, or copied forward.
+                continue;
+            }
+            if (entry.index() > lastIndex + 1 && (lsn == sinceLsn || isDirectEntryMissing)) {
+                // Either its predecessor was in a superseded frame, so a truncation in this frame (which holds the
+                // oldest live entry) removes it too; or it follows an overwritten direct entry, and a later frame
+                // truncates it.
+                continue;
+            }
+            if (entry.index() != lastIndex + 1) {
+                throw journal.inconsistency("frame " + lsn + ": entry " + entry + " of " + descriptor.group()
+                        + " follows index " + lastIndex);
+            }
+            fresh.add(entry);
+            lastIndex = entry.index();
+            isDirectEntryMissing = false;
+        }
+        tail.append(fresh, lsn, areDirect);
+    }
+
+    private void truncate(long fromIndex) throws IOException {
+        long stored = storedIndex();
+        if (fromIndex <= stored && stored > checkpoint.lastIndex()) {
+            throw journal.inconsistency(
+                    descriptor.group() + " was truncated from " + fromIndex + " after " + stored + " was committed");
+        }
+        tail.truncate(fromIndex);
+        isDirectEntryMissing &= fromIndex > lastIndex + 1;
+        lastIndex = Math.min(lastIndex, Math.max(fromIndex - 1, checkpoint.lastIndex()));
+    }
+
+    private long storedIndex() {
+        return segments == null ? checkpoint.lastIndex() : segments.end().lastIndex();
+    }
+
+    /** Moves committed entries from memory to segments; returns the total moved so far. */
+    long store() throws IOException {
+        SegmentedLog into = segments;
+        if (into == null) {
+            return storedEntries;
+        }
+        for (EntryTail.Front front = tail.front(commitHint, BATCH_BYTES);
+                !front.entries().isEmpty();
+                front = tail.front(commitHint, BATCH_BYTES)) {
+            front.moveTo(into);
+            tail.removeThrough(front.entries().getLast().index());
+            storedEntries += front.entries().size();
+        }
+        return storedEntries;
+    }
+
+    /** Ends the replay and returns the Raft core's initial log state. */
+    RecoveredLog finish() throws IOException {
+        store();
+        if (isDirectEntryMissing) {
+            throw journal.inconsistency("the entries of " + descriptor.group() + " from " + (lastIndex + 1)
+                    + " on are corrupt; they were written directly to a segment, so the journal has no copy");
+        }
+        SegmentedLog log = segments;
+        if (log != null) {
+            log.endReplay();
+        }
+        LogPrefix prefix = log == null ? resetPrefix() : log.prefix();
+        long baseIndex = prefix.previous().index();
+        List<Entry> unstored = tail.all();
+        List<EntryId> terms = log == null ? new ArrayList<>() : new ArrayList<>(log.terms());
+        List<ConfigurationAt> configurations = log == null ? new ArrayList<>() : new ArrayList<>(log.configurations());
+        for (Entry entry : unstored) {
+            if (terms.isEmpty() || terms.getLast().term() != entry.term()) {
+                terms.add(entry.id());
+            }
+            var configuration = entry.configuration();
+            if (configuration != null) {
+                configurations.add(new ConfigurationAt(entry.index(), configuration));
+            }
+        }
+        // Include the newest stored entry: the core needs its last entry in memory even if it truncates the whole tail.
+        List<Entry> last = new ArrayList<>();
+        @Nullable UnreadableEntry unreadable = null;
+        long storedIndex = storedIndex();
+        if (log != null && storedIndex > baseIndex) {
+            try {
+                last.addAll(log.readFromIndex(storedIndex, 1));
+            } catch (CorruptEntryException corrupt) {
+                // The entry, or one on the way to it, is corrupt. Peers will repair it, so do not fail the startup.
+                unreadable = log.end().prefix().toUnreadableEntry();
+            }
+        }
+        last.addAll(unstored);
+        return new RecoveredLog(
+                hardState,
+                prefix.toSnapshotMetadata(descriptor.initialConfiguration()),
+                List.copyOf(terms),
+                List.copyOf(configurations),
+                List.copyOf(last),
+                Math.max(lastIndex, baseIndex),
+                storedIndex,
+                Math.max(commitHint, storedIndex),
+                unreadable);
+    }
+
+    public GroupDescriptor descriptor() {
+        return descriptor;
+    }
+
+    private LogPrefix resetPrefix() {
+        LogPrefix prefix = reset;
+        if (prefix == null) {
+            throw new IllegalStateException(descriptor.group() + " has neither segments nor a reset point");
+        }
+        return prefix;
+    }
+
+    /** Replaces the old segments if the log was reset. Call only after the journal is resumed. */
+    void applyReset(SegmentPool pool, Path directory) throws IOException {
+        if (segments == null) {
+            segments = SegmentedLog.resetTo(pool, descriptor.group(), directory, resetPrefix());
+        }
+    }
+
+    public boolean isReset() {
+        return reset != null;
+    }
+
+    public CheckpointedLog checkpointed() {
+        return checkpointed;
+    }
+
+    List<CorruptRange> corruption() {
+        return segments == null ? List.of() : segments.corruption();
+    }
+
+    void close() throws IOException {
+        if (segments != null) {
+            segments.close();
+        }
+    }
+
+    public SegmentedLog segments() {
+        SegmentedLog log = segments;
+        if (log == null) {
+            throw new IllegalStateException("the segments of " + descriptor.group() + " have not been created yet");
+        }
+        return log;
+    }
+
+    public EntryTail tail() {
+        return tail;
+    }
+
+    public long sinceLsn() {
+        return sinceLsn;
+    }
+
+    long storedEntries() {
+        return storedEntries;
+    }
+}

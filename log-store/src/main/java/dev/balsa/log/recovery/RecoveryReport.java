@@ -1,0 +1,32 @@
+package dev.balsa.log.recovery;
+
+import dev.balsa.log.journal.JournalCorruption;
+import dev.balsa.log.segment.CorruptRange;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * Summary of a store's recovery, for the broker's log.
+ *
+ * @param groups number of groups recovered
+ * @param frames number of journal frames replayed
+ * @param tornFrame whether a torn, unacknowledged last write was discarded
+ * @param storedEntries entries restored from the journal to segments
+ * @param orphans new paths of directories that belong to no group; Balsa never deletes them
+ * @param journalCorruption lost frames that no group needs; later checkpoints discard them
+ * @param segmentCorruption unreadable ranges of committed entries; reads that reach them fail
+ */
+public record RecoveryReport(
+        int groups,
+        int frames,
+        boolean tornFrame,
+        long storedEntries,
+        List<Path> orphans,
+        List<JournalCorruption> journalCorruption,
+        List<CorruptRange> segmentCorruption) {
+    public RecoveryReport {
+        segmentCorruption = List.copyOf(segmentCorruption);
+        orphans = List.copyOf(orphans);
+        journalCorruption = List.copyOf(journalCorruption);
+    }
+}

@@ -1,0 +1,138 @@
+package dev.balsa.log.replica;
+
+import dev.balsa.log.segment.LogPrefix;
+import dev.balsa.log.segment.SegmentedLog;
+import dev.balsa.raft.log.RecoveredLog;
+import dev.balsa.raft.log.SnapshotMetadata;
+import dev.balsa.raft.runtime.WriterListener;
+import java.io.IOException;
+
+/**
+ * The progress of a {@link ReplicaLog}'s segment writes and checkpoints. Background thread only, including the parallel
+ * fsyncs that it waits for.
+ */
+public final class SegmentState {
+    private final ReplicaLog log;
+    private long reportedIndex;
+    private long reportedStartIndex;
+    private long unforcedBytes;
+    private long directBytes;
+    private boolean paused;
+
+    /** The parent directories are synced; the contents may not be. */
+    boolean nameDurable;
+
+    /** The meta file is synced too. */
+    boolean directoryDurable;
+
+    SegmentState(ReplicaLog log, RecoveredLog recovered) {
+        this.log = log;
+        this.reportedIndex = recovered.storedIndex();
+        this.reportedStartIndex = recovered.baseId().index();
+    }
+
+    /** Committed entries that may move to segments, oldest first; none while a truncation or reset is pending. */
+    public EntryTail.Front storable(long maxBytes) {
+        long commitIndex = log.committed;
+        if (log.pendingTruncations.get() > 0 || log.pendingReset.get() != null) {
+            return EntryTail.Front.NONE;
+        }
+        return log.tail.front(commitIndex, maxBytes);
+    }
+
+    public void onStored(long index) {
+        log.storedOffset = log.segments.end().nextOffset();
+        log.storedIndex = index;
+        log.tail.removeThrough(index);
+    }
+
+    /** Reports the stored index to the event loop. Without a listener, the report follows the first write. */
+    public void reportStored() {
+        WriterListener target = log.listener;
+        if (target != null && log.storedIndex > reportedIndex) {
+            reportedIndex = log.storedIndex;
+            target.onStored(log, log.storedIndex);
+        }
+    }
+
+    /** Notifies the event loop that the log start has advanced; see {@link #reportStored}. */
+    public void reportStart() {
+        WriterListener target = log.listener;
+        SnapshotMetadata snapshot = log.snapshotMetadata();
+        if (target != null && snapshot.id().index() > reportedStartIndex) {
+            reportedStartIndex = snapshot.id().index();
+            target.onLogStartAdvanced(log, snapshot);
+        }
+    }
+
+    /** Switches to new segments that start after the snapshot. */
+    void onSegmentsReset(LogPrefix snapshot, SegmentedLog newSegments) {
+        log.segments = newSegments;
+        log.storedOffset = snapshot.startOffset();
+        log.storedIndex = snapshot.previous().index();
+        reportedIndex = log.storedIndex;
+        reportedStartIndex = log.storedIndex;
+        unforcedBytes = 0;
+        // The reset record supersedes all checkpoints of the old segments.
+        log.checkpointed = CheckpointedLog.NONE;
+        // Keeps a newer reset that arrived in the meantime.
+        log.pendingReset.compareAndSet(snapshot, null);
+    }
+
+    /** Removes unneeded segments from the front of the log; the next force deletes their files. */
+    public boolean retireSegments() throws IOException {
+        if (log.recovered != null) {
+            // The group is not running yet, so its owner has not declared which entries to retain.
+            return false;
+        }
+        CheckpointedLog bounds = log.checkpointed;
+        return log.segments.retire(bounds.logStartOffset(), log.retainedFromIndex, bounds.baseOffset());
+    }
+
+    /** Whether a newer checkpoint of this group would allow segments to be deleted. */
+    public boolean awaitsCheckpointToRetire() {
+        SegmentedLog current = log.segments;
+        return log.recovered == null
+                && current.awaitsCheckpointToRetire(current.control().logStartOffset(), log.retainedFromIndex);
+    }
+
+    /** Bytes appended to the segments since their last fsync. */
+    public long unforcedBytes() {
+        return unforcedBytes;
+    }
+
+    public void addUnforcedBytes(long bytes) {
+        unforcedBytes += bytes;
+    }
+
+    public void force() throws IOException {
+        log.segments.force();
+        unforcedBytes = 0;
+    }
+
+    /** Bytes written directly to the segments since the last state record. */
+    public long directBytes() {
+        return directBytes;
+    }
+
+    public void addDirectBytes(long bytes) {
+        directBytes += bytes;
+    }
+
+    /**
+     * Pauses segment writes while a state record is in flight: an entry that left memory now would be durable only in
+     * frames that the record supersedes.
+     */
+    public void pauseForStateRecord() {
+        paused = true;
+        directBytes = 0;
+    }
+
+    public void resume() {
+        paused = false;
+    }
+
+    public boolean isPaused() {
+        return paused;
+    }
+}

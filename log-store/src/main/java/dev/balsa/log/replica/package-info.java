@@ -1,0 +1,5 @@
+/** The log of one Raft replica. Other modules use it through {@code PartitionLog} and {@code LogMaintenance}. */
+@NullMarked
+package dev.balsa.log.replica;
+
+import org.jspecify.annotations.NullMarked;

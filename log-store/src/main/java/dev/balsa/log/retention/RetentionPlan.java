@@ -1,0 +1,65 @@
+package dev.balsa.log.retention;
+
+import dev.balsa.log.segment.SegmentExtent;
+import java.util.List;
+
+/**
+ * The retention entries that a partition leader should propose. They take effect on commit, so all replicas act alike,
+ * and duplicates are harmless.
+ *
+ * @param rollSegmentBytes payload of a ROLL entry; 0 for a plain roll, -1 for none
+ * @param logStartOffset payload of a LOG_START entry, -1 for none
+ */
+public record RetentionPlan(long rollSegmentBytes, long logStartOffset) {
+    public static final long NONE = -1;
+
+    private static final RetentionPlan NOTHING = new RetentionPlan(NONE, NONE);
+
+    public boolean rolls() {
+        return rollSegmentBytes != NONE;
+    }
+
+    public boolean advancesLogStart() {
+        return logStartOffset != NONE;
+    }
+
+    /**
+     * @param extents all segments, oldest first, the active one last
+     * @param effectiveSegmentBytes the current roll size
+     */
+    public static RetentionPlan of(
+            List<SegmentExtent> extents,
+            RetentionPolicy policy,
+            long logStartOffset,
+            long effectiveSegmentBytes,
+            long nowMs) {
+        if (extents.isEmpty()) {
+            return NOTHING;
+        }
+        SegmentExtent active = extents.getLast();
+        boolean isAged = active.holdsRecord()
+                && (nowMs - active.firstAppendTimeMs() >= policy.segmentMs() || isExpired(active, policy, nowMs));
+        long roll = policy.segmentBytes() != effectiveSegmentBytes ? policy.segmentBytes() : isAged ? 0 : NONE;
+        long start = start(extents, policy, nowMs);
+        return new RetentionPlan(roll, start > logStartOffset ? start : NONE);
+    }
+
+    /** Computes the new log start offset. The active segment is never deleted; once expired, it is rolled first. */
+    private static long start(List<SegmentExtent> extents, RetentionPolicy policy, long nowMs) {
+        long total = extents.stream().mapToLong(SegmentExtent::sizeBytes).sum();
+        long start = extents.getFirst().baseOffset();
+        for (SegmentExtent extent : extents.subList(0, extents.size() - 1)) {
+            boolean exceedsSize = policy.retentionBytes() >= 0 && total - extent.sizeBytes() >= policy.retentionBytes();
+            if (!exceedsSize && !isExpired(extent, policy, nowMs)) {
+                break;
+            }
+            total -= extent.sizeBytes();
+            start = extent.nextOffset();
+        }
+        return start;
+    }
+
+    private static boolean isExpired(SegmentExtent extent, RetentionPolicy policy, long nowMs) {
+        return policy.retentionMs() >= 0 && nowMs - extent.lastAppendTimeMs() > policy.retentionMs();
+    }
+}

@@ -1,0 +1,210 @@
+package dev.balsa.log.write;
+
+import dev.balsa.log.io.DiskFull;
+import dev.balsa.log.replica.EntryTail;
+import dev.balsa.log.replica.ReplicaLog;
+import dev.balsa.log.replica.SegmentState;
+import dev.balsa.log.segment.LogPrefix;
+import dev.balsa.raft.log.Entry;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Moves committed, locally durable entries from memory to segments. Writes are batched and need no immediate fsync,
+ * since the journal has the entries. Background thread only, except for {@link #add} and {@link #hasBacklog}.
+ */
+public final class SegmentWriter {
+    /** Linger time between rounds. */
+    public static final long ROUND_NANOS = 50_000_000L;
+    /** A group with this many bytes in memory triggers a round immediately. */
+    static final long URGENT_BYTES = 128 << 10;
+
+    private static final long BATCH_BYTES = 1 << 20;
+    /**
+     * A group is fsynced after this many bytes, so that a checkpoint or roll never causes a long write burst.
+     * Direct-to-segment writes are already durable and do not count.
+     */
+    private static final long UNFORCED_BYTES = 4 << 20;
+
+    /** Follow-up work that the store performs for the segment writer. */
+    public interface Callbacks {
+        /** Replaces the group's segments by an empty log that follows the prefix. */
+        void resetSegments(ReplicaLog group, LogPrefix prefix) throws IOException;
+
+        /** Schedules a state record for the group. */
+        void requestCheckpoint(ReplicaLog group);
+    }
+
+    private final Callbacks callbacks;
+    private final BooleanSupplier readOnly;
+    private final WritebackLimiter writeback;
+    private final long maxDirectBytes;
+    private final Queue<ReplicaLog> waiting = new ConcurrentLinkedQueue<>();
+    private volatile boolean urgent;
+    private long nextRoundNanos;
+    private long storedBatches;
+    private long rounds;
+
+    /**
+     * @param readOnly whether the disk is full
+     */
+    public SegmentWriter(Callbacks callbacks, BooleanSupplier readOnly, long maxDirtyBytes, long maxDirectBytes) {
+        this.callbacks = callbacks;
+        this.readOnly = readOnly;
+        this.writeback = new WritebackLimiter(maxDirtyBytes);
+        this.maxDirectBytes = maxDirectBytes;
+    }
+
+    /** Queues a group that may have entries to store; returns true if a round should start immediately. */
+    public boolean add(ReplicaLog group) {
+        if (!group.awaitsStore.get() && group.awaitsStore.compareAndSet(false, true)) {
+            waiting.add(group);
+        }
+        if (!urgent && group.tail().bytes() >= URGENT_BYTES) {
+            urgent = true;
+            return true;
+        }
+        return false;
+    }
+
+    /** Makes the next round due immediately. */
+    public void expedite() {
+        urgent = true;
+    }
+
+    public boolean isReadOnly() {
+        return readOnly.getAsBoolean();
+    }
+
+    /** Number of entry batches moved to segments. */
+    public long storedBatches() {
+        return storedBatches;
+    }
+
+    /** Number of rounds started. */
+    public long rounds() {
+        return rounds;
+    }
+
+    public boolean hasBacklog() {
+        return !waiting.isEmpty();
+    }
+
+    /** Runs a round over the queued groups if due; returns nanoseconds until the next. */
+    public long runOnce(long nowNanos) throws IOException {
+        long wait = nextRoundNanos - nowNanos;
+        if (waiting.isEmpty()) {
+            return ROUND_NANOS;
+        }
+        if (wait > 0 && wait <= ROUND_NANOS && !urgent) {
+            return wait;
+        }
+        urgent = false;
+        nextRoundNanos = nowNanos + ROUND_NANOS;
+        storeAll();
+        return ROUND_NANOS;
+    }
+
+    /** Stores the eligible entries of all queued groups. */
+    public void storeAll() throws IOException {
+        rounds++;
+        List<ReplicaLog> retries = new ArrayList<>();
+        IOException full = null;
+        for (ReplicaLog group = waiting.poll(); group != null; group = waiting.poll()) {
+            // Clear first, so that a concurrent commit requeues the group.
+            group.awaitsStore.set(false);
+            if (!group.isDropped() && !group.segmentState().isPaused()) {
+                try {
+                    store(group);
+                } catch (IOException failed) {
+                    full = DiskFull.rethrowUnlessFull(failed);
+                    retries.add(group);
+                }
+            }
+        }
+        // A full disk is temporary. Requeue after the loop, so that a failing group does not block the others.
+        retries.forEach(this::add);
+        if (full != null) {
+            throw full;
+        }
+    }
+
+    /** Stores one group's eligible entries. Call {@link #add} when more become eligible. */
+    public void store(ReplicaLog group) throws IOException {
+        SegmentState state = group.segmentState();
+        LogPrefix prefix = group.pendingReset();
+        if (prefix != null) {
+            callbacks.resetSegments(group, prefix);
+            writeback.forget(group);
+        }
+        if (readOnly.getAsBoolean() && state.unforcedBytes() + state.directBytes() > 0) {
+            force(group);
+        }
+        // Do not defer this to the next fsync: until then a new leader would keep bypassing the page cache.
+        group.segments().setServesReaders(group.servesReaders());
+        EntryTail.Front front = state.storable(BATCH_BYTES);
+        while (!front.entries().isEmpty()) {
+            move(group, front);
+            long bytes = 0;
+            for (Entry entry : front.entries()) {
+                bytes += entry.sizeBytes();
+            }
+            if (front.areDirect()) {
+                state.addDirectBytes(bytes);
+            } else {
+                state.addUnforcedBytes(bytes);
+                writeback.onStored(group, bytes);
+            }
+            // On a nearly full disk, write the files that a checkpoint needs while there is still space.
+            if (state.unforcedBytes() >= UNFORCED_BYTES || readOnly.getAsBoolean()) {
+                force(group);
+            }
+            front = state.storable(BATCH_BYTES);
+        }
+        state.reportStored();
+        if (state.retireSegments()) {
+            force(group);
+        }
+        state.reportStart();
+        if (state.awaitsCheckpointToRetire() || needsCheckpointForDirectWrites(group)) {
+            callbacks.requestCheckpoint(group);
+        }
+    }
+
+    /**
+     * Whether recovery would have to read too many direct writes, or a roll has disabled them until the next
+     * checkpoint.
+     */
+    private boolean needsCheckpointForDirectWrites(ReplicaLog group) {
+        boolean isNewSegment = group.segments().end().segmentBaseOffset()
+                != group.checkpointed().baseOffset();
+        long directBytes = group.segmentState().directBytes();
+        return directBytes >= maxDirectBytes || (directBytes > 0 && isNewSegment);
+    }
+
+    private void move(ReplicaLog group, EntryTail.Front front) throws IOException {
+        try {
+            front.moveTo(group.segments());
+        } finally {
+            // Even after a partial write, stored entries must leave the tail, or they would be stored twice.
+            long end = group.segments().end().lastIndex();
+            if (end >= front.entries().getFirst().index()) {
+                group.segmentState().onStored(end);
+                storedBatches++;
+            }
+        }
+    }
+
+    public void force(ReplicaLog group) throws IOException {
+        group.segmentState().force();
+        writeback.forget(group);
+    }
+
+    public void onRemoved(ReplicaLog group) {
+        writeback.forget(group);
+    }
+}

@@ -1,0 +1,94 @@
+package dev.balsa.log.io;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Measures page cache residency with util-linux's {@code fincore}. */
+@EnabledOnOs(OS.LINUX)
+class PageCacheTest {
+    private static final int SIZE_BYTES = 1 << 20;
+
+    // Not under /tmp, which may be a tmpfs.
+    @TempDir(factory = BuildDirectory.class)
+    Path directory;
+
+    @Test
+    void syncedPagesAreEvictedAndStayReadable() throws Exception {
+        Path path = directory.resolve("file");
+        byte[] content = new byte[SIZE_BYTES];
+        content[SIZE_BYTES - 1] = 7;
+        try (FileHandle file = new NioFileIo().create(path)) {
+            file.write(ByteBuffer.wrap(content), 0);
+            file.force();
+            assertTrue(cachedBytes(path) >= SIZE_BYTES);
+            file.dropPageCache();
+            assertEquals(0, cachedBytes(path));
+            ByteBuffer last = ByteBuffer.allocate(1);
+            assertEquals(1, file.read(last, SIZE_BYTES - 1));
+            assertEquals(7, last.get(0));
+        }
+    }
+
+    /** Appending to an uncached page would have to read it from disk first. */
+    @Test
+    void partialLastPageStaysCached() throws Exception {
+        Path path = directory.resolve("file");
+        try (FileHandle file = new NioFileIo().create(path)) {
+            file.write(ByteBuffer.allocate(SIZE_BYTES + 100), 0);
+            file.force();
+            file.dropPageCache();
+            long kept = cachedBytes(path); // The kernel may use pages larger than 4 KiB.
+            assertTrue(kept > 0 && kept < SIZE_BYTES / 2, kept + " bytes in memory");
+        }
+    }
+
+    /** The journal is read only during recovery, so it should not be cached. */
+    @Test
+    void directIoBypassesPageCache() throws Exception {
+        Path path = directory.resolve("file");
+        ByteBuffer content = ByteBuffer.allocateDirect(SIZE_BYTES + FileIo.BLOCK_BYTES)
+                .alignedSlice(FileIo.BLOCK_BYTES)
+                .limit(SIZE_BYTES);
+        NioFileIo disk = new NioFileIo();
+        disk.create(path).close();
+        try (FileHandle file = disk.openDirect(path)) {
+            file.write(content, 0);
+            file.force();
+            assertEquals(SIZE_BYTES, file.size());
+            assertEquals(0, cachedBytes(path));
+        }
+    }
+
+    @Test
+    void writebackPreservesContent() throws Exception {
+        Path path = directory.resolve("file");
+        byte[] content = new byte[SIZE_BYTES];
+        new Random(1).nextBytes(content);
+        try (FileHandle file = new NioFileIo().create(path)) {
+            file.write(ByteBuffer.wrap(content), 0);
+            file.startWriteback();
+            file.force();
+        }
+        assertArrayEquals(content, Files.readAllBytes(path));
+    }
+
+    private static long cachedBytes(Path path) throws IOException {
+        Process fincore = new ProcessBuilder("fincore", "--bytes", "--noheadings", "--output", "RES", path.toString())
+                .redirectErrorStream(true)
+                .start();
+        String output = new String(fincore.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
+        return Long.parseLong(output);
+    }
+}
