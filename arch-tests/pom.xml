@@ -55,6 +55,20 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>dev.balsa</groupId>
+      <artifactId>balsa-log-store</artifactId>
+      <version>${project.version}</version>
+      <classifier>test-kit</classifier>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.balsa</groupId>
+      <artifactId>balsa-broker</artifactId>
+      <version>${project.version}</version>
+      <classifier>test-kit</classifier>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>com.tngtech.archunit</groupId>
       <artifactId>archunit</artifactId>
       <scope>test</scope>

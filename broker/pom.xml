@@ -78,6 +78,13 @@
     <dependency>
       <groupId>dev.balsa</groupId>
       <artifactId>balsa-log-store</artifactId>
+      <version>${project.version}</version>
+      <classifier>test-kit</classifier>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.balsa</groupId>
+      <artifactId>balsa-log-store</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
@@ -97,4 +104,36 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <!-- Test doubles go into a jar of their own, which is not on a broker's class path. -->
+          <execution>
+            <id>default-jar</id>
+            <configuration>
+              <excludes>
+                <exclude>**/MemoryStateStore*</exclude>
+              </excludes>
+            </configuration>
+          </execution>
+          <execution>
+            <id>test-kit</id>
+            <goals>
+              <goal>jar</goal>
+            </goals>
+            <configuration>
+              <classifier>test-kit</classifier>
+              <includes>
+                <include>**/MemoryStateStore*</include>
+              </includes>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>

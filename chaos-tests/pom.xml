@@ -36,6 +36,22 @@
       <artifactId>balsa-cli</artifactId>
     </dependency>
     <dependency>
+      <groupId>dev.balsa</groupId>
+      <artifactId>balsa-simulation</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.balsa</groupId>
+      <artifactId>balsa-log-store</artifactId>
+      <version>${project.version}</version>
+      <classifier>test-kit</classifier>
+    </dependency>
+    <dependency>
+      <groupId>dev.balsa</groupId>
+      <artifactId>balsa-broker</artifactId>
+      <version>${project.version}</version>
+      <classifier>test-kit</classifier>
+    </dependency>
+    <dependency>
       <groupId>com.google.code.gson</groupId>
       <artifactId>gson</artifactId>
     </dependency>

@@ -23,8 +23,8 @@
       <artifactId>balsa-broker</artifactId>
     </dependency>
     <dependency>
-      <groupId>dev.balsa</groupId>
-      <artifactId>balsa-simulation</artifactId>
+      <groupId>com.google.code.gson</groupId>
+      <artifactId>gson</artifactId>
     </dependency>
     <dependency>
       <groupId>info.picocli</groupId>

@@ -40,6 +40,27 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
+          <!-- Test doubles go into a jar of their own, which is not on a broker's class path. -->
+          <execution>
+            <id>default-jar</id>
+            <configuration>
+              <excludes>
+                <exclude>dev/balsa/log/crash/**</exclude>
+              </excludes>
+            </configuration>
+          </execution>
+          <execution>
+            <id>test-kit</id>
+            <goals>
+              <goal>jar</goal>
+            </goals>
+            <configuration>
+              <classifier>test-kit</classifier>
+              <includes>
+                <include>dev/balsa/log/crash/**</include>
+              </includes>
+            </configuration>
+          </execution>
           <execution>
             <id>test-classes</id>
             <goals>

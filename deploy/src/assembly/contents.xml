@@ -20,6 +20,28 @@
       <scope>runtime</scope>
       <useProjectArtifact>false</useProjectArtifact>
       <fileMode>0644</fileMode>
+      <excludes>
+        <exclude>dev.balsa:balsa-chaos-tests</exclude>
+        <exclude>dev.balsa:balsa-simulation</exclude>
+        <exclude>dev.balsa:*:jar:test-kit:*</exclude>
+        <exclude>com.carrotsearch:hppc</exclude>
+        <exclude>gg.jte:*</exclude>
+      </excludes>
+    </dependencySet>
+    <!-- The simulators and the fault harness: exactly the jars excluded above. -->
+    <dependencySet>
+      <outputDirectory>lib/tools</outputDirectory>
+      <scope>runtime</scope>
+      <useProjectArtifact>false</useProjectArtifact>
+      <fileMode>0644</fileMode>
+      <useStrictFiltering>true</useStrictFiltering>
+      <includes>
+        <include>dev.balsa:balsa-chaos-tests</include>
+        <include>dev.balsa:balsa-simulation</include>
+        <include>dev.balsa:*:jar:test-kit:*</include>
+        <include>com.carrotsearch:hppc</include>
+        <include>gg.jte:*</include>
+      </includes>
     </dependencySet>
   </dependencySets>
 </component>

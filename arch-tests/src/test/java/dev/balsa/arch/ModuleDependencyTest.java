@@ -10,10 +10,10 @@ import org.junit.jupiter.api.Test;
 /** The allowed dependencies between modules. */
 class ModuleDependencyTest {
     @Test
-    void wireDependsOnNoOtherModule() {
+    void commonDependsOnlyOnProto() {
         noClasses()
                 .that()
-                .resideInAnyPackage(Product.WIRE, Product.GENERATED)
+                .resideInAnyPackage(Product.COMMON, Product.GENERATED)
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage(
@@ -21,8 +21,44 @@ class ModuleDependencyTest {
                 .check(Product.CLASSES);
     }
 
+    /** These classes are in lib/tools, so a reference would compile but fail in the distribution. */
     @Test
-    void clientDependsOnlyOnWire() {
+    void productionCodeDoesNotDependOnTestTools() {
+        String tools = "dev[.]balsa[.](simulation[.]|log[.]crash[.]|.*[.]MemoryStateStore).*";
+        noClasses()
+                .that()
+                .haveNameNotMatching(tools)
+                .should()
+                .dependOnClassesThat()
+                .haveNameMatching(tools)
+                .check(Product.CLASSES);
+    }
+
+    @Test
+    void subcommandsDoNotDependOnTheRootCommand() {
+        noClasses()
+                .should()
+                .dependOnClassesThat()
+                .haveFullyQualifiedName("dev.balsa.cli.Balsa")
+                .check(Product.CLASSES);
+    }
+
+    @Test
+    void channelsComeFromOneFactory() {
+        noClasses()
+                .that()
+                .doNotHaveSimpleName("GrpcChannels")
+                .should()
+                .callMethodWhere(DescribedPredicate.describe(
+                        "creates a channel builder",
+                        call -> call.getTarget()
+                                .getFullName()
+                                .matches("io[.]grpc[.].*(ChannelBuilder[.]for|newChannelBuilder).*")))
+                .check(Product.CLASSES);
+    }
+
+    @Test
+    void clientDependsOnlyOnCommonAndProto() {
         noClasses()
                 .that()
                 .resideInAPackage(Product.CLIENT)
@@ -40,7 +76,7 @@ class ModuleDependencyTest {
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage(
-                        Product.WIRE,
+                        Product.COMMON,
                         Product.GENERATED,
                         Product.CLIENT,
                         Product.BROKER,

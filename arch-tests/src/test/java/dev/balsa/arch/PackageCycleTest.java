@@ -9,7 +9,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The packages of a module form layers. */
 class PackageCycleTest {
     @ParameterizedTest
-    @ValueSource(strings = {"wire", "raft", "simulation", "log", "client", "cli"})
+    @ValueSource(strings = {"common", "raft", "simulation", "log", "client", "cli"})
     void packagesOfAModuleHaveNoCycle(String module) {
         slices().matching("dev.balsa." + module + ".(*)..")
                 .should()

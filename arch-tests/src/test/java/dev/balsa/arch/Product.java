@@ -12,7 +12,7 @@ final class Product {
     static final String BROKER = "dev.balsa.broker..";
     static final String SIMULATION = "dev.balsa.simulation..";
     static final String CLI = "dev.balsa.cli..";
-    static final String WIRE = "dev.balsa.common..";
+    static final String COMMON = "dev.balsa.common..";
     static final String GENERATED = "dev.balsa.proto..";
 
     static final JavaClasses CLASSES = new ClassFileImporter()

@@ -20,7 +20,7 @@ final class SourceTree {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
 
     private static final Set<String> BUILT = Set.of(".git", "target", "node_modules", ".balsa", "__pycache__");
-    private static final Set<String> BINARY = Set.of("png", "ico", "gz", "jar", "woff2", "pyc");
+    private static final Set<String> BINARY = Set.of("png", "ico", "gz", "jar", "zip", "woff2", "pyc");
 
     private SourceTree() {}
 

@@ -10,7 +10,6 @@ import dev.balsa.cli.perf.PerfCommand;
 import dev.balsa.cli.records.ConsumeCommand;
 import dev.balsa.cli.records.ProduceCommand;
 import dev.balsa.cli.server.ServerCommand;
-import dev.balsa.cli.simulate.SimulateCommand;
 import dev.balsa.cli.topic.TopicCommand;
 import picocli.AutoComplete.GenerateCompletion;
 import picocli.CommandLine;
@@ -35,7 +34,6 @@ import picocli.CommandLine.HelpCommand;
             PerfCommand.class,
             ServerCommand.class,
             LogCommand.class,
-            SimulateCommand.class,
             GenerateCompletion.class,
             HelpCommand.class
         },

@@ -1,5 +1,6 @@
 package dev.balsa.cli;
 
+import com.google.gson.GsonBuilder;
 import java.io.Console;
 import java.io.PrintWriter;
 import org.jspecify.annotations.Nullable;
@@ -18,6 +19,15 @@ public final class Terminal {
         PrintWriter out = spec().commandLine().getOut();
         out.println(text);
         out.flush();
+    }
+
+    /** Prints maps, collections and scalars to standard output as one line of JSON. */
+    public void json(Object document) {
+        line(new GsonBuilder()
+                .disableHtmlEscaping()
+                .serializeSpecialFloatingPointValues()
+                .create()
+                .toJson(document));
     }
 
     /** Prints a progress line to standard error. */

@@ -12,21 +12,46 @@ import dev.balsa.chaos.virtual.VirtualSeeds;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Terminal;
-import dev.balsa.cli.simulate.ClusterSimulation;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.SortedSet;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 
 /** Implements {@code balsa simulate --cluster}. */
-final class ClusterSimulator implements ClusterSimulation {
+final class ClusterSimulator {
     private static final String LOG_LEVEL = "BALSA_LOG_LEVEL";
     private static final int MAX_MINIMISING_RUNS = 60;
     private static final int TAIL_LINES = 40;
 
-    @Override
-    public int run(Request request, Terminal terminal) throws InterruptedException {
+    /**
+     * Parameters of a simulation run.
+     *
+     * @param from first seed
+     * @param seeds number of seeds
+     * @param nodes brokers of each cluster, 0 to let the seed decide
+     * @param threads seeds to run in parallel
+     * @param operatorFaults whether to add operator faults and crashes during bootstrap
+     * @param isReplay whether a single seed is replayed
+     * @param onlyFaults ids of the faults to keep in a replay; null for all
+     * @param history output file for the history of a replay; null for none
+     * @param verbose every event of a replay, otherwise a line for every seed
+     */
+    record Request(
+            long from,
+            int seeds,
+            int nodes,
+            int threads,
+            boolean operatorFaults,
+            boolean isReplay,
+            @Nullable SortedSet<Integer> onlyFaults,
+            @Nullable Path history,
+            boolean verbose) {}
+
+    /** Returns the exit code. */
+    int run(Request request, Terminal terminal) throws InterruptedException {
         // Thousands of simulated brokers would log expected restarts, lost leaders and disk failures. Override the
         // command's log level before the first logger is created.
         System.setProperty(LOG_LEVEL, Objects.requireNonNullElse(System.getenv(LOG_LEVEL), "off"));

@@ -2,7 +2,6 @@ package dev.balsa.cli.cluster;
 
 import dev.balsa.cli.Connection;
 import dev.balsa.cli.ExitCode;
-import dev.balsa.cli.Json;
 import dev.balsa.cli.OutputFormat;
 import dev.balsa.cli.Table;
 import dev.balsa.cli.Terminal;
@@ -47,7 +46,7 @@ final class DisksCommand implements Callable<Integer> {
             }
         }
         if (format.isJson()) {
-            terminal.line(Json.of(disks.stream().map(DisksCommand::document).toList()));
+            terminal.json(disks.stream().map(DisksCommand::document).toList());
         } else {
             show(disks);
         }

@@ -2,7 +2,6 @@ package dev.balsa.cli.cluster;
 
 import dev.balsa.cli.Connection;
 import dev.balsa.cli.ExitCode;
-import dev.balsa.cli.Json;
 import dev.balsa.cli.OutputFormat;
 import dev.balsa.cli.Table;
 import dev.balsa.cli.Terminal;
@@ -35,7 +34,7 @@ final class StatusCommand implements Callable<Integer> {
         try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
             ClusterDescription cluster = admin.describeCluster();
             if (format.isJson()) {
-                terminal.line(Json.of(document(cluster)));
+                terminal.json(document(cluster));
             } else {
                 show(cluster);
             }

@@ -1,6 +1,5 @@
 package dev.balsa.cli.group;
 
-import dev.balsa.cli.Json;
 import dev.balsa.cli.OutputFormat;
 import dev.balsa.cli.Table;
 import dev.balsa.cli.Terminal;
@@ -23,7 +22,7 @@ final class GroupView {
 
     static void show(GroupDescription group, boolean withHistory, Terminal terminal, OutputFormat format) {
         if (format.isJson()) {
-            terminal.line(Json.of(document(group)));
+            terminal.json(document(group));
             return;
         }
         terminal.line("group " + group.name() + ", " + group.state() + ", epoch " + group.epoch() + ", assignor "

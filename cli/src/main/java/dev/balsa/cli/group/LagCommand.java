@@ -2,7 +2,6 @@ package dev.balsa.cli.group;
 
 import dev.balsa.cli.Connection;
 import dev.balsa.cli.ExitCode;
-import dev.balsa.cli.Json;
 import dev.balsa.cli.OutputFormat;
 import dev.balsa.cli.Table;
 import dev.balsa.cli.Terminal;
@@ -47,7 +46,7 @@ final class LagCommand implements Callable<Integer> {
         try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
             GroupLag lag = admin.groups().lag(group, topics);
             if (format.isJson()) {
-                terminal.line(Json.of(document(lag)));
+                terminal.json(document(lag));
             } else {
                 show(lag);
             }

@@ -2,7 +2,6 @@ package dev.balsa.cli.group;
 
 import dev.balsa.cli.Connection;
 import dev.balsa.cli.ExitCode;
-import dev.balsa.cli.Json;
 import dev.balsa.cli.OutputFormat;
 import dev.balsa.cli.Table;
 import dev.balsa.cli.Terminal;
@@ -35,7 +34,7 @@ final class ListCommand implements Callable<Integer> {
         try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
             List<GroupListing> groups = admin.groups().list();
             if (format.isJson()) {
-                terminal.line(Json.of(groups.stream().map(ListCommand::document).toList()));
+                terminal.json(groups.stream().map(ListCommand::document).toList());
             } else {
                 Table table = new Table("GROUP", "STATE", "MEMBERS", "COORDINATOR");
                 groups.forEach(group -> table.row(group.name(), group.state(), group.members(), group.coordinator()));

@@ -3,7 +3,6 @@ package dev.balsa.cli.group;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.Connection;
 import dev.balsa.cli.ExitCode;
-import dev.balsa.cli.Json;
 import dev.balsa.cli.OutputFormat;
 import dev.balsa.cli.Table;
 import dev.balsa.cli.Terminal;
@@ -108,8 +107,7 @@ final class ResetOffsetsCommand implements Callable<Integer> {
 
     private void show(List<OffsetChange> changes) {
         if (format.isJson()) {
-            terminal.line(
-                    Json.of(changes.stream().map(ResetOffsetsCommand::document).toList()));
+            terminal.json(changes.stream().map(ResetOffsetsCommand::document).toList());
             return;
         }
         Table table = new Table("PARTITION", "COMMITTED", "NEW", "START", "END", "PROBLEM");

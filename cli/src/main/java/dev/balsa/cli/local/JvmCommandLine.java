@@ -1,6 +1,5 @@
 package dev.balsa.cli.local;
 
-import dev.balsa.cli.Balsa;
 import dev.balsa.cli.process.BrokerMain;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,16 +10,16 @@ import org.jspecify.annotations.Nullable;
 /** Builds the command line for a child JVM with the same class path. */
 enum JvmCommandLine {
     /** A broker; its only argument is the configuration file. */
-    SERVER("server", BrokerMain.class),
+    SERVER("server", BrokerMain.class.getName()),
     /** Every other command. */
-    CLI("cli", Balsa.class);
+    CLI("cli", "dev.balsa.cli.Balsa");
 
     private static final int TESTED_JDK = 25;
 
     private final String name;
-    private final Class<?> main;
+    private final String main;
 
-    JvmCommandLine(String name, Class<?> main) {
+    JvmCommandLine(String name, String main) {
         this.name = name;
         this.main = main;
     }
@@ -78,7 +77,7 @@ enum JvmCommandLine {
         if (option != null) {
             command.add(option);
         }
-        command.addAll(List.of("-cp", System.getProperty("java.class.path"), main.getName()));
+        command.addAll(List.of("-cp", System.getProperty("java.class.path"), main));
         return command;
     }
 }

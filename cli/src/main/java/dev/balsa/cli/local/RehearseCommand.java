@@ -1,16 +1,18 @@
 package dev.balsa.cli.local;
 
-import dev.balsa.cli.Balsa;
 import dev.balsa.cli.ExitCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 /** The AOT training run of {@link SpeedUpCommand}: executes the most common commands in one process. */
 @Command(
@@ -19,6 +21,9 @@ import picocli.CommandLine.Parameters;
         description = "Runs common commands against a prepared cluster to train the AOT cache.")
 public final class RehearseCommand implements Callable<Integer> {
     private static final int RECORDS = 5_000;
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
 
     @Parameters(index = "0", paramLabel = "DIR", description = "Directory with the cluster.")
     private Path directory = Path.of("");
@@ -70,14 +75,18 @@ public final class RehearseCommand implements Callable<Integer> {
     }
 
     private static void kill(LocalCluster cluster, int brokerId) throws IOException {
-        cluster.running(brokerId).ifPresent(broker -> {
-            broker.destroyForcibly();
-            broker.onExit().join();
-        });
+        ProcessHandle broker = cluster.running(brokerId).orElse(null);
+        if (broker == null) {
+            return;
+        }
+        broker.destroyForcibly();
+        if (!Processes.awaitExit(broker, Duration.ofSeconds(30))) {
+            throw new IOException("broker " + brokerId + " is still running after SIGKILL");
+        }
     }
 
-    private static int run(List<List<String>> commands) {
-        CommandLine balsa = Balsa.commandLine();
+    private int run(List<List<String>> commands) {
+        CommandLine balsa = spec.root().commandLine();
         for (List<String> command : commands) {
             int status = balsa.execute(command.toArray(String[]::new));
             if (status != ExitCode.OK) {

@@ -2,7 +2,6 @@ package dev.balsa.cli.perf;
 
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
-import dev.balsa.cli.Json;
 import dev.balsa.cli.Table;
 import dev.balsa.cli.Terminal;
 import java.util.LinkedHashMap;
@@ -27,7 +26,7 @@ final class PerfOutput {
         if (json) {
             Map<String, Object> all = new LinkedHashMap<>(settings);
             all.putAll(result.asMap());
-            terminal.line(Json.of(all));
+            terminal.json(all);
             return;
         }
         new Table("RECORDS", "RECORDS/S", "MB/S", "SECONDS", "FAILED", "CLIENT CPU S/GB")

@@ -3,7 +3,6 @@ package dev.balsa.cli.topic;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.Connection;
 import dev.balsa.cli.ExitCode;
-import dev.balsa.cli.Json;
 import dev.balsa.cli.OutputFormat;
 import dev.balsa.cli.Table;
 import dev.balsa.cli.Terminal;
@@ -89,9 +88,9 @@ final class DeleteRecordsCommand implements Callable<Integer> {
 
     private void show(Map<Integer, Long> starts) {
         if (format.isJson()) {
-            terminal.line(Json.of(starts.entrySet().stream()
+            terminal.json(starts.entrySet().stream()
                     .map(start -> Map.of("partition", start.getKey(), "log_start_offset", start.getValue()))
-                    .toList()));
+                    .toList());
             return;
         }
         Table table = new Table("PARTITION", "OLDEST OFFSET");

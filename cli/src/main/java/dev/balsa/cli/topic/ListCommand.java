@@ -2,7 +2,6 @@ package dev.balsa.cli.topic;
 
 import dev.balsa.cli.Connection;
 import dev.balsa.cli.ExitCode;
-import dev.balsa.cli.Json;
 import dev.balsa.cli.OutputFormat;
 import dev.balsa.cli.Table;
 import dev.balsa.cli.Terminal;
@@ -35,7 +34,7 @@ final class ListCommand implements Callable<Integer> {
         try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
             List<TopicListing> topics = admin.listTopics();
             if (format.isJson()) {
-                terminal.line(Json.of(topics.stream().map(ListCommand::document).toList()));
+                terminal.json(topics.stream().map(ListCommand::document).toList());
             } else {
                 Table table = new Table("TOPIC", "PARTITIONS", "REPLICATION", "ID");
                 topics.forEach(topic ->

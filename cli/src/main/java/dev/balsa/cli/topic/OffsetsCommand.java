@@ -2,7 +2,6 @@ package dev.balsa.cli.topic;
 
 import dev.balsa.cli.Connection;
 import dev.balsa.cli.ExitCode;
-import dev.balsa.cli.Json;
 import dev.balsa.cli.OutputFormat;
 import dev.balsa.cli.Table;
 import dev.balsa.cli.Terminal;
@@ -58,7 +57,7 @@ final class OffsetsCommand implements Callable<Integer> {
             }
         }
         if (format.isJson()) {
-            terminal.line(Json.of(rows.stream().map(this::document).toList()));
+            terminal.json(rows.stream().map(this::document).toList());
         } else if (at == null) {
             Table table = new Table("PARTITION", "OLDEST", "NEXT");
             rows.forEach(row -> table.row(row.partition(), row.earliest(), row.latest()));

@@ -1,6 +1,5 @@
 package dev.balsa.cli.topic;
 
-import dev.balsa.cli.Json;
 import dev.balsa.cli.OutputFormat;
 import dev.balsa.cli.Table;
 import dev.balsa.cli.Terminal;
@@ -24,7 +23,7 @@ final class TopicView {
             TopicDescription topic, List<ReplicationDescription> replication, Terminal terminal, OutputFormat format) {
         topic.warnings().forEach(warning -> terminal.progress("warning: " + warning));
         if (format.isJson()) {
-            terminal.line(Json.of(document(topic, replication)));
+            terminal.json(document(topic, replication));
             return;
         }
         terminal.line("topic " + topic.name() + ", id " + topic.topicId() + ", replication factor "

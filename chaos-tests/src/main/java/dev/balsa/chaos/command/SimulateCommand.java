@@ -1,4 +1,4 @@
-package dev.balsa.cli.simulate;
+package dev.balsa.chaos.command;
 
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
@@ -38,7 +38,7 @@ import picocli.CommandLine.Option;
             "  balsa simulate --cluster --from 501 --seeds 100 --verbose",
             "  balsa simulate --cluster --replay 17 --history 17.jsonl"
         })
-public final class SimulateCommand implements Callable<Integer> {
+final class SimulateCommand implements Callable<Integer> {
     private static final Set<Integer> CLUSTER_SIZES = Set.of(3, 5, 7);
     private static final String NO_FAULTS = "none";
 
@@ -105,13 +105,6 @@ public final class SimulateCommand implements Callable<Integer> {
             description = "With --cluster and --replay: write the history to this file, for balsa chaos report.")
     private @Nullable Path history;
 
-    private @Nullable ClusterSimulation clusterSimulation;
-
-    /** Registers the implementation of {@code --cluster}. */
-    public void plugIn(ClusterSimulation simulation) {
-        clusterSimulation = simulation;
-    }
-
     @Override
     public Integer call() throws InterruptedException {
         SimulationOptions options = options();
@@ -171,12 +164,8 @@ public final class SimulateCommand implements Callable<Integer> {
     }
 
     private int simulateClusters() throws InterruptedException {
-        ClusterSimulation simulation = clusterSimulation;
-        if (simulation == null) {
-            throw usage("--cluster is available only through the distribution's bin/balsa");
-        }
         Long replaySeed = replayed;
-        ClusterSimulation.Request request = new ClusterSimulation.Request(
+        ClusterSimulator.Request request = new ClusterSimulator.Request(
                 replaySeed == null ? from : replaySeed,
                 replaySeed == null ? seeds : 1,
                 nodes,
@@ -186,7 +175,7 @@ public final class SimulateCommand implements Callable<Integer> {
                 faults == null ? null : ids(faults),
                 history,
                 verbose);
-        return simulation.run(request, terminal);
+        return new ClusterSimulator().run(request, terminal);
     }
 
     private static double cpuSeconds() {

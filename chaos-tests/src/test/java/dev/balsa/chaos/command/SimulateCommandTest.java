@@ -1,10 +1,9 @@
-package dev.balsa.cli.simulate;
+package dev.balsa.chaos.command;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.cli.Balsa;
 import dev.balsa.cli.ExitCode;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -60,7 +59,7 @@ class SimulateCommandTest {
                         "-Xmx256m",
                         "-cp",
                         System.getProperty("java.class.path"),
-                        Balsa.class.getName(),
+                        ChaosMain.class.getName(),
                         "simulate",
                         "--replay",
                         "7",
@@ -98,7 +97,7 @@ class SimulateCommandTest {
         String[] all = new String[arguments.length + 1];
         all[0] = "simulate";
         System.arraycopy(arguments, 0, all, 1, arguments.length);
-        CommandLine command = Balsa.commandLine();
+        CommandLine command = ChaosMain.commandLine();
         return command.setOut(new PrintWriter(output))
                 .setErr(new PrintWriter(errors))
                 .execute(all);

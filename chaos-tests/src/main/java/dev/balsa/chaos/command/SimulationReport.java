@@ -1,4 +1,4 @@
-package dev.balsa.cli.simulate;
+package dev.balsa.chaos.command;
 
 import dev.balsa.cli.Terminal;
 import dev.balsa.simulation.FaultPlanMinimizer;

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.balsa.cli.simulate;
-
-import org.jspecify.annotations.NullMarked;
