@@ -47,6 +47,10 @@ class HealthCommandsTest {
             assertTrue(health.output().contains("the controller quorum has no leader"), health::output);
             String status = cluster.balsa("cluster", "status", "-o", "json").output();
             assertTrue(status.contains("\"leaderless\":[\"t-0\"]"), status);
+            described = cluster.balsa("topic", "describe", "t").output();
+            assertTrue(described.matches("(?s).*\n0 +none .*UNREACHABLE.*"), described);
+            String plan = cluster.balsa("cluster", "recover").output();
+            assertTrue(plan.contains("--lost-brokers 1,2"), plan);
         }
     }
 }

@@ -70,6 +70,7 @@ public final class ErrorMapper {
             case "OFFSET_OUT_OF_RANGE" -> "balsa topic offsets";
             case "UNREACHABLE", "UNAVAILABLE" -> "balsa up, or another --bootstrap";
             case "RECORD_TOO_LARGE" -> "smaller records, or a higher message.max.bytes on the brokers";
+            case "UNIMPLEMENTED", "UNSUPPORTED_VERSION" -> "again after upgrading every broker";
             case "WRONG_CLUSTER" -> "another --bootstrap";
             default -> "balsa cluster health";
         };

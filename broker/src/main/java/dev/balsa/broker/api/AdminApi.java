@@ -2,6 +2,8 @@ package dev.balsa.broker.api;
 
 import dev.balsa.broker.controller.CommandResult;
 import dev.balsa.broker.controller.ControllerCommand;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicDefaults;
@@ -25,16 +27,19 @@ public final class AdminApi {
     public record TopicPage(List<TopicImage> topics, String nextPageToken) {}
 
     private final ControllerRouter controller;
+    private final MetadataSource metadata;
     private final PartitionRouter partitions;
     private final TopicVisibility visibility;
     private final TopicDefaults defaults;
 
     public AdminApi(
             ControllerRouter controller,
+            MetadataSource metadata,
             PartitionRouter partitions,
             TopicVisibility visibility,
             TopicDefaults defaults) {
         this.controller = controller;
+        this.metadata = metadata;
         this.partitions = partitions;
         this.visibility = visibility;
         this.defaults = defaults;
@@ -64,9 +69,16 @@ public final class AdminApi {
     public CompletableFuture<?> deleteTopic(RequestContext context, String name) {
         return controller.submit(new ControllerCommand.DeleteTopic(name), context.timeoutNanos());
     }
-    /** Fails with {@code UNKNOWN_TOPIC} if the topic does not exist. */
-    public CompletableFuture<TopicImage> describeTopic(RequestContext context, String name) {
-        return controller.read(context.timeoutNanos()).thenCompose(image -> {
+    /**
+     * Fails with {@code UNKNOWN_TOPIC} if the topic does not exist.
+     *
+     * @param allowStale read this broker's metadata instead of the active controller's
+     */
+    public CompletableFuture<TopicImage> describeTopic(RequestContext context, String name, boolean allowStale) {
+        CompletableFuture<MetadataImage> read = allowStale
+                ? CompletableFuture.completedFuture(metadata.image())
+                : controller.read(context.timeoutNanos());
+        return read.thenCompose(image -> {
             TopicImage topic = image.topic(name);
             return topic == null
                     ? Futures.failed(Failures.unknownTopic(name))

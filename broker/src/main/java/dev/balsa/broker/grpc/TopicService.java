@@ -105,7 +105,7 @@ final class TopicService extends TopicServiceGrpc.TopicServiceImplBase {
                 forwarder,
                 TopicServiceGrpc.getGetTopicMethod(),
                 request,
-                call -> api.describeTopic(call, request.getName())
+                call -> api.describeTopic(call, request.getName(), request.getAllowStale())
                         .thenApply(topic -> GetTopicResponse.newBuilder()
                                 .setTopic(messages.topic(topic))
                                 .setReplicationFactor(topic.replicationFactor())

@@ -84,7 +84,7 @@ public final class MaintenanceClient implements RecoveryPeers {
                 .setRecipient(RecoveryMessages.encode(recipient))
                 .addAllDirectories(RecoveryMessages.encode(directories))
                 .build();
-        return call(recipient.brokerId(), RecoveryServiceGrpc.getFenceMethod(), request, STEP_TIMEOUT_MS);
+        return call(recipient.brokerId(), RecoveryServiceGrpc.getFenceMethod(), request);
     }
 
     @Override
@@ -96,16 +96,25 @@ public final class MaintenanceClient implements RecoveryPeers {
                 .setRecipient(RecoveryMessages.encode(recipient))
                 .addAllGroups(groups.stream().map(RecoveryMessages::encode).toList())
                 .build();
-        return call(recipient.brokerId(), RecoveryServiceGrpc.getForceQuorumsMethod(), request, STEP_TIMEOUT_MS);
+        return call(recipient.brokerId(), RecoveryServiceGrpc.getForceQuorumsMethod(), request);
     }
 
     /** Forwards a client's request; fails with {@link FailureException}. */
     public <Q, R> CompletableFuture<R> forward(int brokerId, MethodDescriptor<Q, R> method, Q request) {
-        return call(brokerId, method, request, FORWARD_TIMEOUT_MS);
+        // The target is known to have started, so a missing service means an older version and retries cannot help.
+        return send(brokerId, method, request, FORWARD_TIMEOUT_MS)
+                .exceptionallyCompose(thrown -> CompletableFuture.failedFuture(
+                        isUnimplemented(thrown)
+                                ? Failure.of(
+                                                ErrorReason.UNSUPPORTED_VERSION,
+                                                "broker " + brokerId
+                                                        + " has to serve this request but runs an older version of Balsa")
+                                        .toException()
+                                : failure(brokerId, thrown)));
     }
 
-    private <Q, R> CompletableFuture<R> call(int brokerId, MethodDescriptor<Q, R> method, Q request, long timeoutMs) {
-        return send(brokerId, method, request, timeoutMs)
+    private <Q, R> CompletableFuture<R> call(int brokerId, MethodDescriptor<Q, R> method, Q request) {
+        return send(brokerId, method, request, STEP_TIMEOUT_MS)
                 .exceptionallyCompose(thrown -> CompletableFuture.failedFuture(failure(brokerId, thrown)));
     }
 
@@ -123,8 +132,12 @@ public final class MaintenanceClient implements RecoveryPeers {
         return response;
     }
 
+    private static boolean isUnimplemented(Throwable thrown) {
+        return Status.fromThrowable(thrown).getCode() == Status.Code.UNIMPLEMENTED;
+    }
+
     private static FailureException failure(int brokerId, Throwable thrown) {
-        Failure failure = Status.fromThrowable(thrown).getCode() == Status.Code.UNIMPLEMENTED
+        Failure failure = isUnimplemented(thrown)
                 ? Failure.of(
                         ErrorReason.NO_LEADER,
                         "broker " + brokerId

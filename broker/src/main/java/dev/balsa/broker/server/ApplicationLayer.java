@@ -58,7 +58,7 @@ record ApplicationLayer(BrokerApi api, ClientMemory memory, PartitionPositions p
                 new GroupApi(groups, machines.topics, peers, clock),
                 new OffsetApi(groups, machines.topics, positions, context.wallClock(), clock),
                 new MetadataApi(metadata, leaders, control.session::isAlive),
-                new AdminApi(controller, partitions, visibility, settings.topicDefaults()),
+                new AdminApi(controller, metadata, partitions, visibility, settings.topicDefaults()),
                 new ClusterApi(control.health, host, machines.replicas, machines.coordinators, storage.logs()),
                 new MaintenanceApi(controller, control.recovery, leaders));
         return new ApplicationLayer(api, memory, positions);

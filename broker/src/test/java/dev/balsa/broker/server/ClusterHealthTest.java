@@ -14,8 +14,10 @@ import dev.balsa.proto.v1.ClusterServiceGrpc;
 import dev.balsa.proto.v1.DescribeReplicationRequest;
 import dev.balsa.proto.v1.GetClusterRequest;
 import dev.balsa.proto.v1.GetClusterResponse;
+import dev.balsa.proto.v1.GetTopicRequest;
 import dev.balsa.proto.v1.PartitionReplication;
 import dev.balsa.proto.v1.ReplicaProgress;
+import dev.balsa.proto.v1.TopicServiceGrpc;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -112,6 +114,14 @@ class ClusterHealthTest {
                 List.of(true, false, false),
                 cluster.getBrokersList().stream().map(ClusterBroker::getAlive).toList());
         assertEquals(List.of(BrokerCalls.target("t", 0)), cluster.getLeaderlessList());
+        GetTopicRequest stale =
+                GetTopicRequest.newBuilder().setName("t").setAllowStale(true).build();
+        assertEquals(
+                3,
+                TopicServiceGrpc.newBlockingStub(brokers.channel(1))
+                        .withDeadlineAfter(5, TimeUnit.SECONDS)
+                        .getTopic(stale)
+                        .getReplicationFactor());
     }
 
     @Test

@@ -4,6 +4,7 @@ import dev.balsa.cli.Connection;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.OutputFormat;
 import dev.balsa.cli.Terminal;
+import dev.balsa.client.BalsaException;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.ReplicationDescription;
 import java.io.IOException;
@@ -33,9 +34,22 @@ final class DescribeCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
-            List<ReplicationDescription> replication = admin.describeReplication(topic);
-            TopicView.show(admin.describeTopic(topic), replication, terminal, format);
+            // In this order: the first call waits until its broker has the newest metadata of all reachable brokers.
+            List<ReplicationDescription> replication = replication(admin);
+            TopicView.show(admin.describeTopicFromAnyBroker(topic), replication, terminal, format);
         }
         return ExitCode.OK;
+    }
+
+    private List<ReplicationDescription> replication(BalsaAdmin admin) {
+        try {
+            return admin.describeReplication(topic);
+        } catch (BalsaException e) {
+            if (!e.reason().equals("UNIMPLEMENTED")) {
+                throw e;
+            }
+            terminal.progress("warning: the broker runs an older version that does not report in-sync replicas");
+            return List.of();
+        }
     }
 }

@@ -122,10 +122,23 @@ public final class BalsaAdmin implements AutoCloseable {
         throw new BalsaException("INTERNAL", "topic listing exceeded the page limit", false, true, null);
     }
 
+    /** Reads a topic's configuration and assignment from the active controller. */
     public TopicDescription describeTopic(String name) {
+        return describeTopic(name, false);
+    }
+
+    /** Like {@link #describeTopic(String)}, but needs no controller quorum and may miss recent changes. */
+    public TopicDescription describeTopicFromAnyBroker(String name) {
+        return describeTopic(name, true);
+    }
+
+    private TopicDescription describeTopic(String name, boolean allowStale) {
         GetTopicResponse response = call(
                 TopicServiceGrpc.getGetTopicMethod(),
-                GetTopicRequest.newBuilder().setName(name).build());
+                GetTopicRequest.newBuilder()
+                        .setName(name)
+                        .setAllowStale(allowStale)
+                        .build());
         return ResponseMapper.topic(response);
     }
 

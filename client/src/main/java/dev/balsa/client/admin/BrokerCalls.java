@@ -43,6 +43,7 @@ final class BrokerCalls implements AutoCloseable {
     private final Backoff backoff;
     private final long requestTimeoutMs;
     private final long callTimeoutMs;
+    private volatile boolean probed;
     private boolean closed;
 
     BrokerCalls(OptionValues options, ChannelFactory factory, RandomGenerator random) {
@@ -103,6 +104,9 @@ final class BrokerCalls implements AutoCloseable {
     <Q, R> Outcome<R> call(
             MethodDescriptor<Q, R> method, Q request, Function<R, @Nullable BrokerFailure> extractError) {
         long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(callTimeoutMs);
+        if (!probed) {
+            preferResponsiveBroker();
+        }
         boolean ambiguous = false;
         for (int round = 1; ; round++) {
             BrokerFailure last = BrokerFailure.ofClient(Status.Code.UNAVAILABLE, "no broker is known");
@@ -154,6 +158,7 @@ final class BrokerCalls implements AutoCloseable {
      * timeout. The best broker has the newest metadata among those that respond shortly after the first; ties keep their order.
      */
     void preferResponsiveBroker() {
+        probed = true;
         List<String> candidates = snapshot();
         if (candidates.size() < 2) {
             return;

@@ -105,6 +105,16 @@ class BalsaAdminTest {
     }
 
     @Test
+    void firstCallSkipsFrozenBootstrapServers() {
+        try (FakeCluster cluster = new FakeCluster(3);
+                BalsaAdmin admin = admin(cluster)) {
+            cluster.freeze(1);
+            cluster.freeze(2);
+            assertEquals(List.of(), admin.listTopics());
+        }
+    }
+
+    @Test
     void failsOverToAnotherBroker() {
         try (FakeCluster cluster = new FakeCluster(3);
                 BalsaAdmin admin = admin(cluster)) {
