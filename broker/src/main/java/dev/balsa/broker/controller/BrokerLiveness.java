@@ -1,27 +1,15 @@
 package dev.balsa.broker.controller;
 
-import dev.balsa.broker.cluster.session.BrokerStats;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks broker heartbeats on the active controller. This state is not replicated, so a broker failure costs no log
  * write. Thread-safe.
  */
 public final class BrokerLiveness implements LiveBrokers {
-    /**
-     * A broker's latest heartbeat.
-     *
-     * @param metadataVersion the metadata log index that the broker has applied
-     */
-    public record Contact(long nanos, BrokerStats stats, long metadataVersion) {}
-
-    /** Placeholder for a broker that has registered but sent no heartbeat. */
-    public static final BrokerStats NO_STATS = new BrokerStats(0, "", 0, 0);
-
-    private final ConcurrentMap<Integer, Contact> contacts = new ConcurrentHashMap<>();
+    private final ConcurrentMap<Integer, Long> lastHeartbeatNanos = new ConcurrentHashMap<>();
     private final MonotonicClock clock;
     private final long timeoutNanos;
     private volatile long leadingSinceNanos;
@@ -37,36 +25,18 @@ public final class BrokerLiveness implements LiveBrokers {
      * Starts a grace period in which all brokers count as alive, since a new controller has received no heartbeats yet.
      */
     void onBecomeLeader() {
-        contacts.clear();
+        lastHeartbeatNanos.clear();
         leadingSinceNanos = clock.nanos();
     }
 
-    public void onHeartbeat(int brokerId, BrokerStats stats, long metadataVersion) {
-        contacts.put(brokerId, new Contact(clock.nanos(), stats, metadataVersion));
+    public void onHeartbeat(int brokerId) {
+        lastHeartbeatNanos.put(brokerId, clock.nanos());
     }
 
     @Override
     public boolean isAlive(int brokerId) {
-        Contact contact = contacts.get(brokerId);
-        long sinceNanos = contact == null ? leadingSinceNanos : contact.nanos();
+        long sinceNanos = lastHeartbeatNanos.getOrDefault(brokerId, leadingSinceNanos);
         return clock.nanos() - sinceNanos < timeoutNanos;
-    }
-
-    /** Returns the broker's last contact with this controller, or null. */
-    public @Nullable Contact contact(int brokerId) {
-        return contacts.get(brokerId);
-    }
-
-    /** Returns the broker's last reported statistics, or {@link #NO_STATS}. */
-    public BrokerStats stats(int brokerId) {
-        Contact contact = contacts.get(brokerId);
-        return contact == null ? NO_STATS : contact.stats();
-    }
-
-    /** Returns the milliseconds since the broker's last contact, or -1 if there was none. */
-    public long lastContactMs(int brokerId) {
-        Contact contact = contacts.get(brokerId);
-        return contact == null ? -1 : (clock.nanos() - contact.nanos()) / 1_000_000;
     }
 
     @Override

@@ -4,7 +4,6 @@ import dev.balsa.broker.cluster.reassignment.TargetAssignment;
 import dev.balsa.broker.metadata.MetadataPublisher;
 import dev.balsa.broker.retention.RetentionPorts;
 import dev.balsa.raft.core.RaftStatus;
-import dev.balsa.raft.runtime.MonotonicClock;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.UUID;
@@ -29,7 +28,6 @@ public record MetadataPorts(
         BrokerLiveness liveness,
         Supplier<UUID> ids,
         InstantSource wallClock,
-        MonotonicClock clock,
         Consumer<RaftStatus> leadership,
         TargetAssignment targetAssignment,
         RetentionPorts retention,

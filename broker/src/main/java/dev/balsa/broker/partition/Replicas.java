@@ -97,9 +97,4 @@ public final class Replicas {
     private static final class ReplicaHolder {
         private volatile @Nullable PartitionReplica replica;
     }
-
-    /** Returns the number of partitions that this broker leads. */
-    public int leaders() {
-        return (int) all().stream().filter(replica -> replica.view().leads()).count();
-    }
 }

@@ -3,8 +3,8 @@ package dev.balsa.broker.peer;
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.KnownLeaders;
-import dev.balsa.broker.cluster.session.BrokerStats;
 import dev.balsa.broker.cluster.session.ControllerLink;
+import dev.balsa.broker.cluster.session.DiskStats;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
@@ -78,20 +78,18 @@ public final class ControllerClient implements ControllerLink {
     }
 
     @Override
-    public CompletableFuture<HeartbeatResult> heartbeat(
-            BrokerRegistration registration, long metadataVersion, BrokerStats stats) {
+    public CompletableFuture<List<Integer>> heartbeat(BrokerRegistration registration, DiskStats stats) {
         BrokerHeartbeatRequest request = BrokerHeartbeatRequest.newBuilder()
                 .setBrokerId(registration.id())
                 .setIncarnation(registration.incarnation().toString())
                 .setMaxFeatureLevel(registration.features().max())
-                .setMetadataVersion(metadataVersion)
-                .setLeaders(stats.leaders())
-                .setDisk(stats.disk())
+                // Controllers that only support feature level 1 derive the cluster status from the disk fields.
+                .setDisk(stats.health())
                 .setDamagedRanges(stats.corruptRanges())
                 .setRepairedRanges(stats.repairedRanges())
                 .build();
         return call(() -> local.heartbeat(request), ControllerServiceGrpc.getBrokerHeartbeatMethod(), request)
-                .thenApply(response -> new HeartbeatResult(response.getControllerId(), response.getAliveList()));
+                .thenApply(response -> response.getAliveList());
     }
 
     @Override

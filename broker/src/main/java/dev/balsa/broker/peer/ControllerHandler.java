@@ -1,7 +1,6 @@
 package dev.balsa.broker.peer;
 
 import dev.balsa.broker.api.BrokerIdentity;
-import dev.balsa.broker.cluster.session.BrokerStats;
 import dev.balsa.broker.controller.BrokerLiveness;
 import dev.balsa.broker.controller.CommandReply;
 import dev.balsa.broker.controller.CommandResult;
@@ -72,7 +71,7 @@ public final class ControllerHandler {
         return controller
                 .submit(new RegisterBroker(registration), clock.nanos() + timeoutNanos)
                 .thenApply(reply -> {
-                    liveness.onHeartbeat(registration.id(), BrokerLiveness.NO_STATS, 0);
+                    liveness.onHeartbeat(registration.id());
                     return RegisterBrokerResponse.newBuilder()
                             .setMetadataVersion(reply.metadataVersion())
                             .build();
@@ -94,14 +93,7 @@ public final class ControllerHandler {
             return failed(
                     ErrorReason.UNKNOWN_BROKER, "broker " + known.id() + " is registered with other feature levels");
         }
-        liveness.onHeartbeat(
-                request.getBrokerId(),
-                new BrokerStats(
-                        request.getLeaders(),
-                        request.getDisk(),
-                        request.getDamagedRanges(),
-                        request.getRepairedRanges()),
-                request.getMetadataVersion());
+        liveness.onHeartbeat(request.getBrokerId());
         BrokerHeartbeatResponse.Builder response =
                 BrokerHeartbeatResponse.newBuilder().setControllerId(identity.brokerId());
         image.brokers().keySet().stream().filter(liveness::isAlive).forEach(response::addAlive);

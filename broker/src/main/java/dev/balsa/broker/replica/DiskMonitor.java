@@ -1,6 +1,6 @@
 package dev.balsa.broker.replica;
 
-import dev.balsa.broker.cluster.session.BrokerStats;
+import dev.balsa.broker.cluster.session.DiskStats;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
@@ -93,8 +93,7 @@ public final class DiskMonitor {
         return logFailure == null ? stateFailure.get() : logFailure;
     }
 
-    /** @param leaders the number of partitions that this broker leads */
-    public BrokerStats stats(int leaders) {
-        return new BrokerStats(leaders, health().name(), corruptRanges().size(), repair.repaired());
+    public DiskStats stats() {
+        return new DiskStats(health().name(), corruptRanges().size(), repair.repaired());
     }
 }

@@ -7,7 +7,6 @@ import dev.balsa.broker.cluster.health.HealthChecker;
 import dev.balsa.broker.cluster.recovery.ClusterRecovery;
 import dev.balsa.broker.cluster.recovery.LocalRecovery;
 import dev.balsa.broker.cluster.session.BrokerSession;
-import dev.balsa.broker.cluster.session.BrokerStats;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.peer.BrokerChannels;
@@ -72,7 +71,6 @@ final class ControlPlane {
                 clock,
                 storage.state()::failure,
                 context.fatal());
-        Supplier<BrokerStats> stats = () -> disk.stats(machines.replicas.leaders());
 
         var handler = new ControllerHandler(identity, machines.controller, machines.liveness, metadata, clock);
         controller = new ControllerClient(identity, handler, leaders, peerChannels, context.initialControllerIds());
@@ -82,7 +80,7 @@ final class ControlPlane {
                 context.settings().session(),
                 controller,
                 metadata,
-                stats,
+                disk::stats,
                 clock,
                 context.fatal());
 
@@ -95,7 +93,7 @@ final class ControlPlane {
                 replication.host,
                 machines.replicas,
                 storage.logs(),
-                stats,
+                disk::stats,
                 session::isReady,
                 node::divergences,
                 BrokerSettings.TICK_MS);

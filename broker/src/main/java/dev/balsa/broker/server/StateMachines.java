@@ -136,7 +136,6 @@ final class StateMachines {
                 liveness,
                 context.ports().ids(),
                 context.wallClock(),
-                context.clock(),
                 this::onControllerStatus,
                 targetControllers(),
                 settings.retention(context.ports(), metadata),

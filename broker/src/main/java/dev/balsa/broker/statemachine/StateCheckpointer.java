@@ -101,9 +101,9 @@ final class StateCheckpointer<S> implements GroupSnapshots, DerivedState {
     }
 
     @Override
-    public void install(SnapshotMetadata anchor) throws IOException {
+    public void install(SnapshotMetadata snapshot) throws IOException {
         // Replica tasks are derived from the difference between the last applied state and the snapshot.
         store.save(applied.get());
-        store.install(anchor.id());
+        store.install(snapshot.id());
     }
 }

@@ -284,7 +284,7 @@ public final class StateMachineRuntime<S, C extends Request<?>, R> implements Gr
     }
 
     @Override
-    public void onSnapshotInstalled(SnapshotMetadata anchor) {
+    public void onSnapshotInstalled(SnapshotMetadata snapshot) {
         S before = state();
         applied = store.checkpoint();
         refreshConfiguration();

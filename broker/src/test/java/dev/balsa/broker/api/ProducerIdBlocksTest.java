@@ -2,8 +2,8 @@ package dev.balsa.broker.api;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.balsa.broker.cluster.session.BrokerStats;
 import dev.balsa.broker.cluster.session.ControllerLink;
+import dev.balsa.broker.cluster.session.DiskStats;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.BrokerRegistration;
@@ -27,8 +27,7 @@ class ProducerIdBlocksTest {
         }
 
         @Override
-        public CompletableFuture<HeartbeatResult> heartbeat(
-                BrokerRegistration registration, long metadataVersion, BrokerStats vitals) {
+        public CompletableFuture<List<Integer>> heartbeat(BrokerRegistration registration, DiskStats stats) {
             throw new UnsupportedOperationException();
         }
 

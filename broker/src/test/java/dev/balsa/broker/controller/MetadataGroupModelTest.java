@@ -102,7 +102,6 @@ class MetadataGroupModelTest {
                     new BrokerLiveness(() -> 0, 1),
                     () -> new UUID(seed, ++ids),
                     wallClock,
-                    () -> 0,
                     status -> {},
                     new NoReassignment(),
                     new TestRetention().ports(new ManualClock()),

@@ -68,7 +68,6 @@ class MetadataGroupTest {
                 liveness,
                 () -> new UUID(1, group.log.size()),
                 wallClock,
-                () -> nowNanos,
                 status -> {},
                 new NoReassignment(),
                 retention.ports(new ManualClock()),

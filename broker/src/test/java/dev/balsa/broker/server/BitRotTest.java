@@ -154,7 +154,7 @@ class BitRotTest {
         brokers.start(victim);
         Awaitility.await()
                 .atMost(Duration.ofSeconds(10))
-                .until(() -> brokers.broker(victim).disk().stats(0).corruptRanges() > 0);
+                .until(() -> brokers.broker(victim).disk().stats().corruptRanges() > 0);
         brokers.start(intact.getFirst());
         brokers.start(intact.getLast());
         BrokerCalls.awaitReady(brokers);

@@ -1,6 +1,6 @@
 package dev.balsa.broker.cluster.health;
 
-import dev.balsa.broker.cluster.session.BrokerStats;
+import dev.balsa.broker.cluster.session.DiskStats;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;
@@ -47,7 +47,7 @@ public final class BrokerInspector {
             MultiRaftHost host,
             Replicas replicas,
             LogDirectories logs,
-            Supplier<BrokerStats> stats,
+            Supplier<DiskStats> stats,
             BooleanSupplier ready,
             Supplier<List<String>> divergences,
             long tickMs) {}
@@ -139,13 +139,13 @@ public final class BrokerInspector {
         }
 
         private BrokerReport report(Map<GroupId, BrokerReport.Replica> replicas) {
-            BrokerStats stats = sources.stats().get();
+            DiskStats stats = sources.stats().get();
             boolean stalled = !syncs.stream().allMatch(Future::isDone);
             return new BrokerReport(
                     sources.self(),
                     sources.ready().getAsBoolean(),
                     metadataVersion,
-                    new BrokerReport.Disk(stats.disk(), stalled, stats.corruptRanges(), stats.repairedRanges()),
+                    new BrokerReport.Disk(stats.health(), stalled, stats.corruptRanges(), stats.repairedRanges()),
                     pings.keySet().stream().filter(this::isUnreachable).toList(),
                     sources.divergences().get(),
                     replicas);

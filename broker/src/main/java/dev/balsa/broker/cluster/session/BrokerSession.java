@@ -27,7 +27,7 @@ public final class BrokerSession {
     private final SessionSettings settings;
     private final ControllerLink link;
     private final MetadataSource metadata;
-    private final Supplier<BrokerStats> stats;
+    private final Supplier<DiskStats> stats;
     private final MonotonicClock clock;
     private final Consumer<String> fatal;
 
@@ -53,7 +53,7 @@ public final class BrokerSession {
             SessionSettings settings,
             ControllerLink link,
             MetadataSource metadata,
-            Supplier<BrokerStats> stats,
+            Supplier<DiskStats> stats,
             MonotonicClock clock,
             Consumer<String> fatal) {
         this.brokerId = brokerId;
@@ -104,9 +104,9 @@ public final class BrokerSession {
     }
 
     private void heartbeat() {
-        var _ = link.heartbeat(registration.get(), metadata.image().version(), stats.get())
-                .whenComplete((result, thrown) -> onComplete(thrown, () -> {
-                    alive = new TreeSet<>(result.alive());
+        var _ = link.heartbeat(registration.get(), stats.get())
+                .whenComplete((aliveIds, thrown) -> onComplete(thrown, () -> {
+                    alive = new TreeSet<>(aliveIds);
                     return settings.heartbeatNanos();
                 }));
     }

@@ -11,25 +11,14 @@ import java.util.concurrent.CompletableFuture;
  * with {@link dev.balsa.broker.error.FailureException}.
  */
 public interface ControllerLink {
-    /**
-     * @param controllerId the active controller's broker id
-     * @param alive the brokers that it considers alive
-     */
-    record HeartbeatResult(int controllerId, List<Integer> alive) {
-        public HeartbeatResult {
-            alive = List.copyOf(alive);
-        }
-    }
-
     /** A block of consecutive producer ids. */
     record IdBlock(long firstProducerId, int count) {}
 
     /** @return the metadata version that the broker must apply to be up to date */
     CompletableFuture<Long> register(BrokerRegistration registration);
 
-    /** @param metadataVersion metadata log index applied here */
-    CompletableFuture<HeartbeatResult> heartbeat(
-            BrokerRegistration registration, long metadataVersion, BrokerStats stats);
+    /** @return the ids of the brokers that the controller considers alive */
+    CompletableFuture<List<Integer>> heartbeat(BrokerRegistration registration, DiskStats stats);
 
     CompletableFuture<IdBlock> allocateProducerIds(ReplicaId broker);
 

@@ -22,7 +22,7 @@ class BrokerSessionTest {
     /** Records requests, which the test completes. */
     private static final class ScriptedLink implements ControllerLink {
         final List<CompletableFuture<Long>> registrations = new ArrayList<>();
-        final List<CompletableFuture<HeartbeatResult>> heartbeats = new ArrayList<>();
+        final List<CompletableFuture<List<Integer>>> heartbeats = new ArrayList<>();
 
         @Override
         public CompletableFuture<Long> register(BrokerRegistration registration) {
@@ -31,8 +31,7 @@ class BrokerSessionTest {
         }
 
         @Override
-        public CompletableFuture<HeartbeatResult> heartbeat(
-                BrokerRegistration registration, long metadataVersion, BrokerStats stats) {
+        public CompletableFuture<List<Integer>> heartbeat(BrokerRegistration registration, DiskStats stats) {
             heartbeats.add(new CompletableFuture<>());
             return heartbeats.getLast();
         }
@@ -58,7 +57,7 @@ class BrokerSessionTest {
             new SessionSettings(500, 100, 2_000),
             link,
             () -> image,
-            () -> new BrokerStats(7, "OPEN", 0, 0),
+            () -> new DiskStats("OPEN", 0, 0),
             () -> nowNanos,
             fatal::add);
 
@@ -90,7 +89,7 @@ class BrokerSessionTest {
         session.tick();
         session.tick();
         assertEquals(1, link.heartbeats.size(), "the first heartbeat immediately follows registration");
-        link.heartbeats.getFirst().complete(new ControllerLink.HeartbeatResult(2, List.of(2, 3)));
+        link.heartbeats.getFirst().complete(List.of(2, 3));
         nowNanos += 499;
         session.tick();
         assertEquals(1, link.heartbeats.size());

@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The records and result of one group request.
  *
- * @param records without any, nothing has to be written for the answer to be true
- * @param rebalance why the group's assignment has to be made anew once these facts are applied, null if it has not
- * @param partFailures for requests with several parts: one element a part, null where it was done
+ * @param records the records to commit before responding; may be empty
+ * @param rebalance the reason to recompute the assignment after the records are applied, or null
+ * @param partFailures for a request with several parts, the error of each part, or null if it succeeded
  */
 public record Decision(
         List<GroupRecord> records, @Nullable GroupEvent rebalance, List<@Nullable Failure> partFailures) {
