@@ -1,4 +1,4 @@
-"""Reads the data directory of a broker that is down, by docs/storage-format.md alone: no Balsa code, no library.
+"""Reads the data directory of a broker that is down, by docs/reference/storage-format.md alone: no Balsa code, no library.
 
 Argument: the directory. Verifies the checksums of all live data, prints a summary, and exits with 1 on corruption.
 For simplicity it reads only journal blocks of the current generation, and does not distinguish torn writes from bit rot.

@@ -11,9 +11,9 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Every test, trace and mutant named in docs/raft-testing.md exists, and every known bug has a test. */
+/** Every test, trace and mutant named in docs/internals/raft-testing.md exists, and every known bug has a test. */
 class RaftTestingPageTest {
-    private static final Path PAGE = Path.of("docs/raft-testing.md");
+    private static final Path PAGE = Path.of("docs/internals/raft-testing.md");
     private static final int KNOWN_BUGS = 39;
     private static final Pattern ROW = Pattern.compile("^\\| (\\d+) \\|.*");
     private static final Pattern TEST = Pattern.compile("`(\\w+Test)(?:\\.(\\w+))?`");

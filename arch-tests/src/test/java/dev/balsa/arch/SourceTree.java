@@ -17,7 +17,7 @@ import java.util.stream.IntStream;
 /** The repository's source files, excluding build output. */
 final class SourceTree {
     /** The module directory is the working directory of its tests. */
-    private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
+    static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
 
     private static final Set<String> BUILT = Set.of(".git", "target", "node_modules", ".balsa", "__pycache__");
     private static final Set<String> BINARY = Set.of("png", "ico", "gz", "jar", "zip", "woff2", "pyc");

@@ -25,9 +25,9 @@ final class MarkdownReport {
         lines.add("");
         lines.add(String.format(
                 Locale.ROOT,
-                "Machine during the run: %d processors, load average %.1f before a run (median), a 4 KiB write with sync %.2f ms,"
-                        + " a gRPC echo %.2f ms (after pauses of 50 ms %.2f and %.2f ms), copying in memory %.1f GB/s, CRC32C %.1f GB/s,"
-                        + " three writers that sync each MiB %.0f MB/s together.",
+                "Machine during the run: %d processors, load average %.1f before a run (median), a 4 KiB write with fsync %.2f ms,"
+                        + " a gRPC echo %.2f ms (after pauses of 50 ms %.2f and %.2f ms), memory copy %.1f GB/s, CRC32C %.1f GB/s,"
+                        + " three writers that fsync each MiB %.0f MB/s together.",
                 Runtime.getRuntime().availableProcessors(),
                 results.load().orElse(0),
                 results.probe(Probes::syncMs).orElse(0),
@@ -50,7 +50,7 @@ final class MarkdownReport {
             lines.add("**" + scenario.label() + "**");
             lines.add("");
             lines.add(
-                    "| | records/s | MB/s | ack p50 ms | p99 ms | end to end p50 ms | brokers' CPU s/GB | client's CPU s/GB | brokers write MB/s | stolen % |");
+                    "| | records/s | MB/s | ack p50 ms | p99 ms | end to end p50 ms | brokers' CPU s/GB | client's CPU s/GB | brokers write MB/s | steal % |");
             lines.add("|---|---|---|---|---|---|---|---|---|---|");
             scenario.contenders().forEach(contender -> lines.add(row(scenario, contender)));
         }
@@ -106,7 +106,7 @@ final class MarkdownReport {
                         .ifPresent(value -> bars.add(new BarChart.Bar(contender.label(), value)));
             }
             if (bars.size() > 1) {
-                String description = scenario.isPaced() ? "p99 of the acknowledgement, ms" : "records/s";
+                String description = scenario.isPaced() ? "p99 ack latency, ms" : "records/s";
                 Path file = directory.resolve(
                         "benchmarks-" + scenario.name().toLowerCase(Locale.ROOT).replace('_', '-') + ".svg");
                 Files.writeString(

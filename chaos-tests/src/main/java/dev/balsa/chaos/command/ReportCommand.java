@@ -30,7 +30,7 @@ final class ReportCommand implements Callable<Integer> {
     @Parameters(
             index = "0",
             paramLabel = "FILE",
-            description = "A history, or the directory of a run; docs/history-format.md describes it.")
+            description = "A history, or the directory of a run; docs/reference/history-format.md describes it.")
     private Path file = Path.of("");
 
     @Option(

@@ -1,6 +1,6 @@
 /**
  * Reads and writes histories of requests, responses and faults as JSON lines that any harness can produce. See
- * docs/history-format.md.
+ * docs/reference/history-format.md.
  */
 @NullMarked
 package dev.balsa.chaos.history;

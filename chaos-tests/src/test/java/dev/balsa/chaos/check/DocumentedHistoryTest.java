@@ -12,9 +12,9 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Keeps docs/history-format.md and docs/chaos.md consistent with the code. */
+/** Keeps docs/reference/history-format.md and docs/reference/chaos.md consistent with the code. */
 class DocumentedHistoryTest {
-    private static final Path DOCS = Path.of("../docs");
+    private static final Path DOCS = Path.of("../docs/reference");
 
     @TempDir
     Path directory;

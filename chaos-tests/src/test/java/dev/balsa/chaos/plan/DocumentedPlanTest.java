@@ -11,11 +11,11 @@ import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Verifies that docs/chaos.md contains a valid plan and lists every fault. */
+/** Verifies that docs/reference/chaos.md contains a valid plan and lists every fault. */
 class DocumentedPlanTest {
     @Test
     void thePlanCanBeReadAndEveryFaultIsNamed() throws IOException, PlanFormatException {
-        String page = Files.readString(Path.of("../docs/chaos.md"));
+        String page = Files.readString(Path.of("../docs/reference/chaos.md"));
         List<String> blocks = Arrays.stream(page.split("```", -1))
                 .filter(block -> block.startsWith("\nbalsa-plan 1"))
                 .toList();

@@ -20,7 +20,7 @@ public final class AdminOptions {
     public static final String RETRY_BACKOFF_MS = "retry.backoff.ms";
     public static final String RETRY_BACKOFF_MAX_MS = "retry.backoff.max.ms";
 
-    static final OptionTable TABLE = new OptionTable(List.of(
+    public static final OptionTable TABLE = new OptionTable(List.of(
             requiredList(BOOTSTRAP_SERVERS, "comma-separated host:port list of brokers for the initial connection"),
             label(CLIENT_ID, "name of this client in the brokers' logs"),
             count(REQUEST_TIMEOUT_MS, 30_000, 1, "timeout of a single request, in milliseconds"),

@@ -20,14 +20,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Checks the test vectors in docs/record-batch.md against this codec and Kafka's. */
+/** Checks the test vectors in docs/reference/record-batch.md against this codec and Kafka's. */
 class RecordBatchDocumentTest {
     private static final Pattern VECTOR = Pattern.compile("```hex ([a-z-]+)\n([0-9a-f\\s]+)```");
     private static final Map<String, byte[]> VECTORS = vectors();
 
     private static Map<String, byte[]> vectors() {
         try {
-            Matcher matcher = VECTOR.matcher(Files.readString(Path.of("..", "docs", "record-batch.md")));
+            Matcher matcher = VECTOR.matcher(Files.readString(Path.of("../docs/reference/record-batch.md")));
             Map<String, byte[]> found = new LinkedHashMap<>();
             while (matcher.find()) {
                 found.put(
@@ -123,7 +123,7 @@ class RecordBatchDocumentTest {
     private static byte[] vector(String name) {
         byte[] bytes = VECTORS.get(name);
         if (bytes == null) {
-            throw new AssertionError("docs/record-batch.md has no vector " + name);
+            throw new AssertionError("docs/reference/record-batch.md has no vector " + name);
         }
         return bytes;
     }

@@ -88,7 +88,7 @@ public final class ProveMutants {
         String before = Files.exists(file) ? Files.readString(file) : "";
         if (!TABLE.matcher(before).find()) {
             throw new IllegalStateException(
-                    file + " has no mutant table markers; see docs/raft-testing.md for an example");
+                    file + " has no mutant table markers; see docs/internals/raft-testing.md for an example");
         }
         Files.writeString(
                 file,
