@@ -28,12 +28,18 @@ class DocumentationLinksTest {
     /** The text of each Markdown page, without code blocks. */
     private static final Map<Path, String> PAGES = SOURCES.stream()
             .filter(source -> source.name().endsWith(".md"))
-            .collect(Collectors.toUnmodifiableMap(Source::path, source -> CODE_BLOCK.matcher(String.join("\n", source.lines())).replaceAll("")));
+            .collect(Collectors.toUnmodifiableMap(
+                    Source::path,
+                    source -> CODE_BLOCK
+                            .matcher(String.join("\n", source.lines()))
+                            .replaceAll("")));
 
     private record Link(Path file, String fragment) {
         static Link parse(Path page, String target) {
             String[] parts = target.split("#", 2);
-            return new Link(parts[0].isEmpty() ? page : page.resolveSibling(parts[0]).normalize(), parts.length == 2 ? parts[1] : "");
+            return new Link(
+                    parts[0].isEmpty() ? page : page.resolveSibling(parts[0]).normalize(),
+                    parts.length == 2 ? parts[1] : "");
         }
 
         boolean resolves() {
@@ -41,7 +47,9 @@ class DocumentationLinksTest {
                 return Files.exists(SourceTree.ROOT.resolve(file));
             }
             return matches(HEADING, PAGES.get(file)).stream()
-                    .map(heading -> heading.toLowerCase(Locale.ROOT).replaceAll("[^\\w -]", "").replace(' ', '-'))
+                    .map(heading -> heading.toLowerCase(Locale.ROOT)
+                            .replaceAll("[^\\w -]", "")
+                            .replace(' ', '-'))
                     .anyMatch(fragment::equals);
         }
     }
@@ -84,7 +92,8 @@ class DocumentationLinksTest {
 
     private static void visit(Path page, Set<Path> unvisited) {
         if (unvisited.remove(page)) {
-            matches(RELATIVE_LINK, PAGES.get(page)).forEach(target -> visit(Link.parse(page, target).file(), unvisited));
+            matches(RELATIVE_LINK, PAGES.get(page))
+                    .forEach(target -> visit(Link.parse(page, target).file(), unvisited));
         }
     }
 

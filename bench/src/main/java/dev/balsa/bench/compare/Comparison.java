@@ -102,7 +102,8 @@ public final class Comparison {
         Files.writeString(work.resolve("report.md"), text);
         if (given.contains("--docs")) {
             Path docs = Path.of(System.getProperty("compare.root")).resolve("docs");
-            report.writeInto(docs.resolve("reference/benchmark-results.md"), slowSync == null ? "measured" : "slow sync");
+            report.writeInto(
+                    docs.resolve("reference/benchmark-results.md"), slowSync == null ? "measured" : "slow sync");
             if (slowSync == null) {
                 report.writePlots(docs.resolve("images"));
             }

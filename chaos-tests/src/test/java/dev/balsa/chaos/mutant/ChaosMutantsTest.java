@@ -35,7 +35,8 @@ class ChaosMutantsTest {
     @ParameterizedTest
     @MethodSource("mutants")
     void isDocumented(ChaosMutant mutant) throws IOException {
-        assertTrue(Files.readString(Path.of("../docs/internals/cluster-testing.md")).contains("`" + mutant.name() + "`"));
+        assertTrue(Files.readString(Path.of("../docs/internals/cluster-testing.md"))
+                .contains("`" + mutant.name() + "`"));
     }
 
     @Test

@@ -1,0 +1,140 @@
+package dev.balsa.arch;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.balsa.broker.config.BrokerKeys;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.metadata.TopicDefaults;
+import dev.balsa.broker.metadata.TopicOption;
+import dev.balsa.client.admin.AdminOptions;
+import dev.balsa.client.consumer.ConsumerOptions;
+import dev.balsa.client.producer.ProducerOptions;
+import dev.balsa.common.config.ConfigKey;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Compares the reference tables with the code. With {@code -Ddocs.rewrite=true}, regenerates them instead. */
+class ReferenceDocsTest {
+    private static final Path CONFIGURATION = SourceTree.ROOT.resolve("docs/reference/configuration.md");
+    private static final Path ERRORS = SourceTree.ROOT.resolve("docs/reference/errors.md");
+    private static final String OPTION_HEADER = header("Option", "Default", "Valid values", "Description");
+
+    @Test
+    void brokerAndClientOptionsAreCurrent() throws IOException {
+        check(CONFIGURATION, "broker", options(BrokerKeys.ALL));
+        check(CONFIGURATION, "producer", options(ProducerOptions.TABLE.options()));
+        check(CONFIGURATION, "consumer", options(ConsumerOptions.TABLE.options()));
+        check(CONFIGURATION, "admin", options(AdminOptions.TABLE.options()));
+    }
+
+    @Test
+    void topicOptionsAreCurrent() throws IOException {
+        TopicDefaults defaults =
+                new TopicDefaults(BrokerKeys.SEGMENT_BYTES.parse(BrokerKeys.SEGMENT_BYTES.defaultText()));
+        StringBuilder table = new StringBuilder(OPTION_HEADER);
+        for (TopicOption option : TopicOption.values()) {
+            table.append(row(
+                    code(option.key()), code(defaults.valueOf(option, Map.of())), option.range(), describe(option)));
+        }
+        check(CONFIGURATION, "topic", table);
+    }
+
+    @Test
+    void errorReasonsAreCurrent() throws IOException {
+        String proto = Files.readString(SourceTree.ROOT.resolve("proto/src/main/protobuf/balsa/v1/reasons.proto"));
+        StringBuilder table =
+                new StringBuilder(header("Reason", "gRPC status", "Retriable", "Write outcome", "Description"));
+        for (ErrorReason reason : ErrorReason.values()) {
+            Matcher comment = Pattern.compile("// " + reason.code() + "; (.+(?:\n *//.*)*)\n *" + reason.wire() + " =")
+                    .matcher(proto);
+            assertTrue(comment.find(), reason.wire() + " needs the comment: // " + reason.code() + "; description");
+            table.append(row(
+                    code(reason),
+                    code(reason.code()),
+                    reason.isRetriable() ? "Yes" : "No",
+                    reason.isDefinite() ? "Not written" : "**Unknown**",
+                    sentence(comment.group(1).replaceAll("\n *//", ""))));
+        }
+        check(ERRORS, "reasons", table);
+    }
+
+    @Test
+    void exitCodesAreCurrent() throws IOException {
+        String source = Files.readString(SourceTree.ROOT.resolve("cli/src/main/java/dev/balsa/cli/ExitCode.java"));
+        Matcher constant = Pattern.compile("(?:/\\*\\* (.+) \\*/\\s+)?public static final int (\\w+) = (\\d+);")
+                .matcher(source);
+        StringBuilder table = new StringBuilder(header("Code", "Meaning"));
+        while (constant.find()) {
+            assertNotNull(constant.group(1), "ExitCode." + constant.group(2) + " needs a one-line Javadoc");
+            table.append(row(constant.group(3), constant.group(1)));
+        }
+        check(ERRORS, "exit codes", table);
+    }
+
+    private static String describe(TopicOption option) {
+        return switch (option) {
+            case RETENTION_MS -> "Age, by append time, after which records are deleted.";
+            case RETENTION_BYTES -> "Partition size above which the oldest segments are deleted.";
+            case SEGMENT_BYTES -> "Size at which a segment is rolled.";
+            case SEGMENT_MS -> "Age of its oldest record at which a segment is rolled.";
+        };
+    }
+
+    private static String options(List<ConfigKey<?>> keys) {
+        return keys.stream()
+                .map(key -> row(
+                        code(key.name()),
+                        defaultValue(key),
+                        key.range().replace(" to " + Long.MAX_VALUE, " or more"),
+                        sentence(key.doc())))
+                .collect(Collectors.joining("", OPTION_HEADER, ""));
+    }
+
+    private static String defaultValue(ConfigKey<?> key) {
+        if (key.required()) {
+            return "Required";
+        }
+        return key.defaultText() == null || key.defaultText().isEmpty() ? "" : code(key.defaultText());
+    }
+
+    private static void check(Path page, String marker, CharSequence table) throws IOException {
+        String text = Files.readString(page);
+        Matcher block = Pattern.compile("(?s)<!-- " + marker + ": begin -->\n(.*)<!-- " + marker + ": end -->")
+                .matcher(text);
+        assertTrue(block.find(), page + " has no markers for " + marker);
+        if (Boolean.getBoolean("docs.rewrite")) {
+            Files.writeString(page, text.substring(0, block.start(1)) + table + text.substring(block.end(1)));
+        } else {
+            assertEquals(
+                    table.toString(), block.group(1), page + " is outdated; run this test with -Ddocs.rewrite=true");
+        }
+    }
+
+    private static String header(String... columns) {
+        return row(columns) + "|---".repeat(columns.length) + "|\n";
+    }
+
+    private static String row(String... cells) {
+        return Stream.of(cells)
+                .map(cell -> cell.replace("<", "&lt;").replace("|", "\\|"))
+                .collect(Collectors.joining(" | ", "| ", " |\n"));
+    }
+
+    private static String code(Object value) {
+        return "`" + value + "`";
+    }
+
+    private static String sentence(String text) {
+        return Character.toUpperCase(text.charAt(0)) + text.substring(1) + (text.endsWith(".") ? "" : ".");
+    }
+}
