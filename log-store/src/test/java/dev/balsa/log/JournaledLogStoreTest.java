@@ -89,6 +89,19 @@ class JournaledLogStoreTest {
         }
     }
 
+    /** Rollback detection compares this position with the one that peers remember. */
+    @Test
+    void recoveredPositionExcludesFramesWrittenAfterRecovery() throws IOException {
+        JournaledLogStore first = open(SMALL);
+        create(first, descriptor(1, "t", 0));
+        first.close();
+        JournaledLogStore reopened = open(SMALL);
+        create(reopened, descriptor(2, "t", 1));
+        assertEquals(first.journalPosition(), reopened.recoveredJournalPosition());
+        assertTrue(reopened.journalPosition() > first.journalPosition());
+        reopened.close();
+    }
+
     @Test
     void groupCommitSharesOneFsyncAndNotifiesEachWriterOnce() throws IOException {
         JournaledLogStore store = open(SMALL);
