@@ -55,7 +55,7 @@ final class FakeBroker {
                     .addService(new FakeFetch(this, cluster))
                     .addService(new FakeGroupService(this, cluster))
                     .addService(new FakeOffsets(this, cluster))
-                    .addService(new FakeTopics(cluster))
+                    .addService(new FakeTopics(this, cluster))
                     .addService(new FakePartitions(cluster))
                     .addService(new FakeClusterStatus(this, cluster))
                     .build()

@@ -24,9 +24,11 @@ import java.util.List;
 final class FakeTopics extends TopicServiceGrpc.TopicServiceImplBase {
     private static final int PAGE = 2;
 
+    private final FakeBroker broker;
     private final FakeCluster cluster;
 
-    FakeTopics(FakeCluster cluster) {
+    FakeTopics(FakeBroker broker, FakeCluster cluster) {
+        this.broker = broker;
         this.cluster = cluster;
     }
 
@@ -78,8 +80,7 @@ final class FakeTopics extends TopicServiceGrpc.TopicServiceImplBase {
         if (to < names.size()) {
             response.setNextPageToken(Integer.toString(to));
         }
-        observer.onNext(response.build());
-        observer.onCompleted();
+        broker.respond(observer, response.build());
     }
 
     @Override

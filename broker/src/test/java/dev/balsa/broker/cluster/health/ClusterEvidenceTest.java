@@ -106,6 +106,30 @@ class ClusterEvidenceTest {
     }
 
     @Test
+    void restartedBrokerThatIsNotReady() {
+        replaceReport(id(2), false, 5, OPEN);
+        assertProblems("broker 2 has not registered or is behind");
+    }
+
+    @Test
+    void runningFollowerThatDoesNotRespondToItsLeader() {
+        lead(GROUP, inSync(1), inSync(2), silent(3));
+        assertProblems("unreachable replicas on broker 3: t-0");
+    }
+
+    @Test
+    void controllerQuorumWithoutALeader() {
+        lead(GroupId.METADATA, inSync(1), silent(2), silent(3));
+        assertProblems("the controller quorum has no leader");
+    }
+
+    @Test
+    void stalledDisk() {
+        replaceReport(id(2), true, 5, new BrokerReport.Disk("OPEN", true, 0, 0));
+        assertProblems("the disk of broker 2 is stalled");
+    }
+
+    @Test
     void haltedReplicaIsReportedWithItsCause() {
         report(2).replicas().put(GROUP, follower(2, 10, "state is lost"));
         assertProblems("halted replicas on broker 2: t-0 (state is lost)");
