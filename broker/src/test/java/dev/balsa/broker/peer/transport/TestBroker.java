@@ -21,6 +21,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -147,7 +148,8 @@ final class TestBroker implements PeerListener, AutoCloseable {
 
     /** Closes the sockets without a graceful shutdown, like SIGKILL. */
     void kill() {
-        loops.close();
+        // Without a quiet period, a busy event loop can stop with its sockets open, and closing the server then hangs.
+        loops.group().shutdownGracefully(200, 1_000, TimeUnit.MILLISECONDS).awaitUninterruptibly();
         try {
             close();
         } catch (RejectedExecutionException e) {
