@@ -257,6 +257,7 @@ final class BrokerCalls implements AutoCloseable {
                     REASON_OFFSET_OUT_OF_RANGE,
                     REASON_RECORD_TOO_LARGE,
                     REASON_INVALID_RECORD,
+                    REASON_INVALID_TIMESTAMP,
                     REASON_CORRUPT_BATCH,
                     REASON_INVALID_REQUEST,
                     REASON_OUT_OF_ORDER_SEQUENCE,
