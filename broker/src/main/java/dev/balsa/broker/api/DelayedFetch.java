@@ -73,7 +73,9 @@ final class DelayedFetch {
             PartitionState partition = new PartitionState(requested);
             partitions.add(partition);
             try {
-                partition.replica = router.localLeader(requested.id());
+                PartitionReplica replica = router.localLeader(requested.id());
+                partition.failure = PartitionRouter.topicMismatch(replica, requested.topicId());
+                partition.replica = partition.failure == null ? replica : null;
             } catch (FailureException e) {
                 partition.failure = e.failure();
             }

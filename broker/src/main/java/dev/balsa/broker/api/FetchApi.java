@@ -9,6 +9,7 @@ import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -27,8 +28,18 @@ public final class FetchApi {
     /**
      * @param maxBytes up to 32 MiB; 0 for 1 MiB
      * @param leaderEpoch the only leader epoch in which to read, or 0 for any
+     * @param topicId the only topic of this name to read, or null for any
      */
-    public record Partition(PartitionId id, long offset, int maxBytes, int leaderEpoch) {}
+    public record Partition(
+            PartitionId id,
+            long offset,
+            int maxBytes,
+            int leaderEpoch,
+            @Nullable UUID topicId) {
+        public Partition(PartitionId id, long offset, int maxBytes, int leaderEpoch) {
+            this(id, offset, maxBytes, leaderEpoch, null);
+        }
+    }
     /**
      * @param partitions 1 to 1,000, read in order
      * @param maxWaitMs how long to wait for {@code minBytes}; up to 30,000
@@ -65,8 +76,15 @@ public final class FetchApi {
         /** The client chose none; fails with {@code INVALID_REQUEST}. */
         UNSPECIFIED
     }
-    /** @param timestampMs epoch milliseconds, for {@link OffsetKind#TIMESTAMP} */
-    public record OffsetQuery(PartitionId partition, OffsetKind kind, long timestampMs) {}
+    /**
+     * @param timestampMs epoch milliseconds, for {@link OffsetKind#TIMESTAMP}
+     * @param topicId the only topic of this name to search, or null for any
+     */
+    public record OffsetQuery(
+            PartitionId partition,
+            OffsetKind kind,
+            long timestampMs,
+            @Nullable UUID topicId) {}
     /**
      * @param offset the first offset; if empty, the log start offset or, with {@code fromLatest}, the high watermark
      * @param untilEnd complete the stream at the high watermark as of the request
@@ -159,6 +177,11 @@ public final class FetchApi {
         long timeoutNanos = context.timeoutNanos();
         return router.fanOut(
                 queries, OffsetQuery::partition, forwarding, timeoutNanos, (query, replica, onValue, onFailure) -> {
+                    Failure otherTopic = PartitionRouter.topicMismatch(replica, query.topicId());
+                    if (otherTopic != null) {
+                        onFailure.accept(otherTopic);
+                        return;
+                    }
                     switch (query.kind()) {
                         case EARLIEST -> replica.bounds(bounds -> onValue.accept(bounds.logStartOffset()), onFailure);
                         // A stale high watermark would let a consumer stop before an acknowledged record.

@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -195,5 +196,16 @@ public final class PartitionRouter {
                         "topic " + TopicName.quoted(partition.topic()) + " has partitions 0 to " + (partitions - 1)
                                 + ", not " + partition.partition())
                 .with("partitions", Integer.toString(partitions));
+    }
+
+    /** Returns {@code UNKNOWN_TOPIC} if the request names a topic id other than the replica's, and otherwise null. */
+    static @Nullable Failure topicMismatch(PartitionReplica replica, @Nullable UUID topicId) {
+        return topicId == null || topicId.equals(replica.topicId())
+                ? null
+                : Failure.of(
+                        ErrorReason.UNKNOWN_TOPIC,
+                        "topic " + TopicName.quoted(replica.partition().topic()) + " has id " + replica.topicId()
+                                + ", not " + topicId
+                                + "; refresh the metadata, and discard the offsets of the deleted topic");
     }
 }

@@ -138,9 +138,10 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
     public void listOffsets(ListOffsetsRequest request, StreamObserver<ListOffsetsResponse> observer) {
         GrpcCall.serve(observer, call -> {
             identity.checkCluster(request.getClusterId());
-            List<FetchApi.OffsetQuery> queries = request.getPartitionsList().stream()
-                    .map(FetchService::query)
-                    .toList();
+            List<FetchApi.OffsetQuery> queries = new ArrayList<>();
+            for (ListOffsetsPartition partition : request.getPartitionsList()) {
+                queries.add(query(partition));
+            }
             return api.listOffsets(call, queries, request.getNoForward() ? null : forwarding(request))
                     .thenApply(results -> {
                         ListOffsetsResponse.Builder response = ListOffsetsResponse.newBuilder();
@@ -171,14 +172,18 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
         return offset.hasOffset() ? new Result.Ok<>(offset.getOffset()) : GrpcErrors.toResult(offset.getError());
     }
 
-    private static FetchApi.OffsetQuery query(ListOffsetsPartition query) {
+    private static FetchApi.OffsetQuery query(ListOffsetsPartition query) throws FailureException {
         FetchApi.OffsetKind kind = switch (query.getQueryCase()) {
             case EARLIEST -> FetchApi.OffsetKind.EARLIEST;
             case LATEST -> FetchApi.OffsetKind.LATEST;
             case TIMESTAMP_MS -> FetchApi.OffsetKind.TIMESTAMP;
             case QUERY_NOT_SET -> FetchApi.OffsetKind.UNSPECIFIED;
         };
-        return new FetchApi.OffsetQuery(CommonMessages.partition(query.getTarget()), kind, query.getTimestampMs());
+        return new FetchApi.OffsetQuery(
+                CommonMessages.partition(query.getTarget()),
+                kind,
+                query.getTimestampMs(),
+                GroupMessages.topicId(query.getTopicId()));
     }
 
     private static FetchApi.Request request(FetchRequest request) throws FailureException {
@@ -197,7 +202,8 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
                     CommonMessages.partition(partition.getTarget()),
                     partition.getOffset(),
                     partition.getMaxBytes(),
-                    partition.getLeaderEpoch()));
+                    partition.getLeaderEpoch(),
+                    GroupMessages.topicId(partition.getTopicId())));
         }
         return new FetchApi.Request(
                 partitions, request.getMaxWaitMs(), request.getMinBytes(), request.getMaxBytes(), linearizable);

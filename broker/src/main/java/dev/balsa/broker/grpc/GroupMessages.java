@@ -109,7 +109,7 @@ final class GroupMessages {
                 offsets);
     }
 
-    private static @Nullable UUID topicId(String text) throws FailureException {
+    static @Nullable UUID topicId(String text) throws FailureException {
         if (text.isEmpty()) {
             return null;
         }

@@ -39,6 +39,7 @@ import dev.balsa.raft.runtime.GroupSnapshots;
 import dev.balsa.raft.runtime.RaftGroup;
 import java.util.List;
 import java.util.OptionalInt;
+import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.LongConsumer;
@@ -109,6 +110,10 @@ public final class PartitionReplica {
 
     public PartitionId partition() {
         return partition;
+    }
+
+    public UUID topicId() {
+        return log.descriptor().topicId();
     }
 
     public PartitionSettings settings() {
