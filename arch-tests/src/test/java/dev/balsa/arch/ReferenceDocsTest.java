@@ -9,7 +9,7 @@ import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.metadata.TopicOption;
 import dev.balsa.client.admin.AdminOptions;
-import dev.balsa.client.consumer.ConsumerOptions;
+import dev.balsa.client.consumer.ConsumerConfig;
 import dev.balsa.client.producer.ProducerOptions;
 import dev.balsa.common.config.ConfigKey;
 import java.io.IOException;
@@ -33,7 +33,7 @@ class ReferenceDocsTest {
     void brokerAndClientOptionsAreCurrent() throws IOException {
         check(CONFIGURATION, "broker", options(BrokerKeys.ALL));
         check(CONFIGURATION, "producer", options(ProducerOptions.TABLE.options()));
-        check(CONFIGURATION, "consumer", options(ConsumerOptions.TABLE.options()));
+        check(CONFIGURATION, "consumer", options(ConsumerConfig.TABLE.options()));
         check(CONFIGURATION, "admin", options(AdminOptions.TABLE.options()));
     }
 

@@ -63,13 +63,13 @@ final class AutoCommit {
         }
     }
 
-    private void onCommitComplete(List<AssignedPartition> partitions, @Nullable BalsaException failure) {
+    private void onCommitComplete(List<AssignedPartition> partitions, @Nullable Exception failure) {
         if (failure == null) {
             return;
         }
         LOG.warn("Automatic offset commit failed: {}", failure.getMessage());
         partitions.forEach(partition -> partition.autoCommitted(AssignedPartition.NO_POSITION));
-        if (failure.isRetriable()) {
+        if (failure instanceof BalsaException known && known.isRetriable()) {
             dueMs = Math.min(dueMs, context.clock().nowMs() + context.backoff().delayMs(1));
         }
     }

@@ -1,11 +1,9 @@
 package dev.balsa.client.consumer;
 
-import dev.balsa.client.BalsaException;
-import dev.balsa.client.ClientTimeoutException;
-import dev.balsa.client.InterruptedClientException;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.config.ConfigException;
 import dev.balsa.client.config.OptionValues;
+import dev.balsa.client.consumer.CloseOptions.GroupMembershipOperation;
 import dev.balsa.client.group.MemberOptions;
 import dev.balsa.client.group.Subscription;
 import dev.balsa.client.net.BootstrapServers;
@@ -41,7 +39,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Consumes records, either as a member of a consumer group or from manually assigned partitions. Returns only committed
- * records, in order within each partition. See {@link ConsumerOptions}.
+ * records, in order within each partition. See {@link ConsumerConfig}.
  *
  * <p>Not thread-safe: concurrent calls throw {@link ConcurrentModificationException}, except for {@link #wakeup} and
  * {@link #metrics}. Calls without a timeout use {@code default.api.timeout.ms}.
@@ -49,7 +47,7 @@ import org.slf4j.LoggerFactory;
  * @param <K> the key type
  * @param <V> the value type
  */
-public final class BalsaConsumer<K, V> implements AutoCloseable {
+public final class BalsaConsumer<K, V> implements Consumer<K, V> {
     private static final Logger LOG = LoggerFactory.getLogger(BalsaConsumer.class);
 
     /** A response may exceed the requested size by one maximum-size batch. */
@@ -105,7 +103,7 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
             @Nullable Deserializer<? extends K> keyDeserializer,
             @Nullable Deserializer<? extends V> valueDeserializer) {
         this(
-                validateBootstrap(ConsumerOptions.TABLE.read(options)),
+                validateBootstrap(ConsumerConfig.TABLE.read(options)),
                 keyDeserializer,
                 valueDeserializer,
                 new NettyChannelFactory(MAX_INBOUND_BYTES),
@@ -114,10 +112,10 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
     }
 
     private static OptionValues validateBootstrap(OptionValues values) {
-        List<String> bootstrap = values.list(ConsumerOptions.BOOTSTRAP_SERVERS);
-        BootstrapServers.checkAll(ConsumerOptions.BOOTSTRAP_SERVERS, bootstrap);
+        List<String> bootstrap = values.list(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG);
+        BootstrapServers.checkAll(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG, bootstrap);
         BootstrapServers.requireAnyResolvable(
-                ConsumerOptions.BOOTSTRAP_SERVERS, bootstrap, BootstrapServers::isResolvable, LOG);
+                ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG, bootstrap, BootstrapServers::isResolvable, LOG);
         return values;
     }
 
@@ -174,18 +172,12 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
         loop.add(lookups::step);
     }
 
-    /** Subscribes without a listener; see {@link #subscribe(Collection, ConsumerRebalanceListener)}. */
+    @Override
     public void subscribe(Collection<String> topics) {
         subscribe(topics, null);
     }
 
-    /**
-     * Replaces the subscription. The consumer joins its group on the next poll, without stopping other members. Topics
-     * need not exist yet. An empty collection is equivalent to {@link #unsubscribe}.
-     *
-     * @throws IllegalStateException if a manual assignment or pattern subscription is active
-     * @throws InvalidGroupIdException if {@code group.id} is not set
-     */
+    @Override
     public void subscribe(Collection<String> topics, @Nullable ConsumerRebalanceListener listener) {
         run(() -> {
             if (topics.stream().anyMatch(String::isBlank)) {
@@ -201,19 +193,12 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
         });
     }
 
-    /** Subscribes without a listener; see {@link #subscribe(Pattern, ConsumerRebalanceListener)}. */
+    @Override
     public void subscribe(Pattern pattern) {
         subscribe(pattern, null);
     }
 
-    /**
-     * Subscribes to all current and future non-internal topics whose full name matches. The coordinator evaluates the
-     * pattern with RE2, so backreferences and lookaround are unsupported. Only the {@link Pattern#CASE_INSENSITIVE}
-     * flag is honored.
-     *
-     * @throws IllegalStateException if a manual assignment or topic subscription is active
-     * @throws InvalidGroupIdException if {@code group.id} is not set
-     */
+    @Override
     public void subscribe(Pattern pattern, @Nullable ConsumerRebalanceListener listener) {
         run(() -> {
             if (pattern.pattern().isEmpty()) {
@@ -227,17 +212,26 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
         });
     }
 
-    /** Returns the topics subscribed to by name. */
+    @Override
+    public void subscribe(SubscriptionPattern pattern) {
+        subscribe(pattern, null);
+    }
+
+    @Override
+    public void subscribe(SubscriptionPattern pattern, @Nullable ConsumerRebalanceListener listener) {
+        run(() -> {
+            GroupSession session = requireGroup("subscribe");
+            enterMode(Mode.PATTERN);
+            session.rebalancer().subscribe(new Subscription(Set.of(), pattern.pattern()), listener);
+        });
+    }
+
+    @Override
     public Set<String> subscription() {
         return get(() -> group == null ? Set.of() : group.rebalancer().topics());
     }
 
-    /**
-     * Replaces the manual assignment, without joining a group. Retained partitions keep their positions. New ones start
-     * at the offset committed for {@code group.id}, if any, and otherwise follow {@code auto.offset.reset}.
-     *
-     * @throws IllegalStateException if a subscription is active; call {@link #unsubscribe} first
-     */
+    @Override
     public void assign(Collection<TopicPartition> partitions) {
         run(() -> {
             if (partitions.isEmpty()) {
@@ -275,14 +269,12 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
         mode = requested;
     }
 
+    @Override
     public Set<TopicPartition> assignment() {
         return get(() -> Set.copyOf(assignment.keys()));
     }
 
-    /**
-     * Clears the subscription or assignment and leaves the group, even as a static member. Commits first if {@code
-     * enable.auto.commit} is set.
-     */
+    @Override
     public void unsubscribe() {
         run(() -> releaseAll(Duration.ofMillis(settings.apiTimeoutMs())));
     }
@@ -292,7 +284,11 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
         try {
             if (group != null) {
                 group.commitBeforeLeaving(loop, assignment, timeout);
-                group.rebalancer().leave("unsubscribed by the application", false, LEAVE_TIMEOUT_MS);
+                group.rebalancer()
+                        .leave(
+                                "unsubscribed by the application",
+                                GroupMembershipOperation.LEAVE_GROUP,
+                                LEAVE_TIMEOUT_MS);
             }
         } finally {
             mode = Mode.NONE;
@@ -300,19 +296,7 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
         }
     }
 
-    /**
-     * Returns up to {@code max.poll.records} records, waiting up to the timeout if none are buffered. Rebalance
-     * listeners and commit callbacks run first.
-     *
-     * @throws WakeupException if {@link #wakeup} was called
-     * @throws NoOffsetForPartitionException if there is no committed offset and {@code auto.offset.reset} is {@code
-     *     none}
-     * @throws OffsetOutOfRangeException if the position is not in the log and {@code auto.offset.reset} is {@code none}
-     * @throws FencedInstanceIdException if another process has joined with this {@code group.instance.id}
-     * @throws BalsaException on a non-retriable fetch or membership error; earlier polls have returned the preceding
-     *     records
-     * @throws IllegalStateException if there is no subscription or assignment, or if called from a listener
-     */
+    @Override
     public ConsumerRecords<K, V> poll(Duration timeout) {
         return get(() -> {
             if (mode == Mode.NONE) {
@@ -325,7 +309,7 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
             }
             int returned = 0;
             try {
-                ConsumerRecords<K, V> records = new ConsumerRecords<>(collect(timeout));
+                ConsumerRecords<K, V> records = collect(timeout);
                 returned = records.count();
                 return records;
             } finally {
@@ -339,7 +323,7 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
         });
     }
 
-    private Map<TopicPartition, List<ConsumerRecord<K, V>>> collect(Duration timeout) {
+    private ConsumerRecords<K, V> collect(Duration timeout) {
         Map<TopicPartition, List<ConsumerRecord<K, V>>> records = new LinkedHashMap<>();
         loop.await(timeout, () -> {
             if (!prepareToRead()) {
@@ -351,7 +335,10 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
             }
             return !records.isEmpty();
         });
-        return records;
+        return new ConsumerRecords<>(
+                records,
+                Assignment.consumed(
+                        records.keySet().stream().map(assignment::get).toList()));
     }
 
     /** Runs commit callbacks, auto-commit and rebalancing. Returns whether poll may return records. */
@@ -383,51 +370,37 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
         return largest;
     }
 
-    /** Commits all positions: everything that poll has returned; see {@link #commitSync(Map, Duration)}. */
+    @Override
     public void commitSync() {
         commitSync(Duration.ofMillis(settings.apiTimeoutMs()));
     }
 
-    /** Commits all positions; see {@link #commitSync(Map, Duration)}. */
+    @Override
     public void commitSync(Duration timeout) {
         run(() -> requireGroup("commit").committer().commit(Assignment.consumed(assignment.all()), timeout));
     }
 
-    /** Commits these offsets; see {@link #commitSync(Map, Duration)}. */
+    @Override
     public void commitSync(Map<TopicPartition, OffsetAndMetadata> offsets) {
         commitSync(offsets, Duration.ofMillis(settings.apiTimeoutMs()));
     }
 
-    /**
-     * Commits offsets and blocks until they are durable on a majority of the coordinator's replicas, retrying until the
-     * timeout. Callbacks of earlier commits run before it returns.
-     *
-     * @param offsets the offset of the next record to read, per partition
-     * @throws CommitFailedException if this consumer has lost its membership or a partition; not retriable
-     * @throws FencedInstanceIdException if another process has joined with this {@code group.instance.id}
-     * @throws ClientTimeoutException on timeout; the commit may still have succeeded
-     * @throws InvalidGroupIdException if {@code group.id} is not set
-     * @throws WakeupException if {@link #wakeup} was called; the commit is not cancelled
-     */
+    @Override
     public void commitSync(Map<TopicPartition, OffsetAndMetadata> offsets, Duration timeout) {
         run(() -> requireGroup("commit").committer().commit(offsets, timeout));
     }
 
-    /** Commits all positions asynchronously, ignoring the result. */
+    @Override
     public void commitAsync() {
         commitAsync(null);
     }
 
-    /** Commits all positions asynchronously; see {@link #commitAsync(Map, OffsetCommitCallback)}. */
+    @Override
     public void commitAsync(@Nullable OffsetCommitCallback callback) {
         run(() -> commitInBackground(Assignment.consumed(assignment.all()), callback));
     }
 
-    /**
-     * Commits offsets asynchronously. Failures are not retried, since a later commit may have succeeded.
-     *
-     * @throws InvalidGroupIdException if {@code group.id} is not set
-     */
+    @Override
     public void commitAsync(Map<TopicPartition, OffsetAndMetadata> offsets, @Nullable OffsetCommitCallback callback) {
         run(() -> commitInBackground(offsets, callback));
     }
@@ -438,89 +411,68 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
         sendPending();
     }
 
-    /** Returns the committed offsets; see {@link #committed(Set, Duration)}. */
+    @Override
     public Map<TopicPartition, @Nullable OffsetAndMetadata> committed(Set<TopicPartition> partitions) {
         return committed(partitions, Duration.ofMillis(settings.apiTimeoutMs()));
     }
 
-    /**
-     * Returns the committed offsets, with null for partitions that have none. Reflects all acknowledged commits.
-     *
-     * @throws InvalidGroupIdException if {@code group.id} is not set
-     * @throws ClientTimeoutException on timeout
-     */
+    @Override
     public Map<TopicPartition, @Nullable OffsetAndMetadata> committed(
             Set<TopicPartition> partitions, Duration timeout) {
         return get(() -> requireGroup("committed offsets").committed().find(partitions, timeout));
     }
 
-    /**
-     * Sets the offset of the next record to return.
-     *
-     * @throws IllegalArgumentException if the offset is negative
-     * @throws IllegalStateException if the partition is not assigned
-     */
+    @Override
     public void seek(TopicPartition partition, long offset) {
         run(() -> positions.seek(assignment.get(partition), offset));
     }
 
-    /** Sets the offset of the next record to return, ignoring the metadata. */
+    @Override
     public void seek(TopicPartition partition, OffsetAndMetadata offset) {
         seek(partition, offset.offset());
     }
 
-    /**
-     * Seeks to the log start offset, resolved lazily by the next poll. An empty collection means all assigned
-     * partitions.
-     */
+    @Override
     public void seekToBeginning(Collection<TopicPartition> partitions) {
         run(() -> positions.seek(partitions, new OffsetQuery.Earliest()));
     }
 
-    /** Seeks to the end offset, resolved lazily by the next poll. An empty collection means all assigned partitions. */
+    @Override
     public void seekToEnd(Collection<TopicPartition> partitions) {
         run(() -> positions.seek(partitions, new OffsetQuery.Latest()));
     }
 
-    /** Returns the offset of the next record to be polled, blocking until it is known. */
+    @Override
     public long position(TopicPartition partition) {
         return position(partition, Duration.ofMillis(settings.apiTimeoutMs()));
     }
 
-    /**
-     * Returns the offset of the next record to be polled.
-     *
-     * @throws IllegalStateException if the partition is not assigned
-     * @throws ClientTimeoutException on timeout
-     */
+    @Override
     public long position(TopicPartition partition, Duration timeout) {
         return get(() -> positions.await(assignment.get(partition), timeout));
     }
 
-    /**
-     * Returns an assigned partition's lag in records as of the last fetch response; empty before the first. For a whole
-     * group, see {@code balsa group lag}.
-     */
+    @Override
     public OptionalLong currentLag(TopicPartition partition) {
         return get(() -> assignment.get(partition).lag());
     }
 
-    /** Returns the log start offset of each partition. */
+    @Override
     public Map<TopicPartition, Long> beginningOffsets(Collection<TopicPartition> partitions) {
         return beginningOffsets(partitions, Duration.ofMillis(settings.apiTimeoutMs()));
     }
 
-    /** Returns the log start offset of each partition. */
+    @Override
     public Map<TopicPartition, Long> beginningOffsets(Collection<TopicPartition> partitions, Duration timeout) {
         return get(() -> search.find(all(partitions, new OffsetQuery.Earliest()), timeout));
     }
 
-    /** Returns the high watermark of each partition: the offset after its last committed record. */
+    @Override
     public Map<TopicPartition, Long> endOffsets(Collection<TopicPartition> partitions) {
         return endOffsets(partitions, Duration.ofMillis(settings.apiTimeoutMs()));
     }
 
-    /** Returns the high watermark of each partition: the offset after its last committed record. */
+    @Override
     public Map<TopicPartition, Long> endOffsets(Collection<TopicPartition> partitions, Duration timeout) {
         return get(() -> search.find(all(partitions, new OffsetQuery.Latest()), timeout));
     }
@@ -529,31 +481,28 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
         return Set.copyOf(partitions).stream().collect(Collectors.toMap(Function.identity(), partition -> query));
     }
 
-    /** Looks up offsets by timestamp; see {@link #offsetsForTimes(Map, Duration)}. */
+    @Override
     public Map<TopicPartition, @Nullable OffsetAndTimestamp> offsetsForTimes(Map<TopicPartition, Long> timestampsMs) {
         return offsetsForTimes(timestampsMs, Duration.ofMillis(settings.apiTimeoutMs()));
     }
 
-    /**
-     * Finds the first record at or after the given timestamp in each partition.
-     *
-     * @param timestampsMs non-negative epoch milliseconds
-     * @return a map with null for partitions without such a record
-     */
+    @Override
     public Map<TopicPartition, @Nullable OffsetAndTimestamp> offsetsForTimes(
             Map<TopicPartition, Long> timestampsMs, Duration timeout) {
         return get(() -> search.findTimes(timestampsMs, timeout));
     }
 
-    /** Suspends consumption of these partitions until {@link #resume}. Buffered records are kept. */
+    @Override
     public void pause(Collection<TopicPartition> partitions) {
         run(() -> partitions.forEach(partition -> assignment.get(partition).paused(true)));
     }
 
+    @Override
     public void resume(Collection<TopicPartition> partitions) {
         run(() -> partitions.forEach(partition -> assignment.get(partition).paused(false)));
     }
 
+    @Override
     public Set<TopicPartition> paused() {
         return get(() -> assignment.all().stream()
                 .filter(AssignedPartition::isPaused)
@@ -561,60 +510,49 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
                 .collect(Collectors.toSet()));
     }
 
-    /**
-     * Returns this consumer's identity in its group.
-     *
-     * @throws InvalidGroupIdException if {@code group.id} is not set
-     */
+    @Override
     public ConsumerGroupMetadata groupMetadata() {
         return get(() -> requireGroup("group metadata").metadata());
     }
 
-    /**
-     * Returns a snapshot of the metrics, named as in Kafka where an equivalent exists. Totals, averages and maxima
-     * cover the consumer's lifetime, except {@code records-lag-max}, the largest current partition lag. Times are in
-     * milliseconds, sizes in bytes.
-     *
-     * <p>Cheap, thread-safe and usable after {@link #close}.
-     */
+    @Override
     public Map<String, Double> metrics() {
         return metrics.snapshot(clock.nowMs());
     }
 
-    /** Aborts the current or next blocking call with {@link WakeupException}. Thread-safe. */
+    @Override
     public void wakeup() {
         loop.wakeup();
     }
 
-    /** Closes within 30 s; see {@link #close(Duration)}. */
     @Override
     public void close() {
         close(CLOSE_TIMEOUT);
     }
 
-    /**
-     * Closes the consumer: auto-commits if enabled, completes in-flight commits and their callbacks, revokes the
-     * partitions and leaves the group. A static member keeps its partitions for the session timeout. Work unfinished at
-     * the timeout is abandoned. Idempotent.
-     *
-     * @throws InterruptedClientException if the thread is interrupted; the consumer is still closed
-     */
+    @Override
     public void close(Duration timeout) {
+        close(CloseOptions.timeout(timeout));
+    }
+
+    @Override
+    public void close(CloseOptions options) {
+        long timeoutMs = ConsumerEventLoop.millis(options.timeout().orElse(CLOSE_TIMEOUT));
         guard.acquireEvenIfClosed();
         try {
             if (!guard.close()) {
-                shutDown(ConsumerEventLoop.millis(timeout));
+                shutDown(timeoutMs, options.groupMembershipOperation());
             }
         } finally {
             guard.release();
         }
     }
 
-    private void shutDown(long timeoutMs) {
+    private void shutDown(long timeoutMs, GroupMembershipOperation operation) {
         long deadlineMs = clock.nowMs() + timeoutMs;
         try {
             if (group != null) {
-                leave(group, deadlineMs);
+                leave(group, deadlineMs, operation);
             }
         } finally {
             metadata.close();
@@ -623,11 +561,11 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
         }
     }
 
-    private void leave(GroupSession session, long deadlineMs) {
+    private void leave(GroupSession session, long deadlineMs, GroupMembershipOperation operation) {
         try {
             session.commitBeforeLeaving(loop, assignment, Duration.ofMillis(deadlineMs - clock.nowMs()));
         } finally {
-            session.rebalancer().leave("closed by the application", true, Math.max(1, remainingMs(deadlineMs)));
+            session.rebalancer().leave("closed by the application", operation, Math.max(1, remainingMs(deadlineMs)));
             session.rebalancer().awaitLeft(remainingMs(deadlineMs));
         }
     }
@@ -638,7 +576,7 @@ public final class BalsaConsumer<K, V> implements AutoCloseable {
 
     private GroupSession requireGroup(String operation) {
         if (group == null) {
-            throw new InvalidGroupIdException(operation + " needs a group: set option " + ConsumerOptions.GROUP_ID
+            throw new InvalidGroupIdException(operation + " needs a group: set option " + ConsumerConfig.GROUP_ID_CONFIG
                     + " when creating the consumer");
         }
         return group;

@@ -17,36 +17,56 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** Configuration of {@link BalsaConsumer}. Names and semantics follow Kafka, so existing files can be reused. */
-public final class ConsumerOptions {
-    public static final String BOOTSTRAP_SERVERS = "bootstrap.servers";
-    public static final String CLIENT_ID = "client.id";
-    public static final String CLIENT_DNS_LOOKUP = "client.dns.lookup";
-    public static final String GROUP_ID = "group.id";
-    public static final String GROUP_INSTANCE_ID = "group.instance.id";
-    public static final String GROUP_PROTOCOL = "group.protocol";
-    public static final String GROUP_REMOTE_ASSIGNOR = "group.remote.assignor";
-    public static final String PARTITION_ASSIGNMENT_STRATEGY = "partition.assignment.strategy";
-    public static final String SESSION_TIMEOUT_MS = "session.timeout.ms";
-    public static final String HEARTBEAT_INTERVAL_MS = "heartbeat.interval.ms";
-    public static final String MAX_POLL_INTERVAL_MS = "max.poll.interval.ms";
-    public static final String MAX_POLL_RECORDS = "max.poll.records";
-    public static final String ENABLE_AUTO_COMMIT = "enable.auto.commit";
-    public static final String AUTO_COMMIT_INTERVAL_MS = "auto.commit.interval.ms";
-    public static final String AUTO_OFFSET_RESET = "auto.offset.reset";
-    public static final String ISOLATION_LEVEL = "isolation.level";
-    public static final String FETCH_MIN_BYTES = "fetch.min.bytes";
-    public static final String FETCH_MAX_WAIT_MS = "fetch.max.wait.ms";
-    public static final String FETCH_MAX_BYTES = "fetch.max.bytes";
-    public static final String MAX_PARTITION_FETCH_BYTES = "max.partition.fetch.bytes";
-    public static final String CHECK_CRCS = "check.crcs";
-    public static final String REQUEST_TIMEOUT_MS = "request.timeout.ms";
-    public static final String DEFAULT_API_TIMEOUT_MS = "default.api.timeout.ms";
-    public static final String RETRY_BACKOFF_MS = "retry.backoff.ms";
-    public static final String RETRY_BACKOFF_MAX_MS = "retry.backoff.max.ms";
-    public static final String METADATA_MAX_AGE_MS = "metadata.max.age.ms";
-    public static final String METADATA_RECOVERY_STRATEGY = "metadata.recovery.strategy";
-    public static final String KEY_DESERIALIZER = "key.deserializer";
-    public static final String VALUE_DESERIALIZER = "value.deserializer";
+public final class ConsumerConfig {
+    public static final String BOOTSTRAP_SERVERS_CONFIG = "bootstrap.servers";
+    public static final String CLIENT_ID_CONFIG = "client.id";
+    public static final String CLIENT_DNS_LOOKUP_CONFIG = "client.dns.lookup";
+    public static final String GROUP_ID_CONFIG = "group.id";
+    public static final String GROUP_INSTANCE_ID_CONFIG = "group.instance.id";
+    public static final String GROUP_PROTOCOL_CONFIG = "group.protocol";
+    public static final String GROUP_REMOTE_ASSIGNOR_CONFIG = "group.remote.assignor";
+    public static final String PARTITION_ASSIGNMENT_STRATEGY_CONFIG = "partition.assignment.strategy";
+    public static final String SESSION_TIMEOUT_MS_CONFIG = "session.timeout.ms";
+    public static final String HEARTBEAT_INTERVAL_MS_CONFIG = "heartbeat.interval.ms";
+    public static final String MAX_POLL_INTERVAL_MS_CONFIG = "max.poll.interval.ms";
+    public static final String MAX_POLL_RECORDS_CONFIG = "max.poll.records";
+    public static final String ENABLE_AUTO_COMMIT_CONFIG = "enable.auto.commit";
+    public static final String AUTO_COMMIT_INTERVAL_MS_CONFIG = "auto.commit.interval.ms";
+    public static final String AUTO_OFFSET_RESET_CONFIG = "auto.offset.reset";
+    public static final String ISOLATION_LEVEL_CONFIG = "isolation.level";
+    public static final String FETCH_MIN_BYTES_CONFIG = "fetch.min.bytes";
+    public static final String FETCH_MAX_WAIT_MS_CONFIG = "fetch.max.wait.ms";
+    public static final String FETCH_MAX_BYTES_CONFIG = "fetch.max.bytes";
+    public static final String MAX_PARTITION_FETCH_BYTES_CONFIG = "max.partition.fetch.bytes";
+    public static final String CHECK_CRCS_CONFIG = "check.crcs";
+    public static final String REQUEST_TIMEOUT_MS_CONFIG = "request.timeout.ms";
+    public static final String DEFAULT_API_TIMEOUT_MS_CONFIG = "default.api.timeout.ms";
+    public static final String RETRY_BACKOFF_MS_CONFIG = "retry.backoff.ms";
+    public static final String RETRY_BACKOFF_MAX_MS_CONFIG = "retry.backoff.max.ms";
+    public static final String METADATA_MAX_AGE_CONFIG = "metadata.max.age.ms";
+    public static final String METADATA_RECOVERY_STRATEGY_CONFIG = "metadata.recovery.strategy";
+    public static final String KEY_DESERIALIZER_CLASS_CONFIG = "key.deserializer";
+    public static final String VALUE_DESERIALIZER_CLASS_CONFIG = "value.deserializer";
+
+    // Kafka options that are ignored, or accepted only with the value that describes this client.
+    public static final String ALLOW_AUTO_CREATE_TOPICS_CONFIG = "allow.auto.create.topics";
+    public static final String BOOTSTRAP_RESOLVE_TIMEOUT_MS_CONFIG = "bootstrap.resolve.timeout.ms";
+    public static final String CLIENT_RACK_CONFIG = "client.rack";
+    public static final String CONNECTIONS_MAX_IDLE_MS_CONFIG = "connections.max.idle.ms";
+    public static final String ENABLE_METRICS_PUSH_CONFIG = "enable.metrics.push";
+    public static final String EXCLUDE_INTERNAL_TOPICS_CONFIG = "exclude.internal.topics";
+    public static final String INTERCEPTOR_CLASSES_CONFIG = "interceptor.classes";
+    public static final String METRIC_REPORTER_CLASSES_CONFIG = "metric.reporters";
+    public static final String METRICS_NUM_SAMPLES_CONFIG = "metrics.num.samples";
+    public static final String METRICS_RECORDING_LEVEL_CONFIG = "metrics.recording.level";
+    public static final String METRICS_SAMPLE_WINDOW_MS_CONFIG = "metrics.sample.window.ms";
+    public static final String RECEIVE_BUFFER_CONFIG = "receive.buffer.bytes";
+    public static final String RECONNECT_BACKOFF_MAX_MS_CONFIG = "reconnect.backoff.max.ms";
+    public static final String RECONNECT_BACKOFF_MS_CONFIG = "reconnect.backoff.ms";
+    public static final String SECURITY_PROVIDERS_CONFIG = "security.providers";
+    public static final String SEND_BUFFER_CONFIG = "send.buffer.bytes";
+    public static final String SOCKET_CONNECTION_SETUP_TIMEOUT_MAX_MS_CONFIG = "socket.connection.setup.timeout.max.ms";
+    public static final String SOCKET_CONNECTION_SETUP_TIMEOUT_MS_CONFIG = "socket.connection.setup.timeout.ms";
 
     static final String CANONICAL_BOOTSTRAP = "resolve_canonical_bootstrap_servers_only";
     static final String REBOOTSTRAP = "rebootstrap";
@@ -58,56 +78,60 @@ public final class ConsumerOptions {
                     .toList(),
             KafkaOnlyOptions.LIST);
 
-    private ConsumerOptions() {}
+    private ConsumerConfig() {}
 
     private static List<ConfigKey<?>> connection() {
         return List.of(
-                requiredList(BOOTSTRAP_SERVERS, "comma-separated host:port list of brokers for the initial connection"),
+                requiredList(
+                        BOOTSTRAP_SERVERS_CONFIG,
+                        "comma-separated host:port list of brokers for the initial connection"),
                 choice(
-                        CLIENT_DNS_LOOKUP,
+                        CLIENT_DNS_LOOKUP_CONFIG,
                         USE_ALL_DNS_IPS,
                         List.of(USE_ALL_DNS_IPS, CANONICAL_BOOTSTRAP),
                         "all addresses of a host are tried in turn; canonical names (for Kerberos) are not supported"),
-                label(CLIENT_ID, "name of this client in logs, metrics and descriptions of groups; empty: consumer-N"),
+                label(
+                        CLIENT_ID_CONFIG,
+                        "name of this client in logs, metrics and descriptions of groups; empty: consumer-N"),
                 range(
-                        METADATA_MAX_AGE_MS,
+                        METADATA_MAX_AGE_CONFIG,
                         300_000,
                         0,
                         Long.MAX_VALUE,
                         "maximum age of cached metadata before it is refreshed"),
                 choice(
-                        METADATA_RECOVERY_STRATEGY,
+                        METADATA_RECOVERY_STRATEGY_CONFIG,
                         REBOOTSTRAP,
                         List.of(REBOOTSTRAP, "none"),
                         "whether to fall back to bootstrap.servers when no known broker responds"),
-                instance(KEY_DESERIALIZER, Deserializer.class, "deserializer for keys"),
-                instance(VALUE_DESERIALIZER, Deserializer.class, "deserializer for values"));
+                instance(KEY_DESERIALIZER_CLASS_CONFIG, Deserializer.class, "deserializer for keys"),
+                instance(VALUE_DESERIALIZER_CLASS_CONFIG, Deserializer.class, "deserializer for values"));
     }
 
     private static List<ConfigKey<?>> groups() {
         return List.of(
-                text(GROUP_ID, "name of the group that shares partitions and keeps committed offsets"),
+                text(GROUP_ID_CONFIG, "name of the group that shares partitions and keeps committed offsets"),
                 text(
-                        GROUP_INSTANCE_ID,
+                        GROUP_INSTANCE_ID_CONFIG,
                         "enables static membership: the member keeps its partitions for up to session.timeout.ms "
                                 + "while offline"),
                 choice(
-                        GROUP_PROTOCOL,
+                        GROUP_PROTOCOL_CONFIG,
                         "consumer",
                         List.of("classic", "consumer"),
                         "both values behave the same: the coordinator assigns partitions"),
                 text(
-                        GROUP_REMOTE_ASSIGNOR,
+                        GROUP_REMOTE_ASSIGNOR_CONFIG,
                         "name of the server-side assignor; if unset, partition.assignment.strategy applies"),
                 new ConfigKey<>(
-                        PARTITION_ASSIGNMENT_STRATEGY,
+                        PARTITION_ASSIGNMENT_STRATEGY_CONFIG,
                         ClientKeys.LIST,
                         "range",
                         "server-side assignor: range, roundrobin, sticky or uniform; only the first entry is used"),
-                count(SESSION_TIMEOUT_MS, 45_000, 1, "time without a heartbeat after which a member is removed"),
-                count(HEARTBEAT_INTERVAL_MS, 3_000, 1, "time between heartbeats; less than session.timeout.ms"),
+                count(SESSION_TIMEOUT_MS_CONFIG, 45_000, 1, "time without a heartbeat after which a member is removed"),
+                count(HEARTBEAT_INTERVAL_MS_CONFIG, 3_000, 1, "time between heartbeats; less than session.timeout.ms"),
                 count(
-                        MAX_POLL_INTERVAL_MS,
+                        MAX_POLL_INTERVAL_MS_CONFIG,
                         300_000,
                         1,
                         "maximum time between polls before the member leaves its group"));
@@ -116,18 +140,22 @@ public final class ConsumerOptions {
     private static List<ConfigKey<?>> positions() {
         return List.of(
                 flag(
-                        ENABLE_AUTO_COMMIT,
+                        ENABLE_AUTO_COMMIT_CONFIG,
                         true,
                         "periodically commit the offsets returned by poll(); requires group.id and defaults to "
                                 + "false without it"),
-                count(AUTO_COMMIT_INTERVAL_MS, 5_000, 0, "time between automatic commits, as long as poll() is called"),
+                count(
+                        AUTO_COMMIT_INTERVAL_MS_CONFIG,
+                        5_000,
+                        0,
+                        "time between automatic commits, as long as poll() is called"),
                 new ConfigKey<>(
-                        AUTO_OFFSET_RESET,
+                        AUTO_OFFSET_RESET_CONFIG,
                         ClientKeys.NON_EMPTY,
                         "latest",
                         "start position if there is no valid offset: earliest, latest, none or by_duration:<ISO-8601>"),
                 choice(
-                        ISOLATION_LEVEL,
+                        ISOLATION_LEVEL_CONFIG,
                         "read_uncommitted",
                         List.of("read_committed", "read_uncommitted"),
                         "has no effect, since transactions are not supported"));
@@ -135,36 +163,36 @@ public final class ConsumerOptions {
 
     private static List<ConfigKey<?>> fetching() {
         return List.of(
-                count(MAX_POLL_RECORDS, 500, 1, "maximum number of records returned by one poll()"),
+                count(MAX_POLL_RECORDS_CONFIG, 500, 1, "maximum number of records returned by one poll()"),
                 count(
-                        FETCH_MIN_BYTES,
+                        FETCH_MIN_BYTES_CONFIG,
                         1,
                         0,
                         "minimum size of a fetch response, unless fetch.max.wait.ms expires first"),
-                count(FETCH_MAX_WAIT_MS, 500, 0, "maximum time a broker waits for fetch.min.bytes"),
+                count(FETCH_MAX_WAIT_MS_CONFIG, 500, 0, "maximum time a broker waits for fetch.min.bytes"),
                 count(
-                        FETCH_MAX_BYTES,
+                        FETCH_MAX_BYTES_CONFIG,
                         50 << 20,
                         0,
                         "maximum bytes prefetched across all brokers; a single batch may be larger"),
                 count(
-                        MAX_PARTITION_FETCH_BYTES,
+                        MAX_PARTITION_FETCH_BYTES_CONFIG,
                         1 << 20,
                         0,
                         "maximum bytes per partition in a fetch response; a single batch may be larger"),
-                flag(CHECK_CRCS, true, "verify the checksum of every batch"));
+                flag(CHECK_CRCS_CONFIG, true, "verify the checksum of every batch"));
     }
 
     private static List<ConfigKey<?>> failures() {
         return List.of(
-                count(REQUEST_TIMEOUT_MS, 30_000, 0, "maximum time to wait for a response"),
-                count(DEFAULT_API_TIMEOUT_MS, 60_000, 0, "timeout of calls that take no timeout argument"),
+                count(REQUEST_TIMEOUT_MS_CONFIG, 30_000, 0, "maximum time to wait for a response"),
+                count(DEFAULT_API_TIMEOUT_MS_CONFIG, 60_000, 0, "timeout of calls that take no timeout argument"),
                 range(
-                        RETRY_BACKOFF_MS,
+                        RETRY_BACKOFF_MS_CONFIG,
                         100,
                         0,
                         Long.MAX_VALUE,
                         "initial retry backoff; doubles per failure, with 20 % jitter"),
-                range(RETRY_BACKOFF_MAX_MS, 1_000, 0, Long.MAX_VALUE, "maximum retry backoff"));
+                range(RETRY_BACKOFF_MAX_MS_CONFIG, 1_000, 0, Long.MAX_VALUE, "maximum retry backoff"));
     }
 }

@@ -10,4 +10,9 @@ import java.util.Optional;
  * @param groupInstanceId present for static members
  */
 public record ConsumerGroupMetadata(
-        String groupId, String memberId, long memberEpoch, Optional<String> groupInstanceId) {}
+        String groupId, String memberId, long memberEpoch, Optional<String> groupInstanceId) {
+    /** Returns the member epoch under Kafka's name, capped at {@link Integer#MAX_VALUE}; -1 before joining. */
+    public int generationId() {
+        return memberEpoch == 0 ? -1 : (int) Math.min(Integer.MAX_VALUE, memberEpoch);
+    }
+}

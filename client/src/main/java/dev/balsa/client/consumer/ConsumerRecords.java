@@ -16,9 +16,27 @@ import java.util.Set;
  */
 public final class ConsumerRecords<K, V> implements Iterable<ConsumerRecord<K, V>> {
     private final Map<TopicPartition, List<ConsumerRecord<K, V>>> records;
+    private final Map<TopicPartition, OffsetAndMetadata> nextOffsets;
 
-    ConsumerRecords(Map<TopicPartition, List<ConsumerRecord<K, V>>> records) {
+    /** Creates a result without {@link #nextOffsets}. */
+    public ConsumerRecords(Map<TopicPartition, List<ConsumerRecord<K, V>>> records) {
+        this(records, Map.of());
+    }
+
+    public ConsumerRecords(
+            Map<TopicPartition, List<ConsumerRecord<K, V>>> records,
+            Map<TopicPartition, OffsetAndMetadata> nextOffsets) {
         this.records = Collections.unmodifiableMap(new LinkedHashMap<>(records));
+        this.nextOffsets = Map.copyOf(nextOffsets);
+    }
+
+    public static <K, V> ConsumerRecords<K, V> empty() {
+        return new ConsumerRecords<>(Map.of());
+    }
+
+    /** Returns the offsets to commit once these records are processed (KIP-1094). */
+    public Map<TopicPartition, OffsetAndMetadata> nextOffsets() {
+        return nextOffsets;
     }
 
     public Set<TopicPartition> partitions() {
@@ -27,6 +45,15 @@ public final class ConsumerRecords<K, V> implements Iterable<ConsumerRecord<K, V
 
     public List<ConsumerRecord<K, V>> records(TopicPartition partition) {
         return Collections.unmodifiableList(records.getOrDefault(partition, List.of()));
+    }
+
+    /** Returns the records of all partitions of a topic. */
+    public Iterable<ConsumerRecord<K, V>> records(String topic) {
+        Arguments.require(topic, "the topic");
+        return records.entrySet().stream()
+                .filter(entry -> entry.getKey().topic().equals(topic))
+                .flatMap(entry -> entry.getValue().stream())
+                .toList();
     }
 
     public int count() {

@@ -42,84 +42,85 @@ record ConsumerSettings(
 
     /** @param generatedClientId used if {@code client.id} is empty */
     static ConsumerSettings of(OptionValues values, String generatedClientId, Logger log) {
-        int waitMs = values.intValue(ConsumerOptions.FETCH_MAX_WAIT_MS);
-        long requestTimeoutMs = values.longValue(ConsumerOptions.REQUEST_TIMEOUT_MS);
+        int waitMs = values.intValue(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG);
+        long requestTimeoutMs = values.longValue(ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG);
         if (waitMs >= requestTimeoutMs) {
             throw invalid(
-                    ConsumerOptions.FETCH_MAX_WAIT_MS,
+                    ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG,
                     waitMs,
-                    "must be less than " + ConsumerOptions.REQUEST_TIMEOUT_MS + " = " + requestTimeoutMs);
+                    "must be less than " + ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG + " = " + requestTimeoutMs);
         }
-        String lookup = values.text(ConsumerOptions.CLIENT_DNS_LOOKUP);
-        if (lookup.equals(ConsumerOptions.CANONICAL_BOOTSTRAP)) {
+        String lookup = values.text(ConsumerConfig.CLIENT_DNS_LOOKUP_CONFIG);
+        if (lookup.equals(ConsumerConfig.CANONICAL_BOOTSTRAP)) {
             throw invalid(
-                    ConsumerOptions.CLIENT_DNS_LOOKUP,
+                    ConsumerConfig.CLIENT_DNS_LOOKUP_CONFIG,
                     lookup,
                     "canonical names are only needed for Kerberos, which is not supported; remove the option");
         }
-        String clientId = values.text(ConsumerOptions.CLIENT_ID);
+        String clientId = values.text(ConsumerConfig.CLIENT_ID_CONFIG);
         String name = clientId.isEmpty() ? generatedClientId : clientId;
         return new ConsumerSettings(
                 BootstrapServers.checkAll(
-                        ConsumerOptions.BOOTSTRAP_SERVERS, values.list(ConsumerOptions.BOOTSTRAP_SERVERS)),
-                values.text(ConsumerOptions.METADATA_RECOVERY_STRATEGY).equals(ConsumerOptions.REBOOTSTRAP),
+                        ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG, values.list(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG)),
+                values.text(ConsumerConfig.METADATA_RECOVERY_STRATEGY_CONFIG).equals(ConsumerConfig.REBOOTSTRAP),
                 name,
                 member(values, name, log),
                 autoCommit(values),
-                values.intValue(ConsumerOptions.AUTO_COMMIT_INTERVAL_MS),
-                values.intValue(ConsumerOptions.FETCH_MIN_BYTES),
+                values.intValue(ConsumerConfig.AUTO_COMMIT_INTERVAL_MS_CONFIG),
+                values.intValue(ConsumerConfig.FETCH_MIN_BYTES_CONFIG),
                 Math.min(MAX_WAIT_MS, waitMs),
-                Math.max(1, values.intValue(ConsumerOptions.FETCH_MAX_BYTES)),
-                Math.max(1, values.intValue(ConsumerOptions.MAX_PARTITION_FETCH_BYTES)),
-                OffsetReset.parse(ConsumerOptions.AUTO_OFFSET_RESET, values.text(ConsumerOptions.AUTO_OFFSET_RESET)),
-                values.flag(ConsumerOptions.CHECK_CRCS),
+                Math.max(1, values.intValue(ConsumerConfig.FETCH_MAX_BYTES_CONFIG)),
+                Math.max(1, values.intValue(ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG)),
+                OffsetReset.parse(
+                        ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, values.text(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG)),
+                values.flag(ConsumerConfig.CHECK_CRCS_CONFIG),
                 Math.max(1, requestTimeoutMs),
-                values.longValue(ConsumerOptions.DEFAULT_API_TIMEOUT_MS),
-                timeMs(values, ConsumerOptions.RETRY_BACKOFF_MS),
-                timeMs(values, ConsumerOptions.RETRY_BACKOFF_MAX_MS),
-                timeMs(values, ConsumerOptions.METADATA_MAX_AGE_MS));
+                values.longValue(ConsumerConfig.DEFAULT_API_TIMEOUT_MS_CONFIG),
+                timeMs(values, ConsumerConfig.RETRY_BACKOFF_MS_CONFIG),
+                timeMs(values, ConsumerConfig.RETRY_BACKOFF_MAX_MS_CONFIG),
+                timeMs(values, ConsumerConfig.METADATA_MAX_AGE_CONFIG));
     }
 
     private static @Nullable MemberOptions member(OptionValues values, String clientId, Logger log) {
-        int sessionMs = values.intValue(ConsumerOptions.SESSION_TIMEOUT_MS);
-        int heartbeatMs = values.intValue(ConsumerOptions.HEARTBEAT_INTERVAL_MS);
+        int sessionMs = values.intValue(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG);
+        int heartbeatMs = values.intValue(ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG);
         if (heartbeatMs >= sessionMs) {
             throw invalid(
-                    ConsumerOptions.HEARTBEAT_INTERVAL_MS,
+                    ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG,
                     heartbeatMs,
-                    "must be less than " + ConsumerOptions.SESSION_TIMEOUT_MS + " = " + sessionMs);
+                    "must be less than " + ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG + " = " + sessionMs);
         }
         if (heartbeatMs > sessionMs / 3) {
             log.warn(
                     "{} = {} is more than a third of {} = {}: two lost heartbeats may end the membership",
-                    ConsumerOptions.HEARTBEAT_INTERVAL_MS,
+                    ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG,
                     heartbeatMs,
-                    ConsumerOptions.SESSION_TIMEOUT_MS,
+                    ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG,
                     sessionMs);
         }
         String instanceId = instanceId(values);
         String assignor = assignor(values);
-        if (!values.isSet(ConsumerOptions.GROUP_ID)) {
+        if (!values.isSet(ConsumerConfig.GROUP_ID_CONFIG)) {
             return null;
         }
         return new MemberOptions(
-                values.text(ConsumerOptions.GROUP_ID),
+                values.text(ConsumerConfig.GROUP_ID_CONFIG),
                 instanceId,
                 sessionMs,
                 heartbeatMs,
-                values.intValue(ConsumerOptions.MAX_POLL_INTERVAL_MS),
+                values.intValue(ConsumerConfig.MAX_POLL_INTERVAL_MS_CONFIG),
                 assignor,
                 clientId);
     }
 
     private static String instanceId(OptionValues values) {
-        if (!values.isSet(ConsumerOptions.GROUP_INSTANCE_ID)) {
+        if (!values.isSet(ConsumerConfig.GROUP_INSTANCE_ID_CONFIG)) {
             return "";
         }
-        String id = values.text(ConsumerOptions.GROUP_INSTANCE_ID);
+        String id = values.text(ConsumerConfig.GROUP_INSTANCE_ID_CONFIG);
         if (!INSTANCE_ID.matcher(id).matches() || id.equals(".") || id.equals("..")) {
             throw invalid(
-                    ConsumerOptions.GROUP_INSTANCE_ID,
+                    ConsumerConfig.GROUP_INSTANCE_ID_CONFIG,
                     id,
                     "must be 1 to 249 letters, digits, '.', '_' or '-', and not '.' or '..'");
         }
@@ -128,32 +129,32 @@ record ConsumerSettings(
 
     /** Returns empty if no assignor is configured, leaving the choice to the other members. */
     private static String assignor(OptionValues values) {
-        List<String> strategies = values.list(ConsumerOptions.PARTITION_ASSIGNMENT_STRATEGY);
-        String first = AssignorNames.first(ConsumerOptions.PARTITION_ASSIGNMENT_STRATEGY, strategies);
-        boolean strategy = values.isSet(ConsumerOptions.PARTITION_ASSIGNMENT_STRATEGY);
-        if (!values.isSet(ConsumerOptions.GROUP_REMOTE_ASSIGNOR)) {
+        List<String> strategies = values.list(ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG);
+        String first = AssignorNames.first(ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG, strategies);
+        boolean strategy = values.isSet(ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG);
+        if (!values.isSet(ConsumerConfig.GROUP_REMOTE_ASSIGNOR_CONFIG)) {
             return strategy ? first : "";
         }
-        String remote = values.text(ConsumerOptions.GROUP_REMOTE_ASSIGNOR);
+        String remote = values.text(ConsumerConfig.GROUP_REMOTE_ASSIGNOR_CONFIG);
         if (strategy && !remote.equals(first)) {
             throw invalid(
-                    ConsumerOptions.GROUP_REMOTE_ASSIGNOR,
+                    ConsumerConfig.GROUP_REMOTE_ASSIGNOR_CONFIG,
                     remote,
-                    "contradicts " + ConsumerOptions.PARTITION_ASSIGNMENT_STRATEGY + " = " + first
+                    "contradicts " + ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG + " = " + first
                             + "; set one of them only");
         }
         return remote;
     }
 
     private static boolean autoCommit(OptionValues values) {
-        boolean enabled = values.flag(ConsumerOptions.ENABLE_AUTO_COMMIT);
-        if (values.isSet(ConsumerOptions.GROUP_ID)) {
+        boolean enabled = values.flag(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG);
+        if (values.isSet(ConsumerConfig.GROUP_ID_CONFIG)) {
             return enabled;
-        } else if (enabled && values.isSet(ConsumerOptions.ENABLE_AUTO_COMMIT)) {
+        } else if (enabled && values.isSet(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG)) {
             throw invalid(
-                    ConsumerOptions.ENABLE_AUTO_COMMIT,
+                    ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG,
                     true,
-                    "needs " + ConsumerOptions.GROUP_ID + ", under which offsets are committed");
+                    "needs " + ConsumerConfig.GROUP_ID_CONFIG + ", under which offsets are committed");
         }
         return false;
     }

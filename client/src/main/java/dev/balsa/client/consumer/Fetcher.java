@@ -296,7 +296,7 @@ final class Fetcher {
             return;
         }
         LOG.info("Fetch offset {} is out of range for {}", partition.position(), partition.partition());
-        reset(partition, new OffsetOutOfRangeException(partition.partition(), partition.position()));
+        reset(partition, new OffsetOutOfRangeException(Map.of(partition.partition(), partition.position())));
     }
 
     /** Applies {@code auto.offset.reset}; {@code none} fails the partition. */

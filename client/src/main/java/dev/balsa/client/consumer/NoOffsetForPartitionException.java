@@ -1,18 +1,31 @@
 package dev.balsa.client.consumer;
 
-import dev.balsa.client.BalsaException;
 import dev.balsa.client.TopicPartition;
+import java.util.Collection;
+import java.util.Set;
+import java.util.TreeSet;
 
-/** The partition has no position and {@code auto.offset.reset} is {@code none}. Seek to continue. */
-public final class NoOffsetForPartitionException extends BalsaException {
+/** Partitions have no committed offset and {@code auto.offset.reset} is {@code none}. Seek to continue. */
+public final class NoOffsetForPartitionException extends InvalidOffsetException {
     private static final long serialVersionUID = 1L;
 
-    NoOffsetForPartitionException(TopicPartition partition) {
+    @SuppressWarnings("serial") // Exceptions of this library are not serialised.
+    private final Set<TopicPartition> partitions;
+
+    public NoOffsetForPartitionException(TopicPartition partition) {
+        this(Set.of(partition));
+    }
+
+    public NoOffsetForPartitionException(Collection<TopicPartition> partitions) {
         super(
                 "NO_OFFSET",
-                partition + " has no position to read from; seek to one, or set auto.offset.reset",
-                false,
-                true,
-                null);
+                "there is no position to read from for " + new TreeSet<>(partitions)
+                        + "; seek to one, or set auto.offset.reset");
+        this.partitions = Set.copyOf(partitions);
+    }
+
+    @Override
+    public Set<TopicPartition> partitions() {
+        return partitions;
     }
 }

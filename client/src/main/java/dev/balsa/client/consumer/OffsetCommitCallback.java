@@ -1,6 +1,5 @@
 package dev.balsa.client.consumer;
 
-import dev.balsa.client.BalsaException;
 import dev.balsa.client.TopicPartition;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -15,5 +14,5 @@ public interface OffsetCommitCallback {
      *
      * @param failure null on success; {@link RetriableCommitFailedException} if a later commit may succeed
      */
-    void onComplete(Map<TopicPartition, OffsetAndMetadata> offsets, @Nullable BalsaException failure);
+    void onComplete(Map<TopicPartition, OffsetAndMetadata> offsets, @Nullable Exception failure);
 }

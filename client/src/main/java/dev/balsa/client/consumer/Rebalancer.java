@@ -1,6 +1,7 @@
 package dev.balsa.client.consumer;
 
 import dev.balsa.client.TopicPartition;
+import dev.balsa.client.consumer.CloseOptions.GroupMembershipOperation;
 import dev.balsa.client.group.GroupMember;
 import dev.balsa.client.group.MembershipView;
 import dev.balsa.client.group.MembershipView.State;
@@ -11,7 +12,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -239,7 +239,8 @@ final class Rebalancer {
         return keys;
     }
 
-    private void invokeListener(Consumer<Collection<TopicPartition>> method, Set<TopicPartition> partitions) {
+    private void invokeListener(
+            java.util.function.Consumer<Collection<TopicPartition>> method, Set<TopicPartition> partitions) {
         boolean nested = inListener;
         inListener = true;
         try {
@@ -249,12 +250,8 @@ final class Rebalancer {
         }
     }
 
-    /**
-     * Revokes all partitions and leaves the group asynchronously.
-     *
-     * @param keepPartitions whether a static member intends to rejoin
-     */
-    void leave(String cause, boolean keepPartitions, long timeoutMs) {
+    /** Revokes all partitions and leaves the group asynchronously. */
+    void leave(String cause, GroupMembershipOperation operation, long timeoutMs) {
         subscribed = null;
         revocation = null;
         GroupMember member = identity.member();
@@ -270,7 +267,11 @@ final class Rebalancer {
         } finally {
             partitions.forEach(assignment::remove);
             listener = NO_OP_LISTENER;
-            member.leave(cause, keepPartitions, timeoutMs);
+            if (operation == GroupMembershipOperation.REMAIN_IN_GROUP) {
+                member.abandon();
+            } else {
+                member.leave(cause, operation == GroupMembershipOperation.DEFAULT, timeoutMs);
+            }
             identity.detach();
             leaving = member;
         }

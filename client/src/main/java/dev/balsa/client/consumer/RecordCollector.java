@@ -43,11 +43,12 @@ final class RecordCollector<K, V> {
         return new RecordCollector<>(
                 keyDeserializer != null
                         ? keyDeserializer
-                        : (Deserializer<? extends K>) configured(values, ConsumerOptions.KEY_DESERIALIZER),
+                        : (Deserializer<? extends K>) configured(values, ConsumerConfig.KEY_DESERIALIZER_CLASS_CONFIG),
                 valueDeserializer != null
                         ? valueDeserializer
-                        : (Deserializer<? extends V>) configured(values, ConsumerOptions.VALUE_DESERIALIZER),
-                values.intValue(ConsumerOptions.MAX_POLL_RECORDS));
+                        : (Deserializer<? extends V>)
+                                configured(values, ConsumerConfig.VALUE_DESERIALIZER_CLASS_CONFIG),
+                values.intValue(ConsumerConfig.MAX_POLL_RECORDS_CONFIG));
     }
 
     private static Deserializer<?> configured(OptionValues values, String option) {

@@ -24,7 +24,7 @@ public final class RecordDeserializationException extends BalsaException {
         this.offset = offset;
     }
 
-    public TopicPartition partition() {
+    public TopicPartition topicPartition() {
         return partition;
     }
 

@@ -22,6 +22,7 @@ import io.grpc.Status;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -171,7 +172,8 @@ final class TimestampSearch {
                 if (record.timestampMs() >= timestampMs(partition)) {
                     found.put(
                             partition,
-                            new OffsetAndTimestamp(record.offset(), record.timestampMs(), cursor.leaderEpoch()));
+                            new OffsetAndTimestamp(
+                                    record.offset(), record.timestampMs(), Optional.of(cursor.leaderEpoch())));
                     return;
                 }
                 cursor.consume();

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.client.consumer.ConsumerOptions;
+import dev.balsa.client.consumer.ConsumerConfig;
 import dev.balsa.client.producer.ProducerOptions;
 import dev.balsa.common.config.ConfigKey;
 import java.math.BigInteger;
@@ -33,7 +33,7 @@ class OptionTableTest {
     }
 
     static Stream<Arguments> options() {
-        return Stream.of(ProducerOptions.TABLE, ConsumerOptions.TABLE)
+        return Stream.of(ProducerOptions.TABLE, ConsumerConfig.TABLE)
                 .flatMap(table -> table.options().stream().map(option -> Arguments.of(table, option)));
     }
 

@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.client.BalsaException;
 import dev.balsa.client.ClientTimeoutException;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.fake.FakeCluster;
@@ -27,12 +26,12 @@ import org.junit.jupiter.api.Test;
 /** Tests offset commits with manual assignment. */
 class CommitTest {
     private final List<String> completed = new ArrayList<>();
-    private final List<@Nullable BalsaException> failures = new ArrayList<>();
+    private final List<@Nullable Exception> failures = new ArrayList<>();
 
     private static BalsaConsumer<String, String> consumer(FakeCluster cluster, Object... options) {
         Map<String, Object> all = new HashMap<>();
-        all.put(ConsumerOptions.GROUP_ID, "readers");
-        all.put(ConsumerOptions.ENABLE_AUTO_COMMIT, false);
+        all.put(ConsumerConfig.GROUP_ID_CONFIG, "readers");
+        all.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, false);
         for (int i = 0; i < options.length; i += 2) {
             all.put((String) options[i], options[i + 1]);
         }
@@ -143,11 +142,11 @@ class CommitTest {
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 1);
                 BalsaConsumer<String, String> consumer = consumer(
                         cluster,
-                        ConsumerOptions.ENABLE_AUTO_COMMIT,
+                        ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG,
                         true,
-                        ConsumerOptions.AUTO_COMMIT_INTERVAL_MS,
+                        ConsumerConfig.AUTO_COMMIT_INTERVAL_MS_CONFIG,
                         0,
-                        ConsumerOptions.MAX_POLL_RECORDS,
+                        ConsumerConfig.MAX_POLL_RECORDS_CONFIG,
                         2)) {
             ConsumerFixture.write(cluster, P0, 0, 2);
             consumer.assign(List.of(P0));
@@ -170,7 +169,8 @@ class CommitTest {
     @Test
     void resetNoneRequiresCommittedOffset() {
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 2);
-                BalsaConsumer<String, String> consumer = consumer(cluster, ConsumerOptions.AUTO_OFFSET_RESET, "none")) {
+                BalsaConsumer<String, String> consumer =
+                        consumer(cluster, ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "none")) {
             ConsumerFixture.write(cluster, P1, 0, 2);
             cluster.group().commitFromOutside(P1, 4);
             consumer.assign(List.of(P1));
@@ -185,7 +185,7 @@ class CommitTest {
     @Test
     void commitsAndLagAreCounted() {
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 1);
-                BalsaConsumer<String, String> consumer = consumer(cluster, ConsumerOptions.MAX_POLL_RECORDS, 2)) {
+                BalsaConsumer<String, String> consumer = consumer(cluster, ConsumerConfig.MAX_POLL_RECORDS_CONFIG, 2)) {
             ConsumerFixture.write(cluster, P0, 0, 2);
             consumer.assign(List.of(P0));
             ConsumerFixture.read(consumer, 2);

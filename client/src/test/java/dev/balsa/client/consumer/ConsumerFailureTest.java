@@ -35,8 +35,8 @@ class ConsumerFailureTest {
     @ValueSource(longs = {1, 2, 3})
     void leaderChangesCauseNoLossOrDuplicates(long seed) {
         try (FakeCluster cluster = ConsumerFixture.cluster(3, 2);
-                BalsaConsumer<String, String> consumer =
-                        ConsumerFixture.consumer(cluster, Map.of(ConsumerOptions.MAX_PARTITION_FETCH_BYTES, 200))) {
+                BalsaConsumer<String, String> consumer = ConsumerFixture.consumer(
+                        cluster, Map.of(ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG, 200))) {
             Random random = new Random(seed);
             consumer.assign(List.of(P0));
             List<String> values = new ArrayList<>();
@@ -88,7 +88,7 @@ class ConsumerFailureTest {
         for (String reset : List.of("earliest", "latest")) {
             try (FakeCluster cluster = ConsumerFixture.cluster(1, 1);
                     BalsaConsumer<String, String> consumer =
-                            ConsumerFixture.consumer(cluster, Map.of(ConsumerOptions.AUTO_OFFSET_RESET, reset))) {
+                            ConsumerFixture.consumer(cluster, Map.of(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, reset))) {
                 ConsumerFixture.write(cluster, P0, 0, 4);
                 cluster.logStart(P0, 6);
                 consumer.assign(List.of(P0));
@@ -108,14 +108,14 @@ class ConsumerFailureTest {
     void withoutAResetOutOfRangeIsAnErrorUntilTheCallerSeeks() {
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 1);
                 BalsaConsumer<String, String> consumer =
-                        ConsumerFixture.consumer(cluster, Map.of(ConsumerOptions.AUTO_OFFSET_RESET, "none"))) {
+                        ConsumerFixture.consumer(cluster, Map.of(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "none"))) {
             ConsumerFixture.write(cluster, P0, 0, 1);
             consumer.assign(List.of(P0));
             assertThrows(NoOffsetForPartitionException.class, () -> consumer.poll(LONG));
             consumer.seek(P0, 99);
             OffsetOutOfRangeException failure =
                     assertThrows(OffsetOutOfRangeException.class, () -> consumer.poll(LONG));
-            assertEquals(99, failure.offset());
+            assertEquals(Map.of(P0, 99L), failure.offsetOutOfRangePartitions());
             assertThrows(OffsetOutOfRangeException.class, () -> consumer.poll(LONG));
             consumer.seek(P0, 0);
             assertEquals(ConsumerFixture.numbers(0, 3), ConsumerFixture.values(ConsumerFixture.read(consumer, 3)));
@@ -136,13 +136,13 @@ class ConsumerFailureTest {
             }
         };
         Map<String, Object> options = Map.of(
-                ConsumerOptions.BOOTSTRAP_SERVERS,
+                ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG,
                 "broker1:9092",
-                ConsumerOptions.AUTO_OFFSET_RESET,
+                ConsumerConfig.AUTO_OFFSET_RESET_CONFIG,
                 "by_duration:PT2S");
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 1);
                 BalsaConsumer<String, String> consumer = new BalsaConsumer<>(
-                        ConsumerOptions.TABLE.read(options),
+                        ConsumerConfig.TABLE.read(options),
                         new StringDeserializer(),
                         new StringDeserializer(),
                         cluster.channels(),
@@ -198,10 +198,13 @@ class ConsumerFailureTest {
     @Test
     void deserializationErrorIsReportedAndSkippable() {
         Map<String, Object> options = Map.of(
-                ConsumerOptions.BOOTSTRAP_SERVERS, "broker1:9092", ConsumerOptions.AUTO_OFFSET_RESET, "earliest");
+                ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG,
+                "broker1:9092",
+                ConsumerConfig.AUTO_OFFSET_RESET_CONFIG,
+                "earliest");
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 1);
                 BalsaConsumer<String, Integer> consumer = new BalsaConsumer<>(
-                        ConsumerOptions.TABLE.read(options),
+                        ConsumerConfig.TABLE.read(options),
                         new StringDeserializer(),
                         (topic, data) -> {
                             int number = Integer.parseInt(new StringDeserializer().deserialize(topic, data));

@@ -31,14 +31,14 @@ final class ConsumerFixture {
 
     static BalsaConsumer<String, String> consumer(FakeCluster cluster, Map<String, ?> options, ClientClock clock) {
         Map<String, Object> all = new HashMap<>();
-        all.put(ConsumerOptions.BOOTSTRAP_SERVERS, cluster.bootstrap());
-        all.put(ConsumerOptions.AUTO_OFFSET_RESET, "earliest");
-        all.put(ConsumerOptions.RETRY_BACKOFF_MS, 2);
-        all.put(ConsumerOptions.RETRY_BACKOFF_MAX_MS, 20);
-        all.put(ConsumerOptions.FETCH_MAX_WAIT_MS, 20);
+        all.put(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG, cluster.bootstrap());
+        all.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
+        all.put(ConsumerConfig.RETRY_BACKOFF_MS_CONFIG, 2);
+        all.put(ConsumerConfig.RETRY_BACKOFF_MAX_MS_CONFIG, 20);
+        all.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 20);
         all.putAll(options);
         return new BalsaConsumer<>(
-                ConsumerOptions.TABLE.read(all),
+                ConsumerConfig.TABLE.read(all),
                 new StringDeserializer(),
                 new StringDeserializer(),
                 cluster.channels(),

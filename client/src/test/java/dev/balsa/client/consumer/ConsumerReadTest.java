@@ -14,6 +14,7 @@ import dev.balsa.client.fake.FakeCluster;
 import java.util.ConcurrentModificationException;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import org.awaitility.Awaitility;
@@ -28,11 +29,11 @@ class ConsumerReadTest {
     @ValueSource(ints = {1, 200, 50 << 20})
     void returnsEachRecordOnceInOrder(int fetchMaxBytes) {
         Map<String, Object> options = Map.of(
-                ConsumerOptions.FETCH_MAX_BYTES,
+                ConsumerConfig.FETCH_MAX_BYTES_CONFIG,
                 fetchMaxBytes,
-                ConsumerOptions.MAX_PARTITION_FETCH_BYTES,
+                ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG,
                 Math.min(fetchMaxBytes, 300),
-                ConsumerOptions.MAX_POLL_RECORDS,
+                ConsumerConfig.MAX_POLL_RECORDS_CONFIG,
                 7);
         try (FakeCluster cluster = ConsumerFixture.cluster(3, 2);
                 BalsaConsumer<String, String> consumer = ConsumerFixture.consumer(cluster, options)) {
@@ -58,7 +59,7 @@ class ConsumerReadTest {
     void idleBrokerDoesNotMonopolizeBudget() {
         try (FakeCluster cluster = ConsumerFixture.cluster(2, 2);
                 BalsaConsumer<String, String> consumer =
-                        ConsumerFixture.consumer(cluster, Map.of(ConsumerOptions.FETCH_MAX_BYTES, 1))) {
+                        ConsumerFixture.consumer(cluster, Map.of(ConsumerConfig.FETCH_MAX_BYTES_CONFIG, 1))) {
             ConsumerFixture.write(cluster, P1, 0, 10);
             consumer.assign(List.of(P0, P1));
             assertEquals(ConsumerFixture.numbers(0, 30), ConsumerFixture.values(ConsumerFixture.read(consumer, 30)));
@@ -69,8 +70,8 @@ class ConsumerReadTest {
     @Test
     void inFlightFetchesCountAgainstBudget() {
         Map<String, Object> options = Map.of(
-                ConsumerOptions.FETCH_MAX_BYTES, 500,
-                ConsumerOptions.FETCH_MAX_WAIT_MS, 25_000);
+                ConsumerConfig.FETCH_MAX_BYTES_CONFIG, 500,
+                ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 25_000);
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 2);
                 BalsaConsumer<String, String> consumer = ConsumerFixture.consumer(cluster, options)) {
             consumer.assign(List.of(P0));
@@ -91,8 +92,8 @@ class ConsumerReadTest {
     @Test
     void idleBrokerDoesNotBlockOthers() {
         Map<String, Object> options = Map.of(
-                ConsumerOptions.FETCH_MAX_BYTES, 500,
-                ConsumerOptions.FETCH_MAX_WAIT_MS, 25_000);
+                ConsumerConfig.FETCH_MAX_BYTES_CONFIG, 500,
+                ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 25_000);
         try (FakeCluster cluster = ConsumerFixture.cluster(2, 2);
                 BalsaConsumer<String, String> consumer = ConsumerFixture.consumer(cluster, options)) {
             ConsumerFixture.write(cluster, P0, 0, 20);
@@ -111,9 +112,9 @@ class ConsumerReadTest {
     @Test
     void slowConsumerStopsFetching() {
         Map<String, Object> options = Map.of(
-                ConsumerOptions.FETCH_MAX_BYTES, 500,
-                ConsumerOptions.MAX_POLL_RECORDS, 1,
-                ConsumerOptions.FETCH_MAX_WAIT_MS, 25_000);
+                ConsumerConfig.FETCH_MAX_BYTES_CONFIG, 500,
+                ConsumerConfig.MAX_POLL_RECORDS_CONFIG, 1,
+                ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 25_000);
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 1);
                 BalsaConsumer<String, String> consumer = ConsumerFixture.consumer(cluster, options)) {
             ConsumerFixture.write(cluster, P0, 0, 100);
@@ -131,7 +132,7 @@ class ConsumerReadTest {
     void honorsMaxPollRecords() {
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 2);
                 BalsaConsumer<String, String> consumer =
-                        ConsumerFixture.consumer(cluster, Map.of(ConsumerOptions.MAX_POLL_RECORDS, 4))) {
+                        ConsumerFixture.consumer(cluster, Map.of(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, 4))) {
             ConsumerFixture.write(cluster, P0, 0, 10);
             ConsumerFixture.write(cluster, P1, 0, 10);
             consumer.assign(List.of(P0, P1));
@@ -187,10 +188,10 @@ class ConsumerReadTest {
                         consumer.offsetsForTimes(Map.of(P0, 1_000 + wanted, P1, 1_101L, empty, 0L));
                 long first = Math.max(wanted, 4);
                 assertEquals(
-                        first < 12 ? new OffsetAndTimestamp(first, 1_000 + first, 1) : null,
+                        first < 12 ? new OffsetAndTimestamp(first, 1_000 + first, Optional.of(1)) : null,
                         found.get(P0),
                         "" + wanted);
-                assertEquals(new OffsetAndTimestamp(1, 1_101, 1), found.get(P1));
+                assertEquals(new OffsetAndTimestamp(1, 1_101, Optional.of(1)), found.get(P1));
                 assertTrue(found.containsKey(empty));
                 assertEquals(null, found.get(empty));
             }
@@ -215,7 +216,8 @@ class ConsumerReadTest {
 
     @Test
     void pausedBuffersDoNotCountAgainstBudget() {
-        Map<String, Object> options = Map.of(ConsumerOptions.FETCH_MAX_BYTES, 500, ConsumerOptions.MAX_POLL_RECORDS, 1);
+        Map<String, Object> options =
+                Map.of(ConsumerConfig.FETCH_MAX_BYTES_CONFIG, 500, ConsumerConfig.MAX_POLL_RECORDS_CONFIG, 1);
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 2);
                 BalsaConsumer<String, String> consumer = ConsumerFixture.consumer(cluster, options)) {
             ConsumerFixture.write(cluster, P0, 0, 2);
@@ -233,7 +235,7 @@ class ConsumerReadTest {
     void longPollReturnsNewRecordsImmediately() throws Exception {
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 1);
                 BalsaConsumer<String, String> consumer =
-                        ConsumerFixture.consumer(cluster, Map.of(ConsumerOptions.FETCH_MAX_WAIT_MS, 10_000))) {
+                        ConsumerFixture.consumer(cluster, Map.of(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 10_000))) {
             consumer.assign(List.of(P0));
             assertEquals(0, consumer.position(P0));
             Thread writer = new Thread(() -> ConsumerFixture.write(cluster, P0, 0, 1));

@@ -35,15 +35,15 @@ class GroupTest {
 
     /** A session timeout that does not expire during a test. */
     private static final Map<String, Object> TEN_SECONDS = Map.of(
-            ConsumerOptions.GROUP_ID,
+            ConsumerConfig.GROUP_ID_CONFIG,
             "readers",
-            ConsumerOptions.SESSION_TIMEOUT_MS,
+            ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG,
             10_000,
-            ConsumerOptions.HEARTBEAT_INTERVAL_MS,
+            ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG,
             100,
-            ConsumerOptions.ENABLE_AUTO_COMMIT,
+            ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG,
             false,
-            ConsumerOptions.MAX_POLL_RECORDS,
+            ConsumerConfig.MAX_POLL_RECORDS_CONFIG,
             3);
 
     private final ConsumerRebalanceListener listener = new ConsumerRebalanceListener() {
@@ -65,8 +65,8 @@ class GroupTest {
 
     private static BalsaConsumer<String, String> member(FakeCluster cluster, Object... options) {
         Map<String, Object> all = new HashMap<>();
-        all.put(ConsumerOptions.GROUP_ID, "readers");
-        all.put(ConsumerOptions.HEARTBEAT_INTERVAL_MS, 100);
+        all.put(ConsumerConfig.GROUP_ID_CONFIG, "readers");
+        all.put(ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG, 100);
         for (int i = 0; i < options.length; i += 2) {
             all.put((String) options[i], options[i + 1]);
         }
@@ -107,7 +107,8 @@ class GroupTest {
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 1)) {
             ConsumerFixture.write(cluster, P0, 0, 4);
             for (int i = 0; i < 2; i++) {
-                try (BalsaConsumer<String, String> consumer = member(cluster, ConsumerOptions.MAX_POLL_RECORDS, 6)) {
+                try (BalsaConsumer<String, String> consumer =
+                        member(cluster, ConsumerConfig.MAX_POLL_RECORDS_CONFIG, 6)) {
                     consumer.subscribe(List.of(TOPIC));
                     assertEquals(
                             ConsumerFixture.numbers(6 * i, 6),
@@ -145,7 +146,7 @@ class GroupTest {
     void keepsConsumingDuringRevocationCommit() {
         try (FakeCluster cluster = ConsumerFixture.cluster(2, 2);
                 BalsaConsumer<String, String> first =
-                        member(cluster, ConsumerOptions.AUTO_COMMIT_INTERVAL_MS, 600_000);
+                        member(cluster, ConsumerConfig.AUTO_COMMIT_INTERVAL_MS_CONFIG, 600_000);
                 BalsaConsumer<String, String> second = member(cluster)) {
             ConsumerFixture.write(cluster, P0, 0, 1);
             ConsumerFixture.write(cluster, P1, 0, 1);
@@ -173,7 +174,8 @@ class GroupTest {
     @Test
     void removedMemberLosesPartitionsAndRejoins() {
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 1);
-                BalsaConsumer<String, String> consumer = member(cluster, ConsumerOptions.ENABLE_AUTO_COMMIT, false)) {
+                BalsaConsumer<String, String> consumer =
+                        member(cluster, ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, false)) {
             ConsumerFixture.write(cluster, P0, 0, 1);
             consumer.subscribe(List.of(TOPIC), listener);
             ConsumerFixture.read(consumer, 3);
@@ -189,7 +191,8 @@ class GroupTest {
     @Test
     void leavesOnPollTimeoutAndRejoinsOnNextPoll() {
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 1);
-                BalsaConsumer<String, String> consumer = member(cluster, ConsumerOptions.MAX_POLL_INTERVAL_MS, 300)) {
+                BalsaConsumer<String, String> consumer =
+                        member(cluster, ConsumerConfig.MAX_POLL_INTERVAL_MS_CONFIG, 300)) {
             ConsumerFixture.write(cluster, P0, 0, 1);
             consumer.subscribe(List.of(TOPIC), listener);
             ConsumerFixture.read(consumer, 3);
@@ -312,8 +315,13 @@ class GroupTest {
     void aStaticMemberKeepsItsPartitionsAndIsFencedByItsSuccessor() {
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 1);
                 BalsaConsumer<String, String> old = member(
-                        cluster, ConsumerOptions.GROUP_INSTANCE_ID, "one", ConsumerOptions.SESSION_TIMEOUT_MS, 6_000);
-                BalsaConsumer<String, String> successor = member(cluster, ConsumerOptions.GROUP_INSTANCE_ID, "one")) {
+                        cluster,
+                        ConsumerConfig.GROUP_INSTANCE_ID_CONFIG,
+                        "one",
+                        ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG,
+                        6_000);
+                BalsaConsumer<String, String> successor =
+                        member(cluster, ConsumerConfig.GROUP_INSTANCE_ID_CONFIG, "one")) {
             old.subscribe(List.of(TOPIC), listener);
             pollUntil(old, () -> !old.assignment().isEmpty());
             GroupHeartbeatRequest join = cluster.group().firstJoin();
@@ -336,7 +344,8 @@ class GroupTest {
     @Test
     void rejoiningStaticMemberSendsLastEpoch() {
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 1);
-                BalsaConsumer<String, String> consumer = member(cluster, ConsumerOptions.GROUP_INSTANCE_ID, "one")) {
+                BalsaConsumer<String, String> consumer =
+                        member(cluster, ConsumerConfig.GROUP_INSTANCE_ID_CONFIG, "one")) {
             consumer.subscribe(List.of(TOPIC), listener);
             pollUntil(consumer, () -> !consumer.assignment().isEmpty());
             assertEquals(0, cluster.group().firstJoin().getLastEpoch());
@@ -390,7 +399,7 @@ class GroupTest {
     void aListenerMayCommitWhileTheConsumerCloses() {
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 1)) {
             ConsumerFixture.write(cluster, P0, 0, 2);
-            BalsaConsumer<String, String> consumer = member(cluster, ConsumerOptions.ENABLE_AUTO_COMMIT, false);
+            BalsaConsumer<String, String> consumer = member(cluster, ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, false);
             consumer.subscribe(List.of(TOPIC), new ConsumerRebalanceListener() {
                 @Override
                 public void onPartitionsAssigned(Collection<TopicPartition> partitions) {}
@@ -412,7 +421,8 @@ class GroupTest {
     @Test
     void aListenerMayCommitAndSeekButNotPoll() {
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 1);
-                BalsaConsumer<String, String> consumer = member(cluster, ConsumerOptions.ENABLE_AUTO_COMMIT, false)) {
+                BalsaConsumer<String, String> consumer =
+                        member(cluster, ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, false)) {
             ConsumerFixture.write(cluster, P0, 0, 2);
             consumer.subscribe(List.of(TOPIC), new ConsumerRebalanceListener() {
                 @Override

@@ -17,7 +17,6 @@ import java.util.Properties;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
-import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.common.config.ConfigDef;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -131,7 +130,7 @@ class KafkaOptionsTest {
 
     private static ConsumerSettings ours(Map<String, Object> given) {
         return ConsumerSettings.of(
-                ConsumerOptions.TABLE.read(given), "consumer-1", LoggerFactory.getLogger(KafkaOptionsTest.class));
+                ConsumerConfig.TABLE.read(given), "consumer-1", LoggerFactory.getLogger(KafkaOptionsTest.class));
     }
 
     private static MemberOptions member(String... namesAndValues) {
@@ -145,7 +144,7 @@ class KafkaOptionsTest {
     }
 
     /** Runs Kafka's config validation without connecting. */
-    private static final class KafkaConfig extends ConsumerConfig {
+    private static final class KafkaConfig extends org.apache.kafka.clients.consumer.ConsumerConfig {
         KafkaConfig(Map<String, Object> given) {
             super(new HashMap<>(given));
         }
@@ -181,11 +180,13 @@ class KafkaOptionsTest {
     @ParameterizedTest
     @MethodSource("rows")
     void defaultsMatchKafkaUnlessListed(Row row) {
-        ConfigKey<?> ours = ConsumerOptions.TABLE.options().stream()
+        ConfigKey<?> ours = ConsumerConfig.TABLE.options().stream()
                 .filter(option -> option.name().equals(row.name()))
                 .findAny()
                 .orElseThrow();
-        ConfigDef.ConfigKey theirs = ConsumerConfig.configDef().configKeys().get(row.name());
+        ConfigDef.ConfigKey theirs = org.apache.kafka.clients.consumer.ConsumerConfig.configDef()
+                .configKeys()
+                .get(row.name());
         assertNotNull(theirs, row.name());
         if (!row.otherDefault().isEmpty()) {
             assertEquals(row.otherDefault(), ours.defaultText());
@@ -200,23 +201,23 @@ class KafkaOptionsTest {
     void everyOptionHasARow() {
         Set<String> rows = new TreeSet<>(rows().map(Row::name).toList());
         Set<String> options = new TreeSet<>(
-                ConsumerOptions.TABLE.options().stream().map(ConfigKey::name).toList());
+                ConsumerConfig.TABLE.options().stream().map(ConfigKey::name).toList());
         assertEquals(options, rows);
     }
 
     /** Every Kafka option is either supported or has a specific explanation. */
     @Test
     void recognizesEveryKafkaOption() {
-        for (String name : ConsumerConfig.configNames()) {
+        for (String name : org.apache.kafka.clients.consumer.ConsumerConfig.configNames()) {
             OptionValues values;
             try {
-                values = ConsumerOptions.TABLE.read(given(name, "1"));
+                values = ConsumerConfig.TABLE.read(given(name, "1"));
             } catch (ConfigException e) {
                 continue;
             }
             assertTrue(values.warnings().stream().noneMatch(w -> w.contains("unknown")), values.warnings()::toString);
         }
-        OptionValues misspelt = ConsumerOptions.TABLE.read(given("max.poll.recrods", 1));
+        OptionValues misspelt = ConsumerConfig.TABLE.read(given("max.poll.recrods", 1));
         assertTrue(
                 misspelt.warnings().get(0).contains("did you mean max.poll.records?"), misspelt.warnings()::toString);
     }
@@ -235,7 +236,7 @@ class KafkaOptionsTest {
                         "security.protocol", "PLAINTEXT",
                         "client.rack", "a")
                 .forEach(file::setProperty);
-        OptionValues values = ConsumerOptions.TABLE.read(file);
+        OptionValues values = ConsumerConfig.TABLE.read(file);
         assertEquals(1, values.warnings().size(), values.warnings().toString());
         assertTrue(values.warnings().get(0).contains("client.rack"));
         ConsumerSettings settings =
