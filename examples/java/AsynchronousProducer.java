@@ -1,3 +1,4 @@
+import dev.balsa.client.BalsaException;
 import dev.balsa.client.producer.BalsaProducer;
 import dev.balsa.client.producer.ProducerRecord;
 import dev.balsa.client.serialization.StringSerializer;
@@ -15,8 +16,10 @@ public final class AsynchronousProducer {
                     // Callbacks run on the sender thread, so keep them short.
                     if (failure == null) {
                         written.incrementAndGet();
+                    } else if (failure instanceof BalsaException e && e.definitelyNotWritten()) {
+                        System.err.println("not written: " + failure);
                     } else {
-                        System.err.println(failure.definitelyNotWritten() ? "not written" : "perhaps written");
+                        System.err.println("perhaps written: " + failure);
                     }
                 });
             }

@@ -10,7 +10,7 @@ import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.metadata.TopicOption;
 import dev.balsa.client.admin.AdminOptions;
 import dev.balsa.client.consumer.ConsumerConfig;
-import dev.balsa.client.producer.ProducerOptions;
+import dev.balsa.client.producer.ProducerConfig;
 import dev.balsa.common.config.ConfigKey;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -32,7 +32,7 @@ class ReferenceDocsTest {
     @Test
     void brokerAndClientOptionsAreCurrent() throws IOException {
         check(CONFIGURATION, "broker", options(BrokerKeys.ALL));
-        check(CONFIGURATION, "producer", options(ProducerOptions.TABLE.options()));
+        check(CONFIGURATION, "producer", options(ProducerConfig.TABLE.options()));
         check(CONFIGURATION, "consumer", options(ConsumerConfig.TABLE.options()));
         check(CONFIGURATION, "admin", options(AdminOptions.TABLE.options()));
     }

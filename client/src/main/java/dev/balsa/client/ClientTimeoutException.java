@@ -1,14 +1,14 @@
 package dev.balsa.client;
 
-/** A call timed out. For writes, see {@link #definitelyNotWritten}. */
-public class ClientTimeoutException extends BalsaException {
+/** A call timed out; Kafka's {@code TimeoutException}. For writes, see {@link #definitelyNotWritten}. */
+public class ClientTimeoutException extends RetriableException {
     private static final long serialVersionUID = 1L;
 
     public ClientTimeoutException(String message, boolean definitelyNotWritten) {
         this("TIMEOUT", message, definitelyNotWritten);
     }
 
-    protected ClientTimeoutException(String reason, String message, boolean definitelyNotWritten) {
-        super(reason, message, true, definitelyNotWritten, null);
+    public ClientTimeoutException(String reason, String message, boolean definitelyNotWritten) {
+        super(reason, message, definitelyNotWritten, null);
     }
 }

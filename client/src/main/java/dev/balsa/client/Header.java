@@ -10,6 +10,10 @@ import org.jspecify.annotations.Nullable;
  * @param value may be null; not copied
  */
 public record Header(String key, byte @Nullable [] value) {
+    public Header {
+        Objects.requireNonNull(key, "a header key must not be null");
+    }
+
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof Header header && key.equals(header.key) && Arrays.equals(value, header.value);

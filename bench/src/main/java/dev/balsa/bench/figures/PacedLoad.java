@@ -80,7 +80,7 @@ final class PacedLoad implements AutoCloseable {
             long sentNanos = System.nanoTime();
             // A failed record leaves a gap, which is what is measured.
             var _ = producer.send(new ProducerRecord<>(topic, partition, null, "tick"), (metadata, failure) -> {
-                if (metadata == null) {
+                if (failure != null) {
                     failures.incrementAndGet();
                 } else {
                     long nowNanos = System.nanoTime();

@@ -93,11 +93,9 @@ public final class KeyedLoad implements Acknowledgements, AutoCloseable {
                 (metadata, failure) -> completed(key, number, metadata, failure));
     }
 
-    private void completed(int key, int number, @Nullable RecordMetadata metadata, @Nullable BalsaException failure) {
-        if (metadata == null) {
-            if (failure != null) {
-                failures.add(failure);
-            }
+    private void completed(int key, int number, RecordMetadata metadata, @Nullable Exception failure) {
+        if (failure != null) {
+            failures.add((BalsaException) failure);
         } else {
             acknowledged.get(key).acknowledged(number, metadata.offset());
             gaps.get(partitionOf(key)).acknowledged(System.nanoTime());

@@ -1,7 +1,7 @@
 package dev.balsa.cli.records;
 
+import dev.balsa.cli.ErrorMapper;
 import dev.balsa.cli.Terminal;
-import dev.balsa.client.BalsaException;
 import dev.balsa.client.producer.Callback;
 import dev.balsa.client.producer.RecordMetadata;
 import java.util.Locale;
@@ -17,7 +17,7 @@ final class ProduceProgress implements Callback {
     private final Terminal terminal;
     private final long beganNanos = System.nanoTime();
     private final AtomicLong acknowledged = new AtomicLong();
-    private final AtomicReference<@Nullable BalsaException> failure = new AtomicReference<>();
+    private final AtomicReference<@Nullable Exception> failure = new AtomicReference<>();
     private long sentRecords;
     private long sentBytes;
     private long nextReportNanos = beganNanos + REPORT_NANOS;
@@ -41,7 +41,7 @@ final class ProduceProgress implements Callback {
     }
 
     @Override
-    public void onCompletion(@Nullable RecordMetadata metadata, @Nullable BalsaException problem) {
+    public void onCompletion(RecordMetadata metadata, @Nullable Exception problem) {
         if (problem == null) {
             acknowledged.incrementAndGet();
         } else {
@@ -52,11 +52,11 @@ final class ProduceProgress implements Callback {
     /** Prints the summary, or throws the first failure. */
     void finish(String acks) {
         double seconds = (System.nanoTime() - beganNanos) / 1e9;
-        BalsaException problem = failure.get();
+        Exception problem = failure.get();
         if (problem != null) {
             terminal.progress(
                     acknowledged.get() + " of " + sentRecords + " records were acknowledged before this error:");
-            throw problem;
+            throw ErrorMapper.of(problem);
         }
         terminal.progress(String.format(
                 Locale.ROOT,

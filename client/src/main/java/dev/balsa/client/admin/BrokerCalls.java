@@ -1,6 +1,7 @@
 package dev.balsa.client.admin;
 
 import dev.balsa.client.BalsaException;
+import dev.balsa.client.ClientTimeoutException;
 import dev.balsa.client.InterruptedClientException;
 import dev.balsa.client.config.OptionValues;
 import dev.balsa.client.net.BrokerChannels;
@@ -309,13 +310,11 @@ final class BrokerCalls implements AutoCloseable {
 
     private BalsaException timedOut(BrokerFailure last) {
         return last.isTransport()
-                ? new BalsaException(
+                ? new ClientTimeoutException(
                         "UNREACHABLE",
                         "no broker of " + String.join(",", snapshot()) + " responded within " + callTimeoutMs + " ms: "
                                 + last.message(),
-                        true,
-                        false,
-                        null)
+                        false)
                 : last.toException(false);
     }
 

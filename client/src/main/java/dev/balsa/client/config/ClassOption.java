@@ -8,8 +8,18 @@ final class ClassOption {
     private static final String BALSA_SERIALIZATION = "dev.balsa.client.serialization.";
 
     /** Types whose Kafka serializer and deserializer have Balsa equivalents. */
-    private static final Set<String> SERIALIZED =
-            Set.of("String", "ByteArray", "ByteBuffer", "Short", "Integer", "Long", "Float", "Double", "UUID");
+    private static final Set<String> SERIALIZED = Set.of(
+            "String",
+            "ByteArray",
+            "ByteBuffer",
+            "Short",
+            "Integer",
+            "Long",
+            "Float",
+            "Double",
+            "UUID",
+            "Boolean",
+            "Void");
 
     private static final String KAFKA_ROUND_ROBIN = "org.apache.kafka.clients.producer.RoundRobinPartitioner";
     private static final String BALSA_ROUND_ROBIN = "dev.balsa.client.producer.RoundRobinPartitioner";

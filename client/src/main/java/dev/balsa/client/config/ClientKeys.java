@@ -3,6 +3,8 @@ package dev.balsa.client.config;
 import dev.balsa.common.config.ConfigKey;
 import dev.balsa.common.config.ConfigType;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.StreamSupport;
 
 /** Factories for client options, which accept the same value forms as Kafka's clients. */
@@ -15,7 +17,14 @@ public final class ClientKeys {
     });
 
     /** A comma-separated string or an {@link Iterable}. Blank items are skipped; at least one item must remain. */
-    public static final ConfigType<List<String>> LIST = new ConfigType<>("a comma-separated list", value -> {
+    public static final ConfigType<List<String>> LIST = new ConfigType<>("a comma-separated list", ClientKeys::items);
+
+    /** The listener name that Kafka's bootstrap lists may put before an address. */
+    private static final Pattern LISTENER_NAME = Pattern.compile("^[A-Za-z][\\w-]*://");
+
+    private ClientKeys() {}
+
+    private static List<String> items(Object value) {
         Iterable<?> parts = value instanceof Iterable<?> items
                 ? items
                 : List.of(value.toString().split(",", -1));
@@ -27,9 +36,7 @@ public final class ClientKeys {
             throw new IllegalArgumentException("must not be empty");
         }
         return list;
-    });
-
-    private ClientKeys() {}
+    }
 
     /** A string option that defaults to empty. */
     public static ConfigKey<String> label(String name, String doc) {
@@ -58,8 +65,25 @@ public final class ClientKeys {
         return new ConfigKey<>(name, ConfigType.choice(words), defaultValue, doc);
     }
 
+    /** A required list of broker addresses. A prefix such as {@code PLAINTEXT://} is removed. */
     public static ConfigKey<List<String>> requiredList(String name, String doc) {
-        return new ConfigKey<>(name, LIST, null, true, doc);
+        ConfigType<List<String>> type = new ConfigType<>(
+                "a comma-separated list",
+                value -> items(value).stream()
+                        .map(ClientKeys::withoutListenerName)
+                        .toList());
+        return new ConfigKey<>(name, type, null, true, doc);
+    }
+
+    private static String withoutListenerName(String address) {
+        Matcher prefix = LISTENER_NAME.matcher(address);
+        if (!prefix.find()) {
+            return address;
+        }
+        if (prefix.group().matches("(?i).*(ssl|sasl|tls|https).*")) {
+            throw new IllegalArgumentException("this client supports only PLAINTEXT, not " + prefix.group());
+        }
+        return address.substring(prefix.end());
     }
 
     public static ConfigKey<Object> instance(String name, Class<?> of, String doc) {

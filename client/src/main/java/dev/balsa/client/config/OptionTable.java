@@ -2,11 +2,11 @@ package dev.balsa.client.config;
 
 import dev.balsa.common.config.ConfigKey;
 import dev.balsa.common.config.Suggestion;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Properties;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -41,23 +41,33 @@ public final class OptionTable {
      */
     public OptionValues read(Map<?, ?> given) {
         Map<String, Object> values = new LinkedHashMap<>();
-        List<String> warnings = new ArrayList<>();
-        given.forEach((key, value) -> {
-            String name = String.valueOf(key);
+        Map<String, String> warnings = new LinkedHashMap<>();
+        Map<String, Object> originals = withDefaults(given);
+        originals.forEach((name, value) -> {
             ConfigKey<?> option = options.get(name);
             if (option == null) {
                 handleUnknown(name, value, warnings);
-            } else if (value == null) {
-                throw new ConfigException("option " + name + " is null; leave it out to get its default");
-            } else {
+            } else if (value != null) {
                 values.put(name, parse(option, value, warnings));
+            } else if (option.defaultText() != null) {
+                throw new ConfigException("option " + name + " is null; leave it out to get its default");
             }
         });
         List<String> set = List.copyOf(values.keySet());
         for (ConfigKey<?> option : options.values()) {
             applyDefault(option, values);
         }
-        return new OptionValues(values, set, warnings);
+        return new OptionValues(values, set, originals, warnings);
+    }
+
+    /** Includes the defaults of a {@link Properties}, which its map view omits. */
+    private static Map<String, Object> withDefaults(Map<?, ?> given) {
+        Map<String, Object> all = new LinkedHashMap<>();
+        if (given instanceof Properties properties) {
+            properties.stringPropertyNames().forEach(name -> all.put(name, properties.getProperty(name)));
+        }
+        given.forEach((key, value) -> all.put(String.valueOf(key), value));
+        return all;
     }
 
     private static void applyDefault(ConfigKey<?> option, Map<String, Object> values) {
@@ -66,13 +76,13 @@ public final class OptionTable {
         }
         String defaultValue = option.defaultText();
         if (defaultValue != null) {
-            values.put(option.name(), parse(option, defaultValue, new ArrayList<>()));
+            values.put(option.name(), parse(option, defaultValue, new LinkedHashMap<>()));
         } else if (option.required()) {
             throw new ConfigException("option " + option.name() + " is missing: " + option.doc());
         }
     }
 
-    private static Object parse(ConfigKey<?> option, Object value, List<String> warnings) {
+    private static Object parse(ConfigKey<?> option, Object value, Map<String, String> warnings) {
         Object parsed;
         try {
             parsed = option.parse(value);
@@ -85,13 +95,13 @@ public final class OptionTable {
         Set<Object> distinct = new LinkedHashSet<>();
         for (Object item : list) {
             if (!distinct.add(item)) {
-                warnings.add("option " + option.name() + " names " + item + " twice");
+                warnings.put(option.name(), "option " + option.name() + " names " + item + " twice");
             }
         }
         return List.copyOf(distinct);
     }
 
-    private void handleUnknown(String name, @Nullable Object value, List<String> warnings) {
+    private void handleUnknown(String name, @Nullable Object value, Map<String, String> warnings) {
         for (UnsupportedOption option : unsupported) {
             if (option.matches(name)) {
                 if (value != null && option.isHarmless(value)) {
@@ -99,13 +109,15 @@ public final class OptionTable {
                 } else if (option.rejected()) {
                     throw ConfigException.value(name, value, option.explanation());
                 }
-                warnings.add("option " + name + " has no effect: " + option.explanation());
+                warnings.put(name, "option " + name + " has no effect: " + option.explanation());
                 return;
             }
         }
-        warnings.add("option " + name + " is unknown and ignored"
-                + Suggestion.closest(name, options.keySet())
-                        .map(known -> "; did you mean " + known + "?")
-                        .orElse(""));
+        warnings.put(
+                name,
+                "option " + name + " is unknown and ignored"
+                        + Suggestion.closest(name, options.keySet())
+                                .map(known -> "; did you mean " + known + "?")
+                                .orElse(""));
     }
 }

@@ -1,21 +1,46 @@
 package dev.balsa.client.config;
 
+import java.util.AbstractMap;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /** A validated configuration with defaults applied. */
 public final class OptionValues {
     private final Map<String, Object> values;
     private final Set<String> set;
-    private final List<String> warnings;
+    private final Map<String, Object> originals;
+    private final Map<String, String> warnings;
+    private final Set<String> readByPlugins = ConcurrentHashMap.newKeySet();
 
-    OptionValues(Map<String, Object> values, List<String> set, List<String> warnings) {
+    /** @param warnings by option name */
+    OptionValues(
+            Map<String, Object> values, List<String> set, Map<String, Object> originals, Map<String, String> warnings) {
         this.values = Map.copyOf(values);
         this.set = Set.copyOf(set);
-        this.warnings = List.copyOf(warnings);
+        this.originals = originals;
+        this.warnings = warnings;
+    }
+
+    /** Returns the options as given, to configure a plugin. Those that a plugin looks up cause no warning. */
+    public Map<String, Object> originals() {
+        return new AbstractMap<>() {
+            @Override
+            public @Nullable Object get(Object name) {
+                readByPlugins.add(String.valueOf(name));
+                return originals.get(name);
+            }
+
+            @Override
+            public Set<Map.Entry<String, Object>> entrySet() {
+                return Collections.unmodifiableMap(originals).entrySet();
+            }
+        };
     }
 
     /** Returns whether the option was set explicitly. */
@@ -25,11 +50,15 @@ public final class OptionValues {
 
     /** Returns warnings about ignored keys, with suggestions for likely typos. */
     public List<String> warnings() {
-        return warnings;
+        return warnings.entrySet().stream()
+                .filter(warning -> !readByPlugins.contains(warning.getKey()))
+                .map(Map.Entry::getValue)
+                .toList();
     }
 
+    /** Call after the plugins have been configured. */
     public void logWarnings(Logger log) {
-        warnings.forEach(log::warn);
+        warnings().forEach(log::warn);
     }
 
     public int intValue(String name) {

@@ -1,6 +1,22 @@
 package dev.balsa.client.net;
 
 import dev.balsa.client.BalsaException;
+import dev.balsa.client.ClientTimeoutException;
+import dev.balsa.client.GroupIdNotFoundException;
+import dev.balsa.client.GroupNotEmptyException;
+import dev.balsa.client.InvalidConfigurationException;
+import dev.balsa.client.InvalidPartitionsException;
+import dev.balsa.client.InvalidRecordException;
+import dev.balsa.client.InvalidReplicationFactorException;
+import dev.balsa.client.InvalidTimestampException;
+import dev.balsa.client.InvalidTopicException;
+import dev.balsa.client.OutOfOrderSequenceException;
+import dev.balsa.client.ProducerFencedException;
+import dev.balsa.client.RecordTooLargeException;
+import dev.balsa.client.RetriableException;
+import dev.balsa.client.TopicExistsException;
+import dev.balsa.client.UnknownTopicOrPartitionException;
+import dev.balsa.client.UnsupportedVersionException;
 import dev.balsa.proto.v1.LeaderHint;
 import dev.balsa.proto.v1.PartitionError;
 import dev.balsa.proto.v1.Reason;
@@ -179,7 +195,32 @@ public record BrokerFailure(
         return isNamed ? reason.name().substring(REASON_PREFIX.length()) : code.toString();
     }
 
+    /** Returns the exception, of the type that Kafka's client throws for this error where one exists. */
     public BalsaException toException(boolean notWritten) {
-        return new BalsaException(reasonName(), message, isRetriable(), notWritten, null);
+        String name = reasonName();
+        return switch (name) {
+            case "INVALID_NAME" -> new InvalidTopicException(message, notWritten);
+            case "TOPIC_EXISTS" -> new TopicExistsException(message, notWritten);
+            case "INVALID_PARTITIONS" -> new InvalidPartitionsException(message, notWritten);
+            case "INVALID_REPLICATION_FACTOR", "TOO_FEW_BROKERS" ->
+                new InvalidReplicationFactorException(name, message, notWritten);
+            case "INVALID_CONFIG" -> new InvalidConfigurationException(message, notWritten);
+            case "INVALID_RECORD" -> new InvalidRecordException(message, notWritten);
+            case "INVALID_TIMESTAMP" -> new InvalidTimestampException(message, notWritten);
+            case "RECORD_TOO_LARGE" -> new RecordTooLargeException(message, notWritten);
+            case "PRODUCER_FENCED" -> new ProducerFencedException(message, notWritten);
+            case "OUT_OF_ORDER_SEQUENCE", "UNKNOWN_PRODUCER" ->
+                new OutOfOrderSequenceException(name, message, notWritten);
+            case "UNSUPPORTED_VERSION" -> new UnsupportedVersionException(message, notWritten);
+            case "UNKNOWN_GROUP" -> new GroupIdNotFoundException(message, notWritten);
+            case "GROUP_NOT_EMPTY" -> new GroupNotEmptyException(message, notWritten);
+            case "UNKNOWN_TOPIC", "UNKNOWN_PARTITION" ->
+                new UnknownTopicOrPartitionException(name, message, notWritten);
+            case "COMMIT_TIMEOUT", "DEADLINE_EXCEEDED" -> new ClientTimeoutException(name, message, notWritten);
+            default ->
+                isRetriable()
+                        ? new RetriableException(name, message, notWritten, null)
+                        : new BalsaException(name, message, false, notWritten, null);
+        };
     }
 }

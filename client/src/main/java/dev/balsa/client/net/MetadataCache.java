@@ -1,11 +1,16 @@
 package dev.balsa.client.net;
 
+import dev.balsa.client.Cluster;
+import dev.balsa.client.PartitionInfo;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.proto.v1.BrokerMetadata;
 import dev.balsa.proto.v1.GetMetadataResponse;
 import dev.balsa.proto.v1.LeaderHint;
+import dev.balsa.proto.v1.PartitionError;
 import dev.balsa.proto.v1.PartitionMetadata;
+import dev.balsa.proto.v1.Reason;
 import dev.balsa.proto.v1.TopicMetadata;
+import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -20,22 +25,38 @@ import org.jspecify.annotations.Nullable;
  * Caches brokers, topics and leaders from metadata responses and leader hints. Only a higher epoch replaces a leader,
  * because responses from different brokers arrive in any order. Thread-safe.
  */
-public final class MetadataCache {
+public final class MetadataCache implements Cluster {
     private static final String UNKNOWN = "";
 
     /** Modified under the lock. Values are immutable, so the per-record path reads without locking. */
     private final Map<String, Topic> topics = new ConcurrentHashMap<>();
 
     private List<String> endpoints = List.of();
+    private volatile BrokerNodes nodes = new BrokerNodes(GetMetadataResponse.getDefaultInstance());
     private String clusterId = UNKNOWN;
+    private Map<String, PartitionError> creationErrors = Map.of();
+    private long responses;
     private boolean closed;
 
+    /** @param version the highest metadata version at which the topic had this id */
     @SuppressWarnings("ArrayRecordComponent") // Never compared, and never changed.
-    private record Topic(String id, @Nullable Leader[] leaders) {}
+    private record Topic(
+            TopicMetadata metadata, long version, @Nullable Leader[] leaders) {
+        String id() {
+            return metadata.getTopicId();
+        }
+    }
 
     /** Applies a response and returns the partitions whose leader or epoch changed. */
     public synchronized Set<TopicPartition> update(GetMetadataResponse response) {
-        clusterId = response.getClusterId();
+        if (!response.getClusterId().isEmpty() && !response.getClusterId().equals(clusterId)) {
+            // Epochs and metadata versions of different clusters are not comparable.
+            topics.clear();
+            clusterId = response.getClusterId();
+        }
+        nodes = new BrokerNodes(response);
+        creationErrors = response.getCreationErrorsMap();
+        responses++;
         Map<Integer, String> byId = new HashMap<>();
         List<String> alive = new ArrayList<>();
         List<String> others = new ArrayList<>();
@@ -47,16 +68,22 @@ public final class MetadataCache {
         endpoints = List.copyOf(alive);
         Set<TopicPartition> changed = new HashSet<>();
         for (TopicMetadata topic : response.getTopicsList()) {
-            updateTopic(topic, byId, changed);
+            updateTopic(topic, response.getMetadataVersion(), byId, changed);
         }
         notifyAll();
         return changed;
     }
 
-    private void updateTopic(TopicMetadata topic, Map<Integer, String> byId, Set<TopicPartition> changed) {
+    private void updateTopic(
+            TopicMetadata topic, long version, Map<Integer, String> byId, Set<TopicPartition> changed) {
         Topic known = topics.get(topic.getName());
         // A recreated topic restarts its epochs, so discard the old ones.
         boolean same = known != null && known.id().equals(topic.getTopicId());
+        boolean stale = known != null && version < known.version();
+        if (stale && !same) {
+            // A lagging broker still describes the deleted topic.
+            return;
+        }
         @Nullable Leader[] old = same && known != null ? known.leaders() : new Leader[0];
         @Nullable Leader[] leaders = new Leader[Math.max(topic.getPartitionsCount(), old.length)];
         System.arraycopy(old, 0, leaders, 0, old.length);
@@ -71,7 +98,11 @@ public final class MetadataCache {
                 changed.add(new TopicPartition(topic.getName(), number));
             }
         }
-        topics.put(topic.getName(), new Topic(topic.getTopicId(), leaders));
+        topics.put(
+                topic.getName(),
+                stale && known != null
+                        ? new Topic(known.metadata(), known.version(), leaders)
+                        : new Topic(topic, version, leaders));
     }
 
     private static @Nullable Leader leader(LeaderHint hint, Map<Integer, String> byId) {
@@ -101,7 +132,7 @@ public final class MetadataCache {
         }
         @Nullable Leader[] leaders = topic.leaders().clone();
         leaders[partition.partition()] = hint;
-        topics.put(partition.topic(), new Topic(topic.id(), leaders));
+        topics.put(partition.topic(), new Topic(topic.metadata(), topic.version(), leaders));
         notifyAll();
         return true;
     }
@@ -120,6 +151,37 @@ public final class MetadataCache {
         return known == null ? 0 : known.leaders().length;
     }
 
+    /** Returns the topic's id, which changes when it is recreated; empty while the topic is not known. */
+    public String topicId(String topic) {
+        Topic known = topics.get(topic);
+        return known == null ? UNKNOWN : known.id();
+    }
+
+    /** The list is an immutable snapshot that builds elements on access, since partitioners ask for every record. */
+    @Override
+    public List<PartitionInfo> partitionsForTopic(String topic) {
+        Topic known = topics.get(topic);
+        BrokerNodes brokers = nodes;
+        if (known == null) {
+            return List.of();
+        }
+        return new AbstractList<>() {
+            @Override
+            public PartitionInfo get(int partition) {
+                Leader leader = known.leaders()[partition];
+                List<Integer> replicas = partition < known.metadata().getPartitionsCount()
+                        ? known.metadata().getPartitions(partition).getReplicasList()
+                        : List.of();
+                return brokers.describe(topic, partition, leader == null ? -1 : leader.brokerId(), replicas);
+            }
+
+            @Override
+            public int size() {
+                return known.leaders().length;
+            }
+        };
+    }
+
     public synchronized void evict(String topic) {
         topics.remove(topic);
     }
@@ -134,6 +196,15 @@ public final class MetadataCache {
         return clusterId;
     }
 
+    /** Returns why the latest response says that the topic cannot be created automatically, or null. */
+    public synchronized @Nullable BrokerFailure creationError(String topic) {
+        PartitionError error = creationErrors.get(topic);
+        BrokerFailure failure = error == null ? null : BrokerFailure.of(error);
+        return failure == null || failure.isRetriable() || failure.reason() == Reason.REASON_TOPIC_EXISTS
+                ? null
+                : failure;
+    }
+
     /** Unblocks all waiting threads. */
     public synchronized void close() {
         closed = true;
@@ -143,13 +214,14 @@ public final class MetadataCache {
     /**
      * Waits until the topic has more than {@code partition} partitions.
      *
-     * @return the number of partitions, or 0 if the time ran out or the cache was closed
+     * @return the number of partitions, or 0 if the time ran out, the cache was closed or a new response has a {@link #creationError}
      */
     public synchronized int awaitPartition(String topic, int partition, long timeoutMs) throws InterruptedException {
         long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
+        long responsesBefore = responses;
         while (partitionCount(topic) <= partition) {
             long remainingNanos = deadlineNanos - System.nanoTime();
-            if (remainingNanos <= 0 || closed) {
+            if (remainingNanos <= 0 || closed || (responses > responsesBefore && creationError(topic) != null)) {
                 return 0;
             }
             TimeUnit.NANOSECONDS.timedWait(this, remainingNanos);

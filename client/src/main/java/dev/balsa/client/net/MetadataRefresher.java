@@ -47,6 +47,7 @@ public final class MetadataRefresher {
 
     private final Map<String, Long> failedAtMs = new HashMap<>();
     private final Set<String> inFlight = new LinkedHashSet<>();
+    private boolean createTopics;
     private long requestedAtMs;
     private boolean updateRequested;
     private long notBeforeMs;
@@ -81,10 +82,15 @@ public final class MetadataRefresher {
         this.cache = cache;
         this.bootstrap = List.copyOf(bootstrap);
         this.rebootstrap = rebootstrap;
-        this.maxAgeMs = maxAgeMs;
+        this.maxAgeMs = Math.min(maxAgeMs, Timeouts.FOREVER_MS);
         this.backoff = backoff;
         this.random = random;
         this.onChange = onChange;
+    }
+
+    /** Lets brokers with {@code auto.create.topics.enable} create the requested topics. For producers. */
+    public void allowTopicCreation() {
+        createTopics = true;
     }
 
     /** Requests a refresh. Requests sent before {@code nowMs} do not satisfy it. */
@@ -145,8 +151,10 @@ public final class MetadataRefresher {
             return;
         }
         inFlight.add(endpoint);
-        GetMetadataRequest request =
-                GetMetadataRequest.newBuilder().addAllTopics(topics).build();
+        GetMetadataRequest request = GetMetadataRequest.newBuilder()
+                .addAllTopics(topics)
+                .setAllowAutoTopicCreation(createTopics)
+                .build();
         calls.start(
                 endpoint,
                 MetadataServiceGrpc.getGetMetadataMethod(),

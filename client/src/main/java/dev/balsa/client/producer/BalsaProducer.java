@@ -3,7 +3,8 @@ package dev.balsa.client.producer;
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.ClientTimeoutException;
 import dev.balsa.client.InterruptedClientException;
-import dev.balsa.client.SerializationException;
+import dev.balsa.client.PartitionInfo;
+import dev.balsa.client.RecordTooLargeException;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.config.ConfigException;
 import dev.balsa.client.config.OptionValues;
@@ -16,12 +17,12 @@ import dev.balsa.client.net.Inbox;
 import dev.balsa.client.net.MetadataCache;
 import dev.balsa.client.net.NettyChannelFactory;
 import dev.balsa.client.net.SocketLoop;
+import dev.balsa.client.net.Timeouts;
 import dev.balsa.client.serialization.Serializer;
 import dev.balsa.common.record.RecordBatch;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
@@ -34,21 +35,21 @@ import org.slf4j.LoggerFactory;
  * Publishes records. Thread-safe, and most efficient when shared.
  *
  * <p>By default a record is acknowledged once it is durable on a majority of the partition's voters, and retries cause
- * neither duplicates nor reordering within a partition. See {@link ProducerOptions}.
+ * neither duplicates nor reordering within a partition. See {@link ProducerConfig}.
  *
  * @param <K> the key type
  * @param <V> the value type
  */
-public final class BalsaProducer<K, V> implements AutoCloseable {
+public final class BalsaProducer<K, V> implements Producer<K, V> {
     private static final Logger LOG = LoggerFactory.getLogger(BalsaProducer.class);
     private static final AtomicLong COUNTER = new AtomicLong();
     private static final int MAX_INBOUND_BYTES = 4 << 20;
+    private static final long STOP_GRACE_MS = 5_000;
 
     private final ProducerSettings settings;
     private final ClientClock clock;
-    private final Serializer<? super K> keySerializer;
-    private final Serializer<? super V> valueSerializer;
-    private final Optional<Partitioner> partitioner;
+    private final ProducerPlugins<K, V> plugins;
+    private final TopicLookup topics;
     private final StickyPartitioner sticky;
     private final MetadataCache metadata = new MetadataCache();
     private final Inbox inbox;
@@ -82,7 +83,7 @@ public final class BalsaProducer<K, V> implements AutoCloseable {
             @Nullable Serializer<? super K> keySerializer,
             @Nullable Serializer<? super V> valueSerializer) {
         this(
-                validateBootstrap(ProducerOptions.TABLE.read(options)),
+                validateBootstrap(ProducerConfig.TABLE.read(options)),
                 keySerializer,
                 valueSerializer,
                 new NettyChannelFactory(MAX_INBOUND_BYTES),
@@ -91,14 +92,13 @@ public final class BalsaProducer<K, V> implements AutoCloseable {
     }
 
     private static OptionValues validateBootstrap(OptionValues values) {
-        List<String> bootstrap = values.list(ProducerOptions.BOOTSTRAP_SERVERS);
-        BootstrapServers.checkAll(ProducerOptions.BOOTSTRAP_SERVERS, bootstrap);
+        List<String> bootstrap = values.list(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG);
+        BootstrapServers.checkAll(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG, bootstrap);
         BootstrapServers.requireAnyResolvable(
-                ProducerOptions.BOOTSTRAP_SERVERS, bootstrap, BootstrapServers::isResolvable, LOG);
+                ProducerConfig.BOOTSTRAP_SERVERS_CONFIG, bootstrap, BootstrapServers::isResolvable, LOG);
         return values;
     }
 
-    @SuppressWarnings("unchecked") // A configured class cannot be checked against K and V.
     BalsaProducer(
             OptionValues values,
             @Nullable Serializer<? super K> keySerializer,
@@ -106,16 +106,10 @@ public final class BalsaProducer<K, V> implements AutoCloseable {
             ChannelFactory channelFactory,
             ClientClock clock,
             RandomGenerator random) {
-        values.logWarnings(LOG);
         this.settings = ProducerSettings.of(values, LOG);
         this.clock = clock;
-        this.keySerializer = keySerializer != null
-                ? keySerializer
-                : (Serializer<? super K>) configured(values, ProducerOptions.KEY_SERIALIZER);
-        this.valueSerializer = valueSerializer != null
-                ? valueSerializer
-                : (Serializer<? super V>) configured(values, ProducerOptions.VALUE_SERIALIZER);
-        this.partitioner = values.instance(ProducerOptions.PARTITIONER_CLASS, Partitioner.class);
+        this.plugins = new ProducerPlugins<>(values, keySerializer, valueSerializer);
+        values.logWarnings(LOG);
         // Created after all validation, because only the sender thread closes it.
         SocketLoop sockets = new SocketLoop();
         this.inbox = new Inbox(sockets);
@@ -140,7 +134,8 @@ public final class BalsaProducer<K, V> implements AutoCloseable {
                 metrics,
                 name);
         this.thread = new SenderThread(name + "-sender", sender, inbox, sockets, clock, this::onSenderStopped);
-        sender.warmUp();
+        this.topics = new TopicLookup(sender, metadata, clock, metrics, settings.maxBlockMs());
+        accumulator.completedBy(thread.thread());
         thread.start();
     }
 
@@ -149,12 +144,6 @@ public final class BalsaProducer<K, V> implements AutoCloseable {
         metadata.close();
         dataChannels.close();
         controlChannels.close();
-    }
-
-    private static Serializer<?> configured(OptionValues values, String option) {
-        return values.instance(option, Serializer.class)
-                .orElseThrow(
-                        () -> new ConfigException("option " + option + " is missing, and no serializer was given"));
     }
 
     private long load(String topic, int partition) {
@@ -168,106 +157,61 @@ public final class BalsaProducer<K, V> implements AutoCloseable {
         return settings.adaptive() ? accumulator.queuedBytes(key) : 0;
     }
 
-    /** Sends a record; see {@link #send(ProducerRecord, Callback)}. */
-    public Future<RecordMetadata> send(ProducerRecord<K, V> record) {
-        return send(record, null);
-    }
-
-    /**
-     * Appends a record to its partition's batch for asynchronous sending. Blocks for up to {@code max.block.ms} while
-     * metadata is missing or {@code buffer.memory} is full.
-     *
-     * <p>Delivery failures, including oversized records and timeouts, are reported as a {@link BalsaException} through
-     * both the future and the callback.
-     *
-     * @throws SerializationException if the key or value cannot be serialized
-     * @throws IllegalArgumentException if the partitioner returns an invalid partition
-     * @throws IllegalStateException after {@link #close}
-     * @throws BalsaException after a fatal error: the producer was fenced or the cluster id changed
-     * @throws InterruptedClientException if the thread is interrupted while blocked
-     */
+    @Override
     public Future<RecordMetadata> send(ProducerRecord<K, V> record, @Nullable Callback callback) {
         requireOpen();
-        byte[] key = serialize(keySerializer, record.topic(), record.key(), "key");
-        byte[] value = serialize(valueSerializer, record.topic(), record.value(), "value");
-        Long timestampMs = record.timestampMs();
+        String topic = record.topic();
+        byte[] key = plugins.serializeKey(record);
+        byte[] value = plugins.serializeValue(record);
+        Long timestampMs = record.timestamp();
         OutgoingRecord outgoing = new OutgoingRecord(
-                timestampMs == null ? clock.wallMs() : timestampMs, key, value, record.headers(), callback);
-        int requested = record.partition() == null ? 0 : record.partition();
+                timestampMs == null ? clock.wallMs() : timestampMs,
+                key,
+                value,
+                record.headers().toList(),
+                callback);
+        Integer requested = record.partition();
+        int partition = requested == null ? RecordMetadata.UNKNOWN_PARTITION : requested;
         try {
-            int count = metadata.partitionCount(record.topic());
+            int count = metadata.partitionCount(topic);
             long waitedMs = 0;
-            if (count <= requested) {
+            if (count <= Math.max(0, partition)) {
                 // Read the clock only on this slow path.
                 long startMs = clock.nowMs();
-                count = awaitPartition(record.topic(), requested);
+                count = awaitPartition(topic, Math.max(0, partition));
                 waitedMs = clock.nowMs() - startMs;
             }
-            int partition = record.partition() == null ? choosePartition(record.topic(), outgoing, count) : requested;
-            return append(record.topic(), partition, outgoing, waitedMs);
-        } catch (InterruptedException e) {
-            throw new InterruptedClientException("interrupted while waiting to send to " + record.topic(), e);
-        } catch (ClientTimeoutException | RecordTooLargeException e) {
-            metrics.recordErrors(1);
-            if (callback != null) {
-                callback.onCompletion(null, e);
+            if (requested == null) {
+                partition = choosePartition(record, outgoing, count);
             }
-            return DeliveryFuture.failed(new TopicPartition(record.topic(), requested), e);
-        }
-    }
-
-    private static <T> byte @Nullable [] serialize(
-            Serializer<? super T> serializer, String topic, @Nullable T data, String description) {
-        if (data == null) {
-            return null;
-        }
-        try {
-            return serializer.serialize(topic, data);
-        } catch (RuntimeException e) {
-            throw new SerializationException(
-                    "the " + description + " of a record for " + topic + " cannot be serialised: " + e, e);
+            record.headers().setReadOnly();
+            return append(topic, partition, outgoing, waitedMs);
+        } catch (InterruptedException e) {
+            throw new InterruptedClientException("interrupted while waiting to send to " + topic, e);
+        } catch (BalsaException e) {
+            // Close and fatal errors end a wait early, and take precedence over its result.
+            requireOpen();
+            metrics.recordErrors(1);
+            return DeliveryFuture.rejected(RecordMetadata.ofFailure(topic, partition), e, callback);
         }
     }
 
     private int awaitPartition(String topic, int partition) throws InterruptedException {
-        int validateBootstrap = metadata.partitionCount(topic);
-        if (validateBootstrap > partition) {
-            return validateBootstrap;
-        }
-        sender.awaitTopic(topic);
-        long startNanos = System.nanoTime();
-        int count = metadata.awaitPartition(topic, partition, settings.maxBlockMs());
-        metrics.recordMetadataWait(System.nanoTime() - startNanos);
-        sender.stopAwaitingTopic(topic, metadata.partitionCount(topic) > 0);
-        if (count > 0) {
-            return count;
-        }
-        requireOpen();
-        BrokerFailure failure = sender.lastMetadataFailure();
-        String detail;
-        if (failure != null) {
-            detail = "no broker responded: " + failure.message() + "; check " + ProducerOptions.BOOTSTRAP_SERVERS;
-        } else if (metadata.partitionCount(topic) > 0) {
-            detail = "the topic has " + metadata.partitionCount(topic) + " partitions";
-        } else {
-            detail = "the cluster has no such topic; create it first";
-        }
-        throw new ClientTimeoutException(
-                "partition " + partition + " of topic " + topic + " is not known after " + settings.maxBlockMs()
-                        + " ms: " + detail,
-                true);
+        return topics.await(topic, partition, thread.isCurrent());
     }
 
-    private int choosePartition(String topic, OutgoingRecord record, int count) {
-        if (partitioner.isPresent()) {
-            int chosen = partitioner.get().partition(topic, record.key(), record.value(), count);
-            if (chosen < 0 || chosen >= count) {
+    private int choosePartition(ProducerRecord<K, V> original, OutgoingRecord record, int count) {
+        String topic = original.topic();
+        byte[] key = record.key();
+        Partitioner partitioner = plugins.partitioner();
+        if (partitioner != null) {
+            int chosen = partitioner.partition(topic, original.key(), key, original.value(), record.value(), metadata);
+            if (chosen < 0 || chosen >= Math.max(count, metadata.partitionCount(topic))) {
                 throw new IllegalArgumentException(
                         "the partitioner chose partition " + chosen + " of topic " + topic + ", which has " + count);
             }
             return chosen;
         }
-        byte[] key = record.key();
         return key != null && !settings.ignoreKeys()
                 ? Murmur2.partition(key, count)
                 : sticky.choose(topic, (int) Math.min(Integer.MAX_VALUE, record.reservedBytes()), count);
@@ -276,40 +220,58 @@ public final class BalsaProducer<K, V> implements AutoCloseable {
     private Future<RecordMetadata> append(String topic, int partition, OutgoingRecord record, long waitedMs)
             throws InterruptedException {
         long neededBytes = record.reservedBytes();
-        long inBatchBytes = neededBytes + RecordBatch.HEADER_BYTES;
-        if (inBatchBytes > settings.maxRequestBytes()) {
-            throw new RecordTooLargeException(
-                    inBatchBytes, ProducerOptions.MAX_REQUEST_SIZE, settings.maxRequestBytes());
-        }
-        if (neededBytes > settings.bufferBytes()) {
-            throw new RecordTooLargeException(neededBytes, ProducerOptions.BUFFER_MEMORY, settings.bufferBytes());
-        }
-        if (!budget.tryReserve(neededBytes)
-                && !budget.reserve(neededBytes, Math.max(0, settings.maxBlockMs() - waitedMs))) {
-            requireOpen();
-            throw new BufferExhaustedException(
-                    neededBytes, settings.bufferBytes(), settings.maxBlockMs(), sender.lastFailure());
+        checkSize(
+                neededBytes + RecordBatch.HEADER_BYTES,
+                ProducerConfig.MAX_REQUEST_SIZE_CONFIG,
+                settings.maxRequestBytes());
+        checkSize(neededBytes, ProducerConfig.BUFFER_MEMORY_CONFIG, settings.bufferBytes());
+        if (!budget.tryReserve(neededBytes)) {
+            reserve(neededBytes, waitedMs);
         }
         return accumulator.append(topic, partition, record);
     }
 
-    /** Returns a topic's partition count, waiting up to {@code max.block.ms} for metadata. */
-    public int partitionCount(String topic) {
-        requireOpen();
-        try {
-            return awaitPartition(topic, 0);
-        } catch (InterruptedException e) {
-            throw new InterruptedClientException("interrupted while waiting for metadata of " + topic, e);
+    private static void checkSize(long sizeBytes, String option, long limitBytes) {
+        if (sizeBytes > limitBytes) {
+            throw new RecordTooLargeException(
+                    "the record takes " + sizeBytes + " bytes, " + option + " allows " + limitBytes, true);
         }
     }
 
-    /**
-     * Sends all buffered records immediately and blocks until all previously sent records have completed.
-     *
-     * @throws IllegalStateException if called from a callback, which would deadlock, or after {@link #close}
-     */
-    public void flush() {
+    private void reserve(long bytes, long waitedMs) throws InterruptedException {
+        if (thread.isCurrent()) {
+            // Only this thread frees memory, so it must neither wait nor queue behind the threads that do.
+            if (!budget.take(bytes)) {
+                throw new BufferExhaustedException(bytes, settings.bufferBytes());
+            }
+        } else if (!budget.reserve(bytes, Math.max(0, settings.maxBlockMs() - waitedMs))) {
+            throw new BufferExhaustedException(
+                    bytes, settings.bufferBytes(), settings.maxBlockMs(), sender.lastFailure());
+        }
+    }
+
+    @Override
+    public List<PartitionInfo> partitionsFor(String topic) {
+        partitionCount(topic);
+        return metadata.partitionsForTopic(topic);
+    }
+
+    /** Returns the size of {@link #partitionsFor}. */
+    public int partitionCount(String topic) {
         requireOpen();
+        int count = metadata.partitionCount(topic);
+        try {
+            return count > 0 ? count : awaitPartition(topic, 0);
+        } catch (InterruptedException e) {
+            throw new InterruptedClientException("interrupted while waiting for metadata of " + topic, e);
+        } catch (ClientTimeoutException e) {
+            requireOpen();
+            throw e;
+        }
+    }
+
+    @Override
+    public void flush() {
         if (thread.isCurrent()) {
             throw new IllegalStateException("flush() must not be called from a callback: it would deadlock");
         }
@@ -329,43 +291,29 @@ public final class BalsaProducer<K, V> implements AutoCloseable {
         }
     }
 
-    /**
-     * Returns a snapshot of the metrics, named as in Kafka where an equivalent exists.
-     *
-     * <p>Totals, averages and maxima cover the producer's lifetime. Sizes are in bytes and times in milliseconds,
-     * except for {@code ns} metrics and {@code metadata-age} (seconds). {@code record-duplicate-total} counts records
-     * that the broker deduplicated, {@code byte-total} is measured after compression, and {@code compression-rate-avg}
-     * is compressed over uncompressed size.
-     *
-     * <p>Cheap, thread-safe and usable after {@link #close}.
-     */
+    @Override
     public Map<String, Double> metrics() {
         return metrics.snapshot(budget, sender.metadataAgeMs());
     }
 
-    /** Waits up to {@code delivery.timeout.ms} for all sent records to complete, then closes. */
     @Override
     public void close() {
-        close(Duration.ofMillis(settings.deliveryTimeoutMs()));
+        close(Duration.ofMillis(Timeouts.FOREVER_MS));
     }
 
-    /**
-     * Waits up to the timeout for sent records to complete, fails the rest and closes. Does not block if called from a
-     * callback.
-     */
+    @Override
     public void close(Duration timeout) {
+        long timeoutMs = Timeouts.toMillis(timeout);
         closed = true;
-        long timeoutMs = thread.isCurrent() ? 0 : Math.max(0, timeout.toMillis());
-        thread.close(clock.nowMs() + timeoutMs);
-        if (thread.isCurrent()) {
-            return;
-        }
+        thread.close(clock.nowMs() + (thread.isCurrent() ? 0 : timeoutMs));
         try {
-            if (!thread.join(timeoutMs + 5_000)) {
+            if (!thread.isCurrent() && !thread.join(timeoutMs + STOP_GRACE_MS)) {
                 LOG.warn("Sender thread did not stop in time; a callback may be blocked");
             }
         } catch (InterruptedException e) {
             throw new InterruptedClientException("interrupted while closing", e);
+        } finally {
+            plugins.close();
         }
     }
 

@@ -25,6 +25,7 @@ final class BatchAccumulator {
     private final MemoryBudget budget;
     private final ProducerMetrics metrics;
     private volatile @Nullable BalsaException closeCause;
+    private volatile @Nullable Thread senderThread;
 
     BatchAccumulator(
             BatchSize batchSize, ClientClock clock, MemoryBudget budget, ProducerMetrics metrics, Runnable wakeSender) {
@@ -36,9 +37,19 @@ final class BatchAccumulator {
         this.wakeSender = wakeSender;
     }
 
+    /** Names the thread that completes batches. */
+    void completedBy(Thread thread) {
+        senderThread = thread;
+    }
+
+    private void track(BatchOutcome outcome) {
+        outcome.completedBy(senderThread);
+        unfinished.add(outcome);
+    }
+
     DeliveryFuture append(String topic, int partition, OutgoingRecord record) {
         PartitionBuffer buffer = buffers(topic).get(partition);
-        PartitionBuffer.Appended appended = buffer.append(record, clock, unfinished::add);
+        PartitionBuffer.Appended appended = buffer.append(record, clock, this::track);
         if (appended.newBatch()) {
             if (buffer.markDirty()) {
                 dirty.add(buffer);
@@ -115,7 +126,7 @@ final class BatchAccumulator {
 
     /** Replaces a batch by its two halves. Sender thread only. */
     void onSplit(BatchOutcome whole, List<ProducerBatch> parts) {
-        parts.forEach(part -> unfinished.add(part.outcome()));
+        parts.forEach(part -> track(part.outcome()));
         unfinished.remove(whole);
     }
 

@@ -8,8 +8,12 @@ import org.jspecify.annotations.Nullable;
 final class BatchOutcome {
     /** The terminal state of a batch. */
     sealed interface Result {
-        /** @param baseOffset -1 with acks 0 */
-        record Written(long baseOffset, int leaderEpoch, Acks reached, boolean duplicate) implements Result {}
+        /**
+         * @param baseOffset -1 with acks 0
+         * @param logAppendTimeMs the time that replaced the records' timestamps, or -1
+         */
+        record Written(long baseOffset, long logAppendTimeMs, int leaderEpoch, Acks reached, boolean duplicate)
+                implements Result {}
 
         record Failed(BalsaException failure) implements Result {}
 
@@ -18,6 +22,12 @@ final class BatchOutcome {
     }
 
     private @Nullable Result result;
+    private @Nullable Thread completer;
+
+    /** Names the thread that will complete this outcome, and therefore must not wait for it. */
+    synchronized void completedBy(@Nullable Thread thread) {
+        completer = thread;
+    }
 
     synchronized void complete(Result value) {
         if (result == null) {
@@ -37,6 +47,9 @@ final class BatchOutcome {
             long remainingNanos = deadlineNanos - System.nanoTime();
             if (remainingNanos <= 0) {
                 return null;
+            }
+            if (Thread.currentThread().equals(completer)) {
+                throw new IllegalStateException("a callback must not wait for a record's future: it would deadlock");
             }
             TimeUnit.NANOSECONDS.timedWait(this, remainingNanos);
         }

@@ -13,6 +13,7 @@ import dev.balsa.proto.v1.PartitionWrite;
 import dev.balsa.proto.v1.PartitionWriteResult;
 import dev.balsa.proto.v1.ProduceStreamRequest;
 import dev.balsa.proto.v1.ProduceStreamResponse;
+import dev.balsa.proto.v1.TimestampType;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import java.util.ArrayDeque;
@@ -154,7 +155,7 @@ final class BrokerSender implements ProduceStream.Listener {
                 // Slightly below the client timeout, so that the broker's more specific error arrives first.
                 .setTimeoutMs((int) Math.max(1, context.settings().requestTimeoutMs() * 9 / 10));
         if (firstMessage) {
-            message.setClusterId(context.metadata().clusterId());
+            message.setClusterId(context.coordination().clusterId());
             firstMessage = false;
         }
         if (requests.isEmpty()) {
@@ -282,6 +283,9 @@ final class BrokerSender implements ProduceStream.Listener {
     private static Result.Written toResult(Appended appended) {
         return new Result.Written(
                 appended.getBaseOffset(),
+                appended.getTimestampType() == TimestampType.TIMESTAMP_TYPE_LOG_APPEND_TIME
+                        ? appended.getAppendTimeMs()
+                        : -1,
                 appended.getLeaderEpoch(),
                 Acks.of(appended.getReached()),
                 appended.getDuplicate());

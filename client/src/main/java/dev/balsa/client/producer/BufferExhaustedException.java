@@ -8,6 +8,15 @@ import org.jspecify.annotations.Nullable;
 public final class BufferExhaustedException extends ClientTimeoutException {
     private static final long serialVersionUID = 1L;
 
+    /** For a send inside a callback. */
+    BufferExhaustedException(long sizeBytes, long bufferBytes) {
+        super(
+                "BUFFER_EXHAUSTED",
+                "cannot allocate " + sizeBytes + " bytes in buffer.memory=" + bufferBytes
+                        + ", and a callback cannot wait for memory; send the record from another thread",
+                true);
+    }
+
     /** @param failure the last error of a buffered batch, or null */
     BufferExhaustedException(long sizeBytes, long bufferBytes, long waitedMs, @Nullable BrokerFailure failure) {
         super(

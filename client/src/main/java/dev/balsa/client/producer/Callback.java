@@ -7,11 +7,13 @@ import org.jspecify.annotations.Nullable;
 @FunctionalInterface
 public interface Callback {
     /**
-     * Runs on the sender thread, in send order within a partition. It blocks all sending, so it must be fast and must
-     * not call {@code flush}.
+     * Runs on the sender thread, in send order within a partition, or inside {@code send} if the record fails before it
+     * is buffered. It blocks all sending, so it must be fast. It may call {@code send} and {@code close}, but must not
+     * wait for records through {@code flush} or a future. Whatever it throws is logged.
      *
-     * @param metadata null on failure
-     * @param failure null on success; see {@link BalsaException#definitelyNotWritten}
+     * @param metadata on failure it has only the topic and, if one was chosen, the partition; other numbers are -1
+     * @param exception null on success, otherwise a {@link BalsaException}; see {@link
+     *     BalsaException#definitelyNotWritten}
      */
-    void onCompletion(@Nullable RecordMetadata metadata, @Nullable BalsaException failure);
+    void onCompletion(RecordMetadata metadata, @Nullable Exception exception);
 }

@@ -3,14 +3,19 @@ package dev.balsa.client.producer;
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.producer.BatchOutcome.Result;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The future and callback of one sent record. Cannot be cancelled. */
 final class DeliveryFuture implements Future<RecordMetadata> {
+    private static final Logger LOG = LoggerFactory.getLogger(DeliveryFuture.class);
+
     private final TopicPartition partition;
     private final BatchOutcome outcome;
     private final int index;
@@ -42,28 +47,42 @@ final class DeliveryFuture implements Future<RecordMetadata> {
         return new DeliveryFuture(partition, otherOutcome, otherIndex, timestampMs, keyBytes, valueBytes, callback);
     }
 
-    /** Returns a failed future for a record that was never appended. Does not invoke its callback. */
-    static DeliveryFuture failed(TopicPartition partition, BalsaException failure) {
-        BatchOutcome outcome = new BatchOutcome();
-        outcome.complete(new Result.Failed(failure));
-        return new DeliveryFuture(partition, outcome, 0, 0, -1, -1, null);
+    /** Reports a record that failed before it was appended, and returns its future. */
+    static Future<RecordMetadata> rejected(
+            RecordMetadata metadata, BalsaException failure, @Nullable Callback callback) {
+        if (callback == null) {
+            LOG.warn("Failed to send a record to {}: {}", metadata.topic(), failure.getMessage());
+        } else {
+            call(callback, metadata, failure);
+        }
+        return CompletableFuture.failedFuture(failure);
     }
 
     int partition() {
         return partition.partition();
     }
 
-    /** Calls the callback; the batch must not have been split. */
-    void notifyCallback(Result result) {
+    /** Calls the callback, or returns false if there is none. The batch must not have been split. */
+    boolean notifyCallback(Result result) {
         if (callback == null) {
-            return;
+            return false;
         }
         if (result instanceof Result.Written written) {
-            callback.onCompletion(metadata(written, index), null);
+            call(callback, metadata(written, index), null);
         } else if (result instanceof Result.Failed failed) {
-            callback.onCompletion(null, failed.failure());
+            call(callback, RecordMetadata.ofFailure(partition.topic(), partition.partition()), failed.failure());
         } else {
             throw new IllegalStateException("the batch was split");
+        }
+        return true;
+    }
+
+    private static void call(Callback callback, RecordMetadata metadata, @Nullable BalsaException failure) {
+        try {
+            callback.onCompletion(metadata, failure);
+        } catch (Throwable e) {
+            // Even an Error, such as a failed assertion, must not leave the batch's other records incomplete.
+            LOG.error("Producer callback for {} threw an exception; the record's outcome is unaffected", metadata, e);
         }
     }
 
@@ -72,7 +91,7 @@ final class DeliveryFuture implements Future<RecordMetadata> {
                 partition.topic(),
                 partition.partition(),
                 written.baseOffset() < 0 ? -1 : written.baseOffset() + recordIndex,
-                timestampMs,
+                written.logAppendTimeMs() >= 0 ? written.logAppendTimeMs() : timestampMs,
                 keyBytes,
                 valueBytes,
                 written.leaderEpoch(),
@@ -92,7 +111,7 @@ final class DeliveryFuture implements Future<RecordMetadata> {
     @Override
     public RecordMetadata get(long timeout, TimeUnit unit)
             throws InterruptedException, ExecutionException, TimeoutException {
-        long deadlineNanos = System.nanoTime() + unit.toNanos(timeout);
+        long deadlineNanos = System.nanoTime() + unit.toNanos(Math.max(0, timeout));
         BatchOutcome waitingFor = outcome;
         int recordIndex = index;
         while (true) {

@@ -10,6 +10,7 @@ import java.util.Set;
 /** Kafka producer options that Balsa does not support. */
 final class KafkaOnlyOptions {
     private static final String CONNECTIONS = "connections stay open and are monitored by keepalive pings";
+    private static final String ENCODING = "it applies only to a StringSerializer that is configured by class name";
     private static final String METRICS = "use the producer's metrics() method";
     private static final String RACKS = "placement is not rack-aware";
     private static final String SECURITY = "this client supports only PLAINTEXT";
@@ -30,9 +31,9 @@ final class KafkaOnlyOptions {
                     "config.providers",
                     Set.of("", "[]"),
                     "config providers are not supported; values are used literally"),
-            rejected("key.serializer.encoding", Set.of("utf-8", "utf8"), "text is always written as UTF-8"),
-            rejected("value.serializer.encoding", Set.of("utf-8", "utf8"), "text is always written as UTF-8"),
-            rejected("serializer.encoding", Set.of("utf-8", "utf8"), "text is always written as UTF-8"),
+            ignored("key.serializer.encoding", ENCODING),
+            ignored("value.serializer.encoding", ENCODING),
+            ignored("serializer.encoding", ENCODING),
             rejected(
                     "metadata.cluster.check.enable",
                     Set.of("true"),

@@ -34,7 +34,8 @@ final class MemoryBudget {
         return !hasWaiters && !closed && take(bytes);
     }
 
-    private boolean take(long bytes) {
+    /** Reserves the bytes if they are available, ahead of any waiting threads. */
+    boolean take(long bytes) {
         long free = freeBytes.get();
         while (free >= bytes) {
             if (freeBytes.compareAndSet(free, free - bytes)) {

@@ -8,6 +8,7 @@ import dev.balsa.client.net.Leader;
 import dev.balsa.client.producer.BatchOutcome.Result;
 import dev.balsa.client.producer.ProducerIdentities.Identity;
 import dev.balsa.proto.v1.Reason;
+import io.grpc.Status;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -35,6 +36,7 @@ final class PartitionSender {
 
     private @Nullable BrokerSender queuedAt;
     private @Nullable BrokerSender sentTo;
+    private String topicId = "";
     private int sentEpoch;
     private boolean resume;
     private int failures;
@@ -72,6 +74,7 @@ final class PartitionSender {
             return;
         }
         context.coordination().activate(this);
+        followTopicId();
         followLeader();
         setTimer(queue.prepare(nowMs, inFlight.isEmpty()));
         BrokerSender target = target(nowMs);
@@ -121,6 +124,32 @@ final class PartitionSender {
             return null;
         }
         return broker;
+    }
+
+    /**
+     * Follows a topic that has been deleted and created again. Batches go to the new topic, as in Kafka, and fail at
+     * once if it lacks this partition.
+     */
+    void followTopicId() {
+        String current = context.metadata().topicId(partition.topic());
+        if (current.isEmpty() || current.equals(topicId)) {
+            return;
+        }
+        boolean recreated = !topicId.isEmpty();
+        topicId = current;
+        int count = context.metadata().partitionCount(partition.topic());
+        if (!recreated && partition.partition() < count) {
+            return;
+        }
+        // Leader epochs restart with the topic.
+        sentEpoch = 0;
+        backoffEpoch = 0;
+        String message = "topic " + partition.topic() + " was deleted and created again, with " + count + " partitions";
+        BrokerFailure failure =
+                new BrokerFailure(Reason.REASON_UNKNOWN_TOPIC, Status.Code.NOT_FOUND, message, true, null, 0);
+        if (partition.partition() >= count) {
+            abort(failure);
+        }
     }
 
     /**

@@ -167,17 +167,19 @@ final class ProducerBatch {
             return;
         }
         done = true;
-        for (DeliveryFuture delivery : deliveries) {
-            try {
-                delivery.notifyCallback(result);
-            } catch (RuntimeException e) {
-                LOG.error(
-                        "Producer callback for {} threw an exception; the record's outcome is unaffected",
-                        partition,
-                        e);
-            }
-        }
+        // Release first, so that a callback that sends a record finds room.
         budget.release(reservedBytes);
+        int withoutCallback = 0;
+        for (DeliveryFuture delivery : deliveries) {
+            withoutCallback += delivery.notifyCallback(result) ? 0 : 1;
+        }
+        if (withoutCallback > 0 && result instanceof Result.Failed failed) {
+            LOG.warn(
+                    "Failed to send {} records to {}: {}",
+                    withoutCallback,
+                    partition,
+                    failed.failure().getMessage());
+        }
         outcome.complete(result);
     }
 

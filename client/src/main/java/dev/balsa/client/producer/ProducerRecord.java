@@ -1,46 +1,125 @@
 package dev.balsa.client.producer;
 
 import dev.balsa.client.Header;
-import java.util.List;
+import dev.balsa.client.Headers;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record to send.
+ * A record to send. Only its headers are mutable, until it is sent.
  *
  * @param <K> the key type
  * @param <V> the value type
- * @param partition null to use the partitioner
- * @param timestampMs epoch milliseconds; null for the current time
- * @param key null if there is none
- * @param value null for a tombstone
  */
-public record ProducerRecord<K, V>(
-        String topic,
-        @Nullable Integer partition,
-        @Nullable Long timestampMs,
-        @Nullable K key,
-        @Nullable V value,
-        List<Header> headers) {
-    /** @throws IllegalArgumentException if partition or timestamp is negative */
-    public ProducerRecord {
+public final class ProducerRecord<K, V> {
+    private final String topic;
+    private final @Nullable Integer partition;
+    private final @Nullable Long timestamp;
+    private final @Nullable K key;
+    private final @Nullable V value;
+    private final Headers headers;
+
+    /**
+     * @param partition null to use the partitioner
+     * @param timestamp epoch milliseconds; null for the time of the send
+     * @param key null if there is none
+     * @param value null for a tombstone
+     * @param headers copied; null if there are none
+     * @throws IllegalArgumentException if the topic is null, or the partition or timestamp is negative
+     */
+    public ProducerRecord(
+            String topic,
+            @Nullable Integer partition,
+            @Nullable Long timestamp,
+            @Nullable K key,
+            @Nullable V value,
+            @Nullable Iterable<Header> headers) {
+        if (topic == null) {
+            throw new IllegalArgumentException("the topic is null");
+        }
         if (partition != null && partition < 0) {
             throw new IllegalArgumentException("partition " + partition + " is negative");
         }
-        if (timestampMs != null && timestampMs < 0) {
-            throw new IllegalArgumentException("timestamp " + timestampMs + " is negative");
+        if (timestamp != null && timestamp < 0) {
+            throw new IllegalArgumentException("timestamp " + timestamp + " is negative");
         }
-        headers = List.copyOf(headers);
+        this.topic = topic;
+        this.partition = partition;
+        this.timestamp = timestamp;
+        this.key = key;
+        this.value = value;
+        this.headers = new Headers(headers);
+    }
+
+    public ProducerRecord(
+            String topic, @Nullable Integer partition, @Nullable Long timestamp, @Nullable K key, @Nullable V value) {
+        this(topic, partition, timestamp, key, value, null);
+    }
+
+    public ProducerRecord(
+            String topic,
+            @Nullable Integer partition,
+            @Nullable K key,
+            @Nullable V value,
+            @Nullable Iterable<Header> headers) {
+        this(topic, partition, null, key, value, headers);
+    }
+
+    public ProducerRecord(String topic, @Nullable Integer partition, @Nullable K key, @Nullable V value) {
+        this(topic, partition, null, key, value, null);
     }
 
     public ProducerRecord(String topic, @Nullable K key, @Nullable V value) {
-        this(topic, null, null, key, value, List.of());
+        this(topic, null, null, key, value, null);
     }
 
     public ProducerRecord(String topic, @Nullable V value) {
-        this(topic, null, null, null, value, List.of());
+        this(topic, null, null, null, value, null);
     }
 
-    public ProducerRecord(String topic, int partition, @Nullable K key, @Nullable V value) {
-        this(topic, partition, null, key, value, List.of());
+    public String topic() {
+        return topic;
+    }
+
+    public @Nullable Integer partition() {
+        return partition;
+    }
+
+    public @Nullable Long timestamp() {
+        return timestamp;
+    }
+
+    public @Nullable K key() {
+        return key;
+    }
+
+    public @Nullable V value() {
+        return value;
+    }
+
+    public Headers headers() {
+        return headers;
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof ProducerRecord<?, ?> record
+                && topic.equals(record.topic)
+                && Objects.equals(partition, record.partition)
+                && Objects.equals(timestamp, record.timestamp)
+                && Objects.equals(key, record.key)
+                && Objects.equals(value, record.value)
+                && headers.equals(record.headers);
+    }
+
+    @Override
+    public int hashCode() {
+        return Objects.hash(topic, partition, timestamp, key, value, headers);
+    }
+
+    @Override
+    public String toString() {
+        return "ProducerRecord[topic=" + topic + ", partition=" + partition + ", timestamp=" + timestamp + ", key="
+                + key + ", value=" + value + ", headers=" + headers + "]";
     }
 }

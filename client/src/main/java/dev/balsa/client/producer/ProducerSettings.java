@@ -48,34 +48,34 @@ record ProducerSettings(
 
     static ProducerSettings of(OptionValues values, Logger log) {
         checkNames(values);
-        Acks acks = Acks.ofOption(values.text(ProducerOptions.ACKS));
-        int maxRequestBytes = atMost(values, ProducerOptions.MAX_REQUEST_SIZE, MAX_BATCH_BYTES, log);
+        Acks acks = Acks.ofOption(values.text(ProducerConfig.ACKS_CONFIG));
+        int maxRequestBytes = atMost(values, ProducerConfig.MAX_REQUEST_SIZE_CONFIG, MAX_BATCH_BYTES, log);
         return new ProducerSettings(
                 BootstrapServers.checkAll(
-                        ProducerOptions.BOOTSTRAP_SERVERS, values.list(ProducerOptions.BOOTSTRAP_SERVERS)),
-                values.text(ProducerOptions.CLIENT_ID),
+                        ProducerConfig.BOOTSTRAP_SERVERS_CONFIG, values.list(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG)),
+                values.text(ProducerConfig.CLIENT_ID_CONFIG),
                 acks,
-                values.longValue(ProducerOptions.BUFFER_MEMORY),
-                timeMs(values, ProducerOptions.MAX_BLOCK_MS),
+                values.longValue(ProducerConfig.BUFFER_MEMORY_CONFIG),
+                timeMs(values, ProducerConfig.MAX_BLOCK_MS_CONFIG),
                 CompressionType.valueOf(
-                        values.text(ProducerOptions.COMPRESSION_TYPE).toUpperCase(Locale.ROOT)),
+                        values.text(ProducerConfig.COMPRESSION_TYPE_CONFIG).toUpperCase(Locale.ROOT)),
                 levels(values),
-                idempotence(values, acks),
-                values.intValue(ProducerOptions.MAX_IN_FLIGHT),
-                values.intValue(ProducerOptions.RETRIES),
+                idempotence(values, acks, log),
+                values.intValue(ProducerConfig.MAX_IN_FLIGHT_REQUESTS_PER_CONNECTION),
+                values.intValue(ProducerConfig.RETRIES_CONFIG),
                 retryBackoff(values, log),
                 reconnectBackoff(values, log),
                 deliveryTimeout(values, log),
-                Math.max(1, values.longValue(ProducerOptions.REQUEST_TIMEOUT_MS)),
-                Math.max(1, atMost(values, ProducerOptions.BATCH_SIZE, maxRequestBytes, log)),
-                timeMs(values, ProducerOptions.LINGER_MS),
+                Math.max(1, values.longValue(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG)),
+                Math.max(1, atMost(values, ProducerConfig.BATCH_SIZE_CONFIG, maxRequestBytes, log)),
+                timeMs(values, ProducerConfig.LINGER_MS_CONFIG),
                 maxRequestBytes,
-                values.flag(ProducerOptions.PARTITIONER_IGNORE_KEYS),
-                values.flag(ProducerOptions.PARTITIONER_ADAPTIVE),
-                timeMs(values, ProducerOptions.PARTITIONER_AVAILABILITY_TIMEOUT_MS),
-                timeMs(values, ProducerOptions.METADATA_MAX_AGE_MS),
-                timeMs(values, ProducerOptions.METADATA_MAX_IDLE_MS),
-                values.text(ProducerOptions.METADATA_RECOVERY_STRATEGY).equals(ProducerOptions.REBOOTSTRAP));
+                values.flag(ProducerConfig.PARTITIONER_IGNORE_KEYS_CONFIG),
+                values.flag(ProducerConfig.PARTITIONER_ADAPTIVE_PARTITIONING_ENABLE_CONFIG),
+                timeMs(values, ProducerConfig.PARTITIONER_AVAILABILITY_TIMEOUT_MS_CONFIG),
+                timeMs(values, ProducerConfig.METADATA_MAX_AGE_CONFIG),
+                timeMs(values, ProducerConfig.METADATA_MAX_IDLE_CONFIG),
+                values.text(ProducerConfig.METADATA_RECOVERY_STRATEGY_CONFIG).equals(ProducerConfig.REBOOTSTRAP));
     }
 
     private static long timeMs(OptionValues values, String name) {
@@ -91,90 +91,107 @@ record ProducerSettings(
     }
 
     private static void checkNames(OptionValues values) {
-        if (values.isSet(ProducerOptions.TRANSACTIONAL_ID)) {
-            throw new ConfigException("option " + ProducerOptions.TRANSACTIONAL_ID + " = "
-                    + values.text(ProducerOptions.TRANSACTIONAL_ID)
+        if (values.isSet(ProducerConfig.TRANSACTIONAL_ID_CONFIG)) {
+            throw new ConfigException("option " + ProducerConfig.TRANSACTIONAL_ID_CONFIG + " = "
+                    + values.text(ProducerConfig.TRANSACTIONAL_ID_CONFIG)
                     + ": this client has no transactions; leave it out to write without them");
         }
-        String lookup = values.text(ProducerOptions.CLIENT_DNS_LOOKUP);
-        if (lookup.equals(ProducerOptions.CANONICAL_BOOTSTRAP)) {
-            throw new ConfigException("option " + ProducerOptions.CLIENT_DNS_LOOKUP + " = " + lookup
+        String lookup = values.text(ProducerConfig.CLIENT_DNS_LOOKUP_CONFIG);
+        if (lookup.equals(ProducerConfig.CANONICAL_BOOTSTRAP)) {
+            throw new ConfigException("option " + ProducerConfig.CLIENT_DNS_LOOKUP_CONFIG + " = " + lookup
                     + ": canonical names are only needed for Kerberos, which is not supported; remove the option");
         }
     }
 
     private static CompressionLevels levels(OptionValues values) {
-        int gzip = values.intValue(ProducerOptions.COMPRESSION_GZIP_LEVEL);
+        int gzip = values.intValue(ProducerConfig.COMPRESSION_GZIP_LEVEL_CONFIG);
         if (gzip == 0) {
             throw new ConfigException(
-                    "option " + ProducerOptions.COMPRESSION_GZIP_LEVEL + " = 0: must be -1 or between 1 and 9");
+                    "option " + ProducerConfig.COMPRESSION_GZIP_LEVEL_CONFIG + " = 0: must be -1 or between 1 and 9");
         }
         return new CompressionLevels(
                 gzip,
-                values.intValue(ProducerOptions.COMPRESSION_LZ4_LEVEL),
-                values.intValue(ProducerOptions.COMPRESSION_ZSTD_LEVEL));
+                values.intValue(ProducerConfig.COMPRESSION_LZ4_LEVEL_CONFIG),
+                values.intValue(ProducerConfig.COMPRESSION_ZSTD_LEVEL_CONFIG));
     }
 
-    /** Conflicting options are errors: idempotence must be disabled explicitly. */
-    private static boolean idempotence(OptionValues values, Acks acks) {
-        if (!values.flag(ProducerOptions.ENABLE_IDEMPOTENCE)) {
+    /** As in Kafka (KIP-679), weaker acks or no retries disable idempotence unless it was requested explicitly. */
+    private static boolean idempotence(OptionValues values, Acks acks, Logger log) {
+        if (!values.flag(ProducerConfig.ENABLE_IDEMPOTENCE_CONFIG)) {
             return false;
         }
-        int inFlight = values.intValue(ProducerOptions.MAX_IN_FLIGHT);
+        boolean retries = values.intValue(ProducerConfig.RETRIES_CONFIG) > 0;
+        if (!values.isSet(ProducerConfig.ENABLE_IDEMPOTENCE_CONFIG) && (acks != Acks.QUORUM || !retries)) {
+            log.warn(
+                    "Idempotence is disabled because {}, so records may be written twice; set enable.idempotence=false"
+                            + " to confirm this",
+                    retries ? "acks is not all" : "retries is 0");
+            return false;
+        }
+        int inFlight = values.intValue(ProducerConfig.MAX_IN_FLIGHT_REQUESTS_PER_CONNECTION);
         if (inFlight > MAX_IDEMPOTENT_IN_FLIGHT) {
-            throw conflict(ProducerOptions.MAX_IN_FLIGHT, inFlight, "must be at most " + MAX_IDEMPOTENT_IN_FLIGHT);
+            throw conflict(
+                    ProducerConfig.MAX_IN_FLIGHT_REQUESTS_PER_CONNECTION,
+                    inFlight,
+                    "must be at most " + MAX_IDEMPOTENT_IN_FLIGHT);
         } else if (acks != Acks.QUORUM) {
-            throw conflict(ProducerOptions.ACKS, values.text(ProducerOptions.ACKS), "must be all");
-        } else if (values.intValue(ProducerOptions.RETRIES) == 0) {
-            throw conflict(ProducerOptions.RETRIES, 0, "must be more than 0");
+            throw conflict(ProducerConfig.ACKS_CONFIG, values.text(ProducerConfig.ACKS_CONFIG), "must be all");
+        } else if (!retries) {
+            throw conflict(ProducerConfig.RETRIES_CONFIG, 0, "must be more than 0");
         }
         return true;
     }
 
     private static ConfigException conflict(String option, Object value, String rule) {
         return new ConfigException("option " + option + " = " + value + ": " + rule + " with "
-                + ProducerOptions.ENABLE_IDEMPOTENCE + " = true, which is the default; set "
-                + ProducerOptions.ENABLE_IDEMPOTENCE + " = false if retries may write records twice and out of order");
+                + ProducerConfig.ENABLE_IDEMPOTENCE_CONFIG + " = true, which is the default; set "
+                + ProducerConfig.ENABLE_IDEMPOTENCE_CONFIG
+                + " = false if retries may write records twice and out of order");
     }
 
     private static long deliveryTimeout(OptionValues values, Logger log) {
-        long givenMs = values.longValue(ProducerOptions.DELIVERY_TIMEOUT_MS);
-        long minMs = timeMs(values, ProducerOptions.LINGER_MS) + values.longValue(ProducerOptions.REQUEST_TIMEOUT_MS);
+        long givenMs = values.longValue(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG);
+        long minMs = timeMs(values, ProducerConfig.LINGER_MS_CONFIG)
+                + values.longValue(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG);
         if (givenMs >= minMs) {
             return givenMs;
         }
-        if (values.isSet(ProducerOptions.DELIVERY_TIMEOUT_MS)) {
-            throw new ConfigException("option " + ProducerOptions.DELIVERY_TIMEOUT_MS + " = " + givenMs
-                    + ": must be at least " + ProducerOptions.LINGER_MS + " + " + ProducerOptions.REQUEST_TIMEOUT_MS
+        if (values.isSet(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG)) {
+            throw new ConfigException("option " + ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG + " = " + givenMs
+                    + ": must be at least " + ProducerConfig.LINGER_MS_CONFIG + " + "
+                    + ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG
                     + " = " + minMs);
         }
-        log.warn("{} is raised to {} = linger.ms + request.timeout.ms", ProducerOptions.DELIVERY_TIMEOUT_MS, minMs);
+        log.warn(
+                "{} is raised to {} = linger.ms + request.timeout.ms",
+                ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG,
+                minMs);
         return minMs;
     }
 
     private static BackoffRange retryBackoff(OptionValues values, Logger log) {
-        long initialMs = timeMs(values, ProducerOptions.RETRY_BACKOFF_MS);
-        long maxMs = timeMs(values, ProducerOptions.RETRY_BACKOFF_MAX_MS);
+        long initialMs = timeMs(values, ProducerConfig.RETRY_BACKOFF_MS_CONFIG);
+        long maxMs = timeMs(values, ProducerConfig.RETRY_BACKOFF_MAX_MS_CONFIG);
         if (initialMs > maxMs) {
             log.warn(
                     "{} is larger than {}; using a constant backoff of {} ms",
-                    ProducerOptions.RETRY_BACKOFF_MS,
-                    ProducerOptions.RETRY_BACKOFF_MAX_MS,
+                    ProducerConfig.RETRY_BACKOFF_MS_CONFIG,
+                    ProducerConfig.RETRY_BACKOFF_MAX_MS_CONFIG,
                     maxMs);
         }
         return new BackoffRange(initialMs, maxMs);
     }
 
     private static BackoffRange reconnectBackoff(OptionValues values, Logger log) {
-        long initialMs = timeMs(values, ProducerOptions.RECONNECT_BACKOFF_MS);
-        long maxMs = timeMs(values, ProducerOptions.RECONNECT_BACKOFF_MAX_MS);
-        boolean constant = values.isSet(ProducerOptions.RECONNECT_BACKOFF_MS)
-                && !values.isSet(ProducerOptions.RECONNECT_BACKOFF_MAX_MS);
+        long initialMs = timeMs(values, ProducerConfig.RECONNECT_BACKOFF_MS_CONFIG);
+        long maxMs = timeMs(values, ProducerConfig.RECONNECT_BACKOFF_MAX_MS_CONFIG);
+        boolean constant = values.isSet(ProducerConfig.RECONNECT_BACKOFF_MS_CONFIG)
+                && !values.isSet(ProducerConfig.RECONNECT_BACKOFF_MAX_MS_CONFIG);
         if (constant) {
             log.warn(
                     "{} is set without {}; using a constant backoff of {} ms",
-                    ProducerOptions.RECONNECT_BACKOFF_MS,
-                    ProducerOptions.RECONNECT_BACKOFF_MAX_MS,
+                    ProducerConfig.RECONNECT_BACKOFF_MS_CONFIG,
+                    ProducerConfig.RECONNECT_BACKOFF_MAX_MS_CONFIG,
                     initialMs);
         }
         return new BackoffRange(initialMs, constant ? initialMs : maxMs);

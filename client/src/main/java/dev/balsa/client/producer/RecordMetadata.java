@@ -3,8 +3,8 @@ package dev.balsa.client.producer;
 /**
  * The acknowledgement of a record.
  *
- * @param offset -1 with acks=0
- * @param timestampMs the record's timestamp in epoch milliseconds
+ * @param offset -1 with acks=0 or after a failure
+ * @param timestamp the record's timestamp in epoch milliseconds; the leader's time if the topic uses LogAppendTime
  * @param serializedKeySize bytes, -1 without a key
  * @param serializedValueSize bytes, -1 without a value
  * @param leaderEpoch term of the leader that wrote it
@@ -15,9 +15,34 @@ public record RecordMetadata(
         String topic,
         int partition,
         long offset,
-        long timestampMs,
+        long timestamp,
         int serializedKeySize,
         int serializedValueSize,
         int leaderEpoch,
         Acks reached,
-        boolean duplicate) {}
+        boolean duplicate) {
+    /** The partition of a record that failed before one was chosen. */
+    public static final int UNKNOWN_PARTITION = -1;
+
+    static RecordMetadata ofFailure(String topic, int partition) {
+        return new RecordMetadata(topic, partition, -1, -1, -1, -1, -1, Acks.NONE, false);
+    }
+
+    public boolean hasOffset() {
+        return offset >= 0;
+    }
+
+    public boolean hasTimestamp() {
+        return timestamp >= 0;
+    }
+
+    /** Same as {@link #timestamp}. */
+    public long timestampMs() {
+        return timestamp;
+    }
+
+    @Override
+    public String toString() {
+        return topic + "-" + partition + "@" + offset;
+    }
+}

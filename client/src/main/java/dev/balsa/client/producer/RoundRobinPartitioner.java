@@ -1,5 +1,6 @@
 package dev.balsa.client.producer;
 
+import dev.balsa.client.Cluster;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -10,8 +11,15 @@ public final class RoundRobinPartitioner implements Partitioner {
     private final Map<String, AtomicInteger> turns = new ConcurrentHashMap<>();
 
     @Override
-    public int partition(String topic, byte @Nullable [] key, byte @Nullable [] value, int partitionCount) {
+    public int partition(
+            String topic,
+            @Nullable Object key,
+            byte @Nullable [] keyBytes,
+            @Nullable Object value,
+            byte @Nullable [] valueBytes,
+            Cluster cluster) {
         AtomicInteger turn = turns.computeIfAbsent(topic, name -> new AtomicInteger());
-        return (turn.getAndIncrement() & Integer.MAX_VALUE) % partitionCount;
+        return (turn.getAndIncrement() & Integer.MAX_VALUE)
+                % cluster.partitionsForTopic(topic).size();
     }
 }

@@ -11,6 +11,8 @@ import dev.balsa.client.net.UnaryCalls;
 import dev.balsa.common.compression.Compressors;
 import dev.balsa.common.net.Backoff;
 import dev.balsa.common.record.PayloadCompressor;
+import dev.balsa.proto.v1.Reason;
+import io.grpc.Status;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -36,7 +38,9 @@ final class Sender implements SenderContext.Coordination {
 
     private final Inbox inbox;
     private final ClientClock clock;
+    private final RandomGenerator random;
     private final BrokerChannels dataChannels;
+    private final BrokerChannels controlChannels;
     private final BatchAccumulator accumulator;
     private final MemoryBudget budget;
     private final MetadataRefresher refresher;
@@ -56,6 +60,7 @@ final class Sender implements SenderContext.Coordination {
     private final Map<String, Integer> awaitedTopics = new ConcurrentHashMap<>();
     private final AtomicReference<@Nullable BrokerFailure> fatalError = new AtomicReference<>();
     private volatile @Nullable BrokerFailure lastFailure;
+    private String clusterId = "";
     private long sweepAtMs;
     private long evictAtMs;
     private long rescanAtMs;
@@ -75,7 +80,9 @@ final class Sender implements SenderContext.Coordination {
             String name) {
         this.inbox = inbox;
         this.clock = clock;
+        this.random = random;
         this.dataChannels = dataChannels;
+        this.controlChannels = controlChannels;
         this.accumulator = accumulator;
         this.budget = budget;
         this.adaptiveLinger = new AdaptiveLinger(budget);
@@ -90,6 +97,7 @@ final class Sender implements SenderContext.Coordination {
                 backoff,
                 random,
                 this::onMetadata);
+        refresher.allowTopicCreation();
         this.identities = new ProducerIdentities(calls, refresher, backoff, this::onIdentity);
         Optional<PayloadCompressor> compressor = Compressors.of(settings.compression(), settings.levels());
         this.context = new SenderContext(
@@ -119,6 +127,11 @@ final class Sender implements SenderContext.Coordination {
         // unread.
         long lastIoMs = clock.nowMs();
         inbox.drain();
+        BrokerFailure failure = fatalError.get();
+        if (failure != null) {
+            abort(failure);
+            return Long.MAX_VALUE;
+        }
         long nowMs = clock.nowMs();
         for (PartitionBuffer buffer = accumulator.pollDirty(); buffer != null; buffer = accumulator.pollDirty()) {
             partition(buffer).evaluate(nowMs);
@@ -141,11 +154,7 @@ final class Sender implements SenderContext.Coordination {
         evictIdleTopics(nowMs);
         nextMs = Math.min(nextMs, refresher.poll(nowMs, topics.keySet()));
         nextMs = Math.min(nextMs, identities.poll(nowMs));
-        BrokerFailure failure = fatalError.get();
-        if (failure != null) {
-            abort(failure);
-        }
-        return Math.min(nextMs, timers.nextMs());
+        return fatalError.get() != null ? nowMs : Math.min(nextMs, timers.nextMs());
     }
 
     private PartitionSender partition(PartitionBuffer buffer) {
@@ -188,7 +197,16 @@ final class Sender implements SenderContext.Coordination {
     }
 
     private void onMetadata(Set<TopicPartition> changed) {
+        if (!checkClusterId()) {
+            return;
+        }
         long nowMs = clock.nowMs();
+        if (context.settings().idempotent()) {
+            // Prefetch a producer id, but only now: one from a cluster that has since been replaced could collide with
+            // another producer's id, and the broker would discard batches as duplicates.
+            identities.get(null);
+        }
+        List.copyOf(active).forEach(PartitionSender::followTopicId);
         for (TopicPartition partition : changed) {
             LOG.debug("leader of {}: {}", partition, context.metadata().leader(partition));
             PartitionSender sender = partitions.get(partition);
@@ -202,6 +220,25 @@ final class Sender implements SenderContext.Coordination {
         if (!awaitedTopics.isEmpty()) {
             refresher.requestUpdate(nowMs);
         }
+    }
+
+    /** Binds the producer to the first cluster that responds. Returns false, and fails the producer, if it differs. */
+    private boolean checkClusterId() {
+        String seen = context.metadata().clusterId();
+        if (clusterId.isEmpty()) {
+            clusterId = seen;
+        } else if (!clusterId.equals(seen)) {
+            String message = "the brokers now belong to cluster " + seen + " instead of " + clusterId
+                    + "; create a new producer to write to that cluster";
+            onFatalError(new BrokerFailure(
+                    Reason.REASON_WRONG_CLUSTER, Status.Code.FAILED_PRECONDITION, message, true, null, 0));
+        }
+        return clusterId.equals(seen);
+    }
+
+    @Override
+    public String clusterId() {
+        return clusterId;
     }
 
     private void onIdentity() {
@@ -226,15 +263,25 @@ final class Sender implements SenderContext.Coordination {
         }
     }
 
-    /** Prefetches a producer id. */
-    void warmUp() {
-        if (context.settings().idempotent()) {
-            inbox.execute(() -> {
-                if (identities.get(null) != null) {
-                    onIdentity();
-                }
-            });
-        }
+    /** Creates a refresher that shares the cache but delivers to another inbox, for use while a callback runs. */
+    MetadataRefresher newRefresher(Inbox responses) {
+        return new MetadataRefresher(
+                new UnaryCalls(controlChannels, responses),
+                context.metadata(),
+                context.settings().bootstrap(),
+                context.settings().rebootstrap(),
+                context.settings().metadataMaxAgeMs(),
+                context.backoff(),
+                random,
+                changed -> {
+                    checkClusterId();
+                    inbox.execute(() -> onMetadata(changed));
+                });
+    }
+
+    /** Returns the send time of the latest answered metadata request. Thread-safe. */
+    long metadataRefreshedAtMs() {
+        return refresher.refreshedAtMs();
     }
 
     /** Thread-safe. */
@@ -307,6 +354,9 @@ final class Sender implements SenderContext.Coordination {
     @Override
     public void onFatalError(BrokerFailure failure) {
         fatalError.compareAndSet(null, failure);
+        // Threads that wait for metadata or memory must see the error now.
+        context.metadata().close();
+        budget.close();
     }
 
     @Override

@@ -37,6 +37,9 @@ record SenderContext(
         /** Registers a partition that has incomplete batches. */
         void activate(PartitionSender partition);
 
+        /** Returns the id of the cluster that the producer is bound to; empty before the first metadata response. */
+        String clusterId();
+
         /** Fails the producer permanently. */
         void onFatalError(BrokerFailure failure);
 

@@ -35,13 +35,17 @@ final class SenderThread {
         thread.start();
     }
 
+    Thread thread() {
+        return thread;
+    }
+
     boolean isCurrent() {
         return thread.equals(Thread.currentThread());
     }
 
-    /** Starts a graceful shutdown. Batches still incomplete at the monotonic deadline fail. */
-    void close(long byMs) {
-        closeByMs = byMs;
+    /** Starts a graceful shutdown. Batches still incomplete at the earliest monotonic deadline fail. */
+    synchronized void close(long byMs) {
+        closeByMs = Math.min(closeByMs, byMs);
         inbox.wake();
     }
 
@@ -70,8 +74,11 @@ final class SenderThread {
             reason = BrokerFailure.ofClient(Status.Code.INTERNAL, "the producer's sender failed: " + e);
         }
         sender.onFatalError(reason);
-        sender.abort(reason);
-        onDone.run();
+        try {
+            sender.abort(reason);
+        } finally {
+            onDone.run();
+        }
     }
 
     private boolean shouldStop() {

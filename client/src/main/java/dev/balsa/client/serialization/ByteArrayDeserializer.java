@@ -1,9 +1,11 @@
 package dev.balsa.client.serialization;
 
+import org.jspecify.annotations.Nullable;
+
 /** Passes byte arrays through unchanged. */
 public final class ByteArrayDeserializer implements Deserializer<byte[]> {
     @Override
-    public byte[] deserialize(String topic, byte[] data) {
+    public byte @Nullable [] deserialize(String topic, byte @Nullable [] data) {
         return data;
     }
 }

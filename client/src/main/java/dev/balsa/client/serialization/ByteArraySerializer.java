@@ -1,9 +1,11 @@
 package dev.balsa.client.serialization;
 
+import org.jspecify.annotations.Nullable;
+
 /** Passes byte arrays through unchanged. */
 public final class ByteArraySerializer implements Serializer<byte[]> {
     @Override
-    public byte[] serialize(String topic, byte[] data) {
+    public byte @Nullable [] serialize(String topic, byte @Nullable [] data) {
         return data;
     }
 }

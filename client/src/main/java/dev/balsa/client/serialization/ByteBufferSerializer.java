@@ -1,11 +1,15 @@
 package dev.balsa.client.serialization;
 
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /** Copies a buffer's remaining bytes without changing its position. */
 public final class ByteBufferSerializer implements Serializer<ByteBuffer> {
     @Override
-    public byte[] serialize(String topic, ByteBuffer data) {
+    public byte @Nullable [] serialize(String topic, @Nullable ByteBuffer data) {
+        if (data == null) {
+            return null;
+        }
         byte[] bytes = new byte[data.remaining()];
         data.get(data.position(), bytes);
         return bytes;

@@ -1,11 +1,14 @@
 package dev.balsa.client.serialization;
 
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /** Encoding: big-endian 64-bit IEEE 754. */
 public final class DoubleSerializer implements Serializer<Double> {
     @Override
-    public byte[] serialize(String topic, Double data) {
-        return ByteBuffer.allocate(Double.BYTES).putDouble(data).array();
+    public byte @Nullable [] serialize(String topic, @Nullable Double data) {
+        return data == null
+                ? null
+                : ByteBuffer.allocate(Double.BYTES).putDouble(data).array();
     }
 }

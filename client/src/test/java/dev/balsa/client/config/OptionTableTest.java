@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.client.consumer.ConsumerConfig;
-import dev.balsa.client.producer.ProducerOptions;
+import dev.balsa.client.producer.ProducerConfig;
 import dev.balsa.common.config.ConfigKey;
 import java.math.BigInteger;
 import java.util.HashMap;
@@ -33,7 +33,7 @@ class OptionTableTest {
     }
 
     static Stream<Arguments> options() {
-        return Stream.of(ProducerOptions.TABLE, ConsumerConfig.TABLE)
+        return Stream.of(ProducerConfig.TABLE, ConsumerConfig.TABLE)
                 .flatMap(table -> table.options().stream().map(option -> Arguments.of(table, option)));
     }
 
@@ -80,7 +80,7 @@ class OptionTableTest {
 
     @Test
     void appliesDefaults() {
-        OptionValues values = ProducerOptions.TABLE.read(given("acks", " ALL "));
+        OptionValues values = ProducerConfig.TABLE.read(given("acks", " ALL "));
         assertEquals("all", values.text("acks"));
         assertTrue(values.isSet("acks"));
         assertEquals(Integer.MAX_VALUE, values.intValue("retries"));
@@ -91,10 +91,10 @@ class OptionTableTest {
 
     @Test
     void missingAndNullAreErrors() {
-        assertThrows(ConfigException.class, () -> ProducerOptions.TABLE.read(Map.of()));
+        assertThrows(ConfigException.class, () -> ProducerConfig.TABLE.read(Map.of()));
         Map<String, Object> withNull = given("acks", "all");
         withNull.put("retries", null);
-        assertThrows(ConfigException.class, () -> ProducerOptions.TABLE.read(withNull));
+        assertThrows(ConfigException.class, () -> ProducerConfig.TABLE.read(withNull));
     }
 
     @Test
@@ -104,7 +104,7 @@ class OptionTableTest {
         properties.setProperty("linger.msec", "5");
         properties.setProperty("batch", "5");
         properties.setProperty("something.else.entirely", "1");
-        OptionValues values = ProducerOptions.TABLE.read(properties);
+        OptionValues values = ProducerConfig.TABLE.read(properties);
         assertEquals(List.of("a:1", "b:2"), values.list("bootstrap.servers"));
         assertEquals(4, values.warnings().size());
         assertTrue(values.warnings().stream().anyMatch(w -> w.contains("a:1 twice")));
@@ -117,7 +117,7 @@ class OptionTableTest {
 
     @Test
     void mapsKafkaClassNames() {
-        OptionValues values = ProducerOptions.TABLE.read(
+        OptionValues values = ProducerConfig.TABLE.read(
                 given("key.serializer", "org.apache.kafka.common.serialization.StringSerializer"));
         assertEquals(
                 "dev.balsa.client.serialization.StringSerializer",

@@ -23,11 +23,11 @@ class AdaptiveLingerTest {
     @Test
     void batchesGrowWhileAnotherPartitionFillsTheMemory() throws Exception {
         Map<String, Object> options = Map.of(
-                ProducerOptions.BUFFER_MEMORY, 200_000,
-                ProducerOptions.BATCH_SIZE, 4_000,
-                ProducerOptions.LINGER_MS, 1,
-                ProducerOptions.RETRY_BACKOFF_MS, 100,
-                ProducerOptions.RETRY_BACKOFF_MAX_MS, 100);
+                ProducerConfig.BUFFER_MEMORY_CONFIG, 200_000,
+                ProducerConfig.BATCH_SIZE_CONFIG, 4_000,
+                ProducerConfig.LINGER_MS_CONFIG, 1,
+                ProducerConfig.RETRY_BACKOFF_MS_CONFIG, 100,
+                ProducerConfig.RETRY_BACKOFF_MAX_MS_CONFIG, 100);
         AtomicInteger rejections = new AtomicInteger();
         try (FakeCluster cluster = ProducerFixture.cluster(1, PARTITIONS);
                 BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, options)) {

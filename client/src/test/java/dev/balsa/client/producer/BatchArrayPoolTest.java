@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 
 class BatchArrayPoolTest {
     private static final int SIZE = 20_000;
-    private static final Result.Written WRITTEN = new Result.Written(0, 1, Acks.QUORUM, false);
+    private static final Result.Written WRITTEN = new Result.Written(0, -1, 1, Acks.QUORUM, false);
 
     private final BatchArrayPool arrays = new BatchArrayPool(100_000);
 

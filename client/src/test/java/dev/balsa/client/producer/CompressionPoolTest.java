@@ -127,7 +127,8 @@ class CompressionPoolTest {
     @ParameterizedTest
     @ValueSource(strings = {"gzip", "snappy", "lz4", "zstd"})
     void compressedRecordsKeepTheirOrder(String codec) throws Exception {
-        Map<String, Object> options = Map.of(ProducerOptions.COMPRESSION_TYPE, codec, ProducerOptions.BATCH_SIZE, 500);
+        Map<String, Object> options =
+                Map.of(ProducerConfig.COMPRESSION_TYPE_CONFIG, codec, ProducerConfig.BATCH_SIZE_CONFIG, 500);
         try (FakeCluster cluster = ProducerFixture.cluster(2, 2);
                 BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, options)) {
             List<String> called = new ArrayList<>();

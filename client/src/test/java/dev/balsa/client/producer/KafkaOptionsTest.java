@@ -18,7 +18,6 @@ import java.util.Properties;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
-import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.config.ConfigDef;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -60,7 +59,7 @@ class KafkaOptionsTest {
                         List.of("default", ""),
                         List.of("resolve_canonical_bootstrap_servers_only")),
                 row("client.id", List.of("", "me"), List.of()),
-                new Row("acks", "", List.of("all", "-1"), List.of("2", "", "quorum"), List.of("0", "1")),
+                row("acks", List.of("all", "-1", "0", "1"), List.of("2", "", "quorum")),
                 row("buffer.memory", List.of(0, LONG_MAX, "1000"), List.of(-1, "x", "1.5")),
                 row("max.block.ms", List.of(0, LONG_MAX), List.of(-1, "soon")),
                 row("compression.type", List.of("none", "gzip", "snappy", "lz4", "zstd"), List.of("brotli", "")),
@@ -69,7 +68,7 @@ class KafkaOptionsTest {
                 row("compression.zstd.level", List.of(-131_072, 22), List.of(-131_073, 23)),
                 row("enable.idempotence", List.of(true, "false", "TRUE"), List.of("yes", "", 1)),
                 row("max.in.flight.requests.per.connection", List.of(1, 5), List.of(0, 6)),
-                new Row("retries", "", List.of(1, INT_MAX), List.of(-1, 1L + INT_MAX), List.of(0)),
+                row("retries", List.of(0, 1, INT_MAX), List.of(-1, 1L + INT_MAX)),
                 row("retry.backoff.ms", List.of(0, LONG_MAX), List.of(-1)),
                 row("retry.backoff.max.ms", List.of(0, LONG_MAX), List.of(-1)),
                 row("reconnect.backoff.ms", List.of(0, LONG_MAX), List.of(-1)),
@@ -112,11 +111,11 @@ class KafkaOptionsTest {
     }
 
     private static ProducerSettings ours(Map<String, Object> given) {
-        return ProducerSettings.of(ProducerOptions.TABLE.read(given), LoggerFactory.getLogger(KafkaOptionsTest.class));
+        return ProducerSettings.of(ProducerConfig.TABLE.read(given), LoggerFactory.getLogger(KafkaOptionsTest.class));
     }
 
     /** Runs Kafka's config validation without connecting. */
-    private static final class KafkaConfig extends ProducerConfig {
+    private static final class KafkaConfig extends org.apache.kafka.clients.producer.ProducerConfig {
         KafkaConfig(Map<String, Object> given) {
             super(new HashMap<>(given));
         }
@@ -151,11 +150,13 @@ class KafkaOptionsTest {
     @ParameterizedTest
     @MethodSource("rows")
     void defaultsMatchKafkaUnlessListed(Row row) {
-        ConfigKey<?> ours = ProducerOptions.TABLE.options().stream()
+        ConfigKey<?> ours = ProducerConfig.TABLE.options().stream()
                 .filter(option -> option.name().equals(row.name()))
                 .findAny()
                 .orElseThrow();
-        ConfigDef.ConfigKey theirs = ProducerConfig.configDef().configKeys().get(row.name());
+        ConfigDef.ConfigKey theirs = org.apache.kafka.clients.producer.ProducerConfig.configDef()
+                .configKeys()
+                .get(row.name());
         assertNotNull(theirs, row.name());
         if (!row.otherDefault().isEmpty()) {
             assertEquals(row.otherDefault(), ours.defaultText());
@@ -170,17 +171,17 @@ class KafkaOptionsTest {
     void everyOptionHasARow() {
         Set<String> rows = new TreeSet<>(rows().map(Row::name).toList());
         Set<String> options = new TreeSet<>(
-                ProducerOptions.TABLE.options().stream().map(ConfigKey::name).toList());
+                ProducerConfig.TABLE.options().stream().map(ConfigKey::name).toList());
         assertEquals(options, rows);
     }
 
     /** Every Kafka option is either supported or has a specific explanation. */
     @Test
     void recognizesEveryKafkaOption() {
-        for (String name : ProducerConfig.configNames()) {
+        for (String name : org.apache.kafka.clients.producer.ProducerConfig.configNames()) {
             OptionValues values;
             try {
-                values = ProducerOptions.TABLE.read(given(name, "1"));
+                values = ProducerConfig.TABLE.read(given(name, "1"));
             } catch (ConfigException e) {
                 continue;
             }
@@ -204,7 +205,7 @@ class KafkaOptionsTest {
                 .forEach(file::setProperty);
         file.setProperty("interceptor.classes", "");
         file.setProperty("metric.reporters", "org.example.Reporter");
-        OptionValues values = ProducerOptions.TABLE.read(file);
+        OptionValues values = ProducerConfig.TABLE.read(file);
         assertEquals(
                 20,
                 ProducerSettings.of(values, LoggerFactory.getLogger(KafkaOptionsTest.class))
@@ -220,7 +221,6 @@ class KafkaOptionsTest {
                         "security.protocol", "SSL",
                         "interceptor.classes", "org.example.Masking",
                         "config.providers", "file",
-                        "key.serializer.encoding", "UTF-16",
                         "transaction.two.phase.commit.enable", "true")
                 .entrySet()) {
             assertRejected(option.getKey(), option.getValue());

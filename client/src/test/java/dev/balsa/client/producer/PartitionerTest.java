@@ -3,12 +3,16 @@ package dev.balsa.client.producer;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.client.Cluster;
+import dev.balsa.client.Node;
+import dev.balsa.client.PartitionInfo;
 import dev.balsa.client.fake.FakeCluster;
 import dev.balsa.client.fake.WriteFault;
 import dev.balsa.proto.v1.Reason;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -84,22 +88,23 @@ class PartitionerTest {
 
     @Test
     void roundRobinIgnoresKeys() {
+        Cluster cluster = topic -> Collections.nCopies(3, new PartitionInfo(topic, 0, null, new Node[0], new Node[0]));
         RoundRobinPartitioner turns = new RoundRobinPartitioner();
         for (int i = 0; i < 10; i++) {
-            assertEquals(i % 3, turns.partition("t", new byte[] {1}, null, 3));
+            assertEquals(i % 3, turns.partition("t", "k", new byte[] {1}, null, null, cluster));
         }
     }
 
     @Test
     void nonAdaptiveChoiceIsUniform() throws Exception {
         int[] sent = spread(Map.of(
-                ProducerOptions.PARTITIONER_ADAPTIVE,
+                ProducerConfig.PARTITIONER_ADAPTIVE_PARTITIONING_ENABLE_CONFIG,
                 false,
-                ProducerOptions.BATCH_SIZE,
+                ProducerConfig.BATCH_SIZE_CONFIG,
                 60,
-                ProducerOptions.LINGER_MS,
+                ProducerConfig.LINGER_MS_CONFIG,
                 60_000,
-                ProducerOptions.BUFFER_MEMORY,
+                ProducerConfig.BUFFER_MEMORY_CONFIG,
                 1 << 20));
         assertTrue(sent[0] > 100 && sent[1] > 100, sent[0] + " and " + sent[1]);
     }
@@ -111,9 +116,9 @@ class PartitionerTest {
                 BalsaProducer<String, String> producer = ProducerFixture.producer(
                         cluster,
                         Map.of(
-                                ProducerOptions.PARTITIONER_AVAILABILITY_TIMEOUT_MS, 20,
-                                ProducerOptions.MAX_IN_FLIGHT, 1,
-                                ProducerOptions.BATCH_SIZE, 1))) {
+                                ProducerConfig.PARTITIONER_AVAILABILITY_TIMEOUT_MS_CONFIG, 20,
+                                ProducerConfig.MAX_IN_FLIGHT_REQUESTS_PER_CONNECTION, 1,
+                                ProducerConfig.BATCH_SIZE_CONFIG, 1))) {
             cluster.plan((broker, partition, batch) ->
                     partition.partition() == 0 ? new WriteFault.DropRequest() : WriteFault.none());
             // The first record stays in flight forever and blocks the second.
@@ -140,11 +145,11 @@ class PartitionerTest {
                 BalsaProducer<String, String> producer = ProducerFixture.producer(
                         cluster,
                         Map.of(
-                                ProducerOptions.PARTITIONER_AVAILABILITY_TIMEOUT_MS, 20,
-                                ProducerOptions.MAX_IN_FLIGHT, 1,
-                                ProducerOptions.BATCH_SIZE, 1,
-                                ProducerOptions.DELIVERY_TIMEOUT_MS, 200,
-                                ProducerOptions.REQUEST_TIMEOUT_MS, 200))) {
+                                ProducerConfig.PARTITIONER_AVAILABILITY_TIMEOUT_MS_CONFIG, 20,
+                                ProducerConfig.MAX_IN_FLIGHT_REQUESTS_PER_CONNECTION, 1,
+                                ProducerConfig.BATCH_SIZE_CONFIG, 1,
+                                ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, 200,
+                                ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, 200))) {
             cluster.plan((broker, partition, batch) ->
                     partition.partition() == 0 ? new WriteFault.Reject(Reason.REASON_THROTTLED) : WriteFault.none());
             var rejected = producer.send(new ProducerRecord<>(ProducerFixture.TOPIC, 0, null, "rejected"));

@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests that a dead or frozen broker delays only its own partitions, and only briefly. */
 class ProducerFailoverTest {
     private static final Map<String, Object> DEFAULT_BACKOFF =
-            Map.of(ProducerOptions.RETRY_BACKOFF_MS, 100, ProducerOptions.RETRY_BACKOFF_MAX_MS, 1000);
+            Map.of(ProducerConfig.RETRY_BACKOFF_MS_CONFIG, 100, ProducerConfig.RETRY_BACKOFF_MAX_MS_CONFIG, 1000);
 
     /** The third partition's leader. */
     private static final int VICTIM = 3;
@@ -73,7 +73,7 @@ class ProducerFailoverTest {
     void failsOverFromFrozenLeaderBeforeTimeout(boolean idempotent) throws Exception {
         ScheduledExecutorService election = Executors.newSingleThreadScheduledExecutor();
         Map<String, Object> options = new HashMap<>(DEFAULT_BACKOFF);
-        options.put(ProducerOptions.ENABLE_IDEMPOTENCE, idempotent);
+        options.put(ProducerConfig.ENABLE_IDEMPOTENCE_CONFIG, idempotent);
         try (FakeCluster cluster = ProducerFixture.cluster(3, 3);
                 BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, options)) {
             ProducerFixture.get(producer.send(new ProducerRecord<>(TOPIC, 2, null, "before")));
@@ -123,8 +123,8 @@ class ProducerFailoverTest {
     @MethodSource("ambiguousWrites")
     void withoutAcknowledgementsARecordIsWrittenAtMostOnce(WriteFault fault) throws Exception {
         Map<String, Object> options = new HashMap<>(DEFAULT_BACKOFF);
-        options.put(ProducerOptions.ACKS, "0");
-        options.put(ProducerOptions.ENABLE_IDEMPOTENCE, false);
+        options.put(ProducerConfig.ACKS_CONFIG, "0");
+        options.put(ProducerConfig.ENABLE_IDEMPOTENCE_CONFIG, false);
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
                 BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, options)) {
             AtomicInteger writes = new AtomicInteger();
@@ -157,7 +157,7 @@ class ProducerFailoverTest {
     void sendsLargeVolumeOverTcp() throws Exception {
         try (FakeCluster cluster = FakeCluster.overTcp(3);
                 BalsaProducer<String, String> producer =
-                        ProducerFixture.producer(cluster, Map.of(ProducerOptions.COMPRESSION_TYPE, "lz4"))) {
+                        ProducerFixture.producer(cluster, Map.of(ProducerConfig.COMPRESSION_TYPE_CONFIG, "lz4"))) {
             cluster.createTopic(TOPIC, 6);
             List<Future<RecordMetadata>> futures = new ArrayList<>();
             for (int i = 0; i < 6_000; i++) {
@@ -177,7 +177,12 @@ class ProducerFailoverTest {
     void stalledPartitionDoesNotBlockOthers() throws Exception {
         try (FakeCluster cluster = ProducerFixture.cluster(1, 2);
                 BalsaProducer<String, String> producer = ProducerFixture.producer(
-                        cluster, Map.of(ProducerOptions.BATCH_SIZE, 1, ProducerOptions.DELIVERY_TIMEOUT_MS, 30_000))) {
+                        cluster,
+                        Map.of(
+                                ProducerConfig.BATCH_SIZE_CONFIG,
+                                1,
+                                ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG,
+                                30_000))) {
             AtomicInteger silent = new AtomicInteger();
             cluster.plan((broker, partition, batch) -> {
                 if (partition.partition() == 0) {

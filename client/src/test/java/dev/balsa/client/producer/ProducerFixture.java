@@ -27,12 +27,12 @@ final class ProducerFixture {
 
     static BalsaProducer<String, String> producer(FakeCluster cluster, Map<String, ?> options, ClientClock clock) {
         Map<String, Object> all = new HashMap<>();
-        all.put(ProducerOptions.BOOTSTRAP_SERVERS, cluster.bootstrap());
-        all.put(ProducerOptions.RETRY_BACKOFF_MS, 2);
-        all.put(ProducerOptions.RETRY_BACKOFF_MAX_MS, 20);
+        all.put(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG, cluster.bootstrap());
+        all.put(ProducerConfig.RETRY_BACKOFF_MS_CONFIG, 2);
+        all.put(ProducerConfig.RETRY_BACKOFF_MAX_MS_CONFIG, 20);
         all.putAll(options);
         return new BalsaProducer<>(
-                ProducerOptions.TABLE.read(all),
+                ProducerConfig.TABLE.read(all),
                 new StringSerializer(),
                 new StringSerializer(),
                 cluster.channels(),

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.ClientTimeoutException;
+import dev.balsa.client.RecordTooLargeException;
 import dev.balsa.client.fake.FakeCluster;
 import dev.balsa.client.fake.WriteFault;
 import dev.balsa.client.net.ClientClock;
@@ -41,7 +42,8 @@ class ProducerLimitsTest {
 
     @Test
     void aFullBufferBlocksAndThenFails() throws Exception {
-        Map<String, Object> options = Map.of(ProducerOptions.BUFFER_MEMORY, 2_000, ProducerOptions.MAX_BLOCK_MS, 1_000);
+        Map<String, Object> options =
+                Map.of(ProducerConfig.BUFFER_MEMORY_CONFIG, 2_000, ProducerConfig.MAX_BLOCK_MS_CONFIG, 1_000);
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
                 BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, options)) {
             AtomicReference<WriteFault> fault = new AtomicReference<>(new WriteFault.Reject(Reason.REASON_THROTTLED));
@@ -68,11 +70,11 @@ class ProducerLimitsTest {
     void heapStaysBoundedWithUnresponsiveBroker() throws Exception {
         long bufferBytes = 8 << 20;
         Map<String, Object> options = Map.of(
-                ProducerOptions.BUFFER_MEMORY,
+                ProducerConfig.BUFFER_MEMORY_CONFIG,
                 bufferBytes,
-                ProducerOptions.MAX_BLOCK_MS,
+                ProducerConfig.MAX_BLOCK_MS_CONFIG,
                 200,
-                ProducerOptions.BATCH_SIZE,
+                ProducerConfig.BATCH_SIZE_CONFIG,
                 64 << 10);
         try (FakeCluster cluster = ProducerFixture.cluster(1, 4);
                 BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, options)) {
@@ -154,8 +156,8 @@ class ProducerLimitsTest {
     @Test
     void missingResponseTimesOutWithUnknownOutcome() {
         Map<String, Object> options = Map.of(
-                ProducerOptions.DELIVERY_TIMEOUT_MS, 1_500,
-                ProducerOptions.REQUEST_TIMEOUT_MS, 1_500);
+                ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, 1_500,
+                ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, 1_500);
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
                 BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, options)) {
             cluster.plan((broker, partition, batch) -> new WriteFault.DropRequest());
@@ -169,10 +171,10 @@ class ProducerLimitsTest {
     @Test
     void rejectedBatchTimesOutAsNotWritten() {
         Map<String, Object> options = Map.of(
-                ProducerOptions.RETRY_BACKOFF_MS, 60_000,
-                ProducerOptions.RETRY_BACKOFF_MAX_MS, 60_000,
-                ProducerOptions.DELIVERY_TIMEOUT_MS, 1_500,
-                ProducerOptions.REQUEST_TIMEOUT_MS, 1_500);
+                ProducerConfig.RETRY_BACKOFF_MS_CONFIG, 60_000,
+                ProducerConfig.RETRY_BACKOFF_MAX_MS_CONFIG, 60_000,
+                ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, 1_500,
+                ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, 1_500);
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
                 BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, options)) {
             cluster.plan((broker, partition, batch) -> new WriteFault.Reject(Reason.REASON_QUORUM_LOST));
@@ -188,8 +190,8 @@ class ProducerLimitsTest {
     void recordsAfterATimeoutGetThrough() throws Exception {
         for (WriteFault lost : List.of(new WriteFault.DropRequest(), new WriteFault.DropResponse())) {
             Map<String, Object> options = Map.of(
-                    ProducerOptions.DELIVERY_TIMEOUT_MS, 1_500,
-                    ProducerOptions.REQUEST_TIMEOUT_MS, 800);
+                    ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, 1_500,
+                    ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, 800);
             try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
                     BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, options)) {
                 ProducerFixture.get(producer.send(new ProducerRecord<>(TOPIC, "zero")));
@@ -210,8 +212,8 @@ class ProducerLimitsTest {
     @Test
     void recordAfterTimeoutAvoidsDeadConnection() throws Exception {
         Map<String, Object> options = Map.of(
-                ProducerOptions.DELIVERY_TIMEOUT_MS, 900,
-                ProducerOptions.REQUEST_TIMEOUT_MS, 600);
+                ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, 900,
+                ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, 600);
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
                 BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, options)) {
             ProducerFixture.get(producer.send(new ProducerRecord<>(TOPIC, "zero")));
@@ -228,7 +230,7 @@ class ProducerLimitsTest {
     void anUnknownTopicTimesOutWithAdvice() {
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
                 BalsaProducer<String, String> producer =
-                        ProducerFixture.producer(cluster, Map.of(ProducerOptions.MAX_BLOCK_MS, 100))) {
+                        ProducerFixture.producer(cluster, Map.of(ProducerConfig.MAX_BLOCK_MS_CONFIG, 100))) {
             BalsaException failure = failure(producer.send(new ProducerRecord<>("nowhere", "one")));
             assertInstanceOf(ClientTimeoutException.class, failure);
             assertTrue(message(failure).contains("no such topic"), failure.getMessage());
@@ -243,7 +245,7 @@ class ProducerLimitsTest {
             // Kill first: an in-process server that stops during a call throws in the caller's thread.
             cluster.kill(1, null);
             try (BalsaProducer<String, String> producer =
-                    ProducerFixture.producer(cluster, Map.of(ProducerOptions.MAX_BLOCK_MS, 100))) {
+                    ProducerFixture.producer(cluster, Map.of(ProducerConfig.MAX_BLOCK_MS_CONFIG, 100))) {
                 BalsaException failure = failure(producer.send(new ProducerRecord<>(TOPIC, "one")));
                 assertTrue(message(failure).contains("bootstrap.servers"), failure.getMessage());
             }
@@ -282,8 +284,8 @@ class ProducerLimitsTest {
             }
         };
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
-                BalsaProducer<String, String> producer =
-                        ProducerFixture.producer(cluster, Map.of(ProducerOptions.METADATA_MAX_IDLE_MS, 5_000), clock)) {
+                BalsaProducer<String, String> producer = ProducerFixture.producer(
+                        cluster, Map.of(ProducerConfig.METADATA_MAX_IDLE_CONFIG, 5_000), clock)) {
             cluster.createTopic("other", 1);
             ProducerFixture.get(producer.send(new ProducerRecord<>(TOPIC, "one")));
             ProducerFixture.get(producer.send(new ProducerRecord<>("other", "one")));
@@ -303,10 +305,10 @@ class ProducerLimitsTest {
     @Test
     void rejectsOversizedRecordsImmediately() {
         Map<String, Object> options =
-                Map.of(ProducerOptions.MAX_REQUEST_SIZE, 1_000, ProducerOptions.BUFFER_MEMORY, 500);
+                Map.of(ProducerConfig.MAX_REQUEST_SIZE_CONFIG, 1_000, ProducerConfig.BUFFER_MEMORY_CONFIG, 500);
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
                 BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, options)) {
-            AtomicReference<@Nullable BalsaException> reported = new AtomicReference<>();
+            AtomicReference<@Nullable Exception> reported = new AtomicReference<>();
             Future<RecordMetadata> future = producer.send(
                     new ProducerRecord<>(TOPIC, "x".repeat(1_000)), (metadata, failure) -> reported.set(failure));
             assertInstanceOf(RecordTooLargeException.class, failure(future));
@@ -320,7 +322,7 @@ class ProducerLimitsTest {
     void retriesAreCounted() {
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
                 BalsaProducer<String, String> producer =
-                        ProducerFixture.producer(cluster, Map.of(ProducerOptions.RETRIES, 2))) {
+                        ProducerFixture.producer(cluster, Map.of(ProducerConfig.RETRIES_CONFIG, 2))) {
             List<Integer> tries = new ArrayList<>();
             cluster.plan((broker, partition, batch) -> {
                 tries.add(1);
@@ -351,7 +353,7 @@ class ProducerLimitsTest {
     void closeFlushesThenRejectsSends() throws Exception {
         try (FakeCluster cluster = ProducerFixture.cluster(2, 2)) {
             BalsaProducer<String, String> producer =
-                    ProducerFixture.producer(cluster, Map.of(ProducerOptions.LINGER_MS, 10_000));
+                    ProducerFixture.producer(cluster, Map.of(ProducerConfig.LINGER_MS_CONFIG, 10_000));
             List<Future<RecordMetadata>> futures = new ArrayList<>();
             for (int i = 0; i < 100; i++) {
                 futures.add(producer.send(new ProducerRecord<>(TOPIC, i % 2, null, Integer.toString(i))));
@@ -384,8 +386,8 @@ class ProducerLimitsTest {
                 BalsaProducer<String, String> producer = ProducerFixture.producer(
                         cluster,
                         Map.of(
-                                ProducerOptions.LINGER_MS, 60_000,
-                                ProducerOptions.DELIVERY_TIMEOUT_MS, 120_000))) {
+                                ProducerConfig.LINGER_MS_CONFIG, 60_000,
+                                ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, 120_000))) {
             Future<RecordMetadata> future = producer.send(new ProducerRecord<>(TOPIC, "one"));
             assertFalse(future.isDone());
             producer.flush();

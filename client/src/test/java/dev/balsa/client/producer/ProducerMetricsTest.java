@@ -18,7 +18,7 @@ class ProducerMetricsTest {
     void countsEachRecordOnce() throws Exception {
         try (FakeCluster cluster = ProducerFixture.cluster(2, 2);
                 BalsaProducer<String, String> producer =
-                        ProducerFixture.producer(cluster, Map.of(ProducerOptions.COMPRESSION_TYPE, "gzip"))) {
+                        ProducerFixture.producer(cluster, Map.of(ProducerConfig.COMPRESSION_TYPE_CONFIG, "gzip"))) {
             for (int i = 0; i < 100; i++) {
                 var _unused = producer.send(new ProducerRecord<>(TOPIC, i % 2, null, "x".repeat(100)));
             }
@@ -39,7 +39,7 @@ class ProducerMetricsTest {
     void countsRetriesDuplicatesAndErrors() throws Exception {
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
                 BalsaProducer<String, String> producer =
-                        ProducerFixture.producer(cluster, Map.of(ProducerOptions.RETRIES, 3))) {
+                        ProducerFixture.producer(cluster, Map.of(ProducerConfig.RETRIES_CONFIG, 3))) {
             AtomicInteger writes = new AtomicInteger();
             cluster.plan((broker, partition, batch) -> switch (writes.incrementAndGet()) {
                 case 1 -> new WriteFault.Reject(Reason.REASON_THROTTLED);
@@ -61,7 +61,8 @@ class ProducerMetricsTest {
 
     @Test
     void reportsBufferWaits() throws Exception {
-        Map<String, Object> options = Map.of(ProducerOptions.BUFFER_MEMORY, 500, ProducerOptions.MAX_BLOCK_MS, 50);
+        Map<String, Object> options =
+                Map.of(ProducerConfig.BUFFER_MEMORY_CONFIG, 500, ProducerConfig.MAX_BLOCK_MS_CONFIG, 50);
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
                 BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, options)) {
             cluster.plan((broker, partition, batch) -> new WriteFault.DropRequest());

@@ -65,9 +65,9 @@ class ProducerOrderTest {
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
     void writesOnceInOrderUnderRandomFaults(long seed) throws Exception {
         Map<String, Object> options = new HashMap<>();
-        options.put(ProducerOptions.BATCH_SIZE, 120);
-        options.put(ProducerOptions.MAX_IN_FLIGHT, 1 + (int) (seed % 5));
-        options.put(ProducerOptions.COMPRESSION_TYPE, seed % 2 == 0 ? "none" : "gzip");
+        options.put(ProducerConfig.BATCH_SIZE_CONFIG, 120);
+        options.put(ProducerConfig.MAX_IN_FLIGHT_REQUESTS_PER_CONNECTION, 1 + (int) (seed % 5));
+        options.put(ProducerConfig.COMPRESSION_TYPE_CONFIG, seed % 2 == 0 ? "none" : "gzip");
         run(seed, options, false, "key");
     }
 
@@ -76,7 +76,7 @@ class ProducerOrderTest {
     @ValueSource(longs = {21, 22, 23, 24})
     void writesOnceInOrderWithPooledArrays(long seed) throws Exception {
         Map<String, Object> options =
-                Map.of(ProducerOptions.BATCH_SIZE, 12_000, ProducerOptions.BUFFER_MEMORY, 200_000);
+                Map.of(ProducerConfig.BATCH_SIZE_CONFIG, 12_000, ProducerConfig.BUFFER_MEMORY_CONFIG, 200_000);
         run(seed, options, false, "key".repeat(200));
     }
 
@@ -86,9 +86,9 @@ class ProducerOrderTest {
         run(
                 seed,
                 Map.of(
-                        ProducerOptions.BATCH_SIZE, 120,
-                        ProducerOptions.ENABLE_IDEMPOTENCE, false,
-                        ProducerOptions.MAX_IN_FLIGHT, 8),
+                        ProducerConfig.BATCH_SIZE_CONFIG, 120,
+                        ProducerConfig.ENABLE_IDEMPOTENCE_CONFIG, false,
+                        ProducerConfig.MAX_IN_FLIGHT_REQUESTS_PER_CONNECTION, 8),
                 true,
                 "key");
     }
@@ -107,7 +107,7 @@ class ProducerOrderTest {
                             acknowledged.computeIfAbsent(p, none -> Collections.synchronizedList(new ArrayList<>()));
                     futures.add(producer.send(
                             new ProducerRecord<>(TOPIC, p, key, Integer.toString(i)),
-                            (metadata, failure) -> offsets.add(metadata == null ? -1 : metadata.offset())));
+                            (metadata, failure) -> offsets.add(metadata.offset())));
                 }
             }
             producer.flush();
@@ -146,7 +146,7 @@ class ProducerOrderTest {
     void invalidBatchFailsAlone() throws Exception {
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
                 BalsaProducer<String, String> producer =
-                        ProducerFixture.producer(cluster, Map.of(ProducerOptions.BATCH_SIZE, 1))) {
+                        ProducerFixture.producer(cluster, Map.of(ProducerConfig.BATCH_SIZE_CONFIG, 1))) {
             AtomicInteger writes = new AtomicInteger();
             cluster.plan((broker, partition, batch) -> writes.incrementAndGet() == 5
                     ? new WriteFault.Reject(Reason.REASON_INVALID_RECORD)
@@ -179,8 +179,13 @@ class ProducerOrderTest {
      */
     @Test
     void successorOfRejectedBatchKeepsItsRetries() throws Exception {
-        Map<String, Object> options =
-                Map.of(ProducerOptions.BATCH_SIZE, 1, ProducerOptions.RETRIES, 1, ProducerOptions.RETRY_BACKOFF_MS, 1);
+        Map<String, Object> options = Map.of(
+                ProducerConfig.BATCH_SIZE_CONFIG,
+                1,
+                ProducerConfig.RETRIES_CONFIG,
+                1,
+                ProducerConfig.RETRY_BACKOFF_MS_CONFIG,
+                1);
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
                 BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, options)) {
             Set<Integer> seen = ConcurrentHashMap.newKeySet();
@@ -201,7 +206,7 @@ class ProducerOrderTest {
     @Test
     void delayedBatchIsFenced() throws Exception {
         Map<String, Object> options =
-                Map.of(ProducerOptions.DELIVERY_TIMEOUT_MS, 500, ProducerOptions.REQUEST_TIMEOUT_MS, 500);
+                Map.of(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, 500, ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, 500);
         try (FakeCluster cluster = ProducerFixture.cluster(1, 2);
                 BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, options)) {
             ProducerFixture.get(producer.send(new ProducerRecord<>(TOPIC, 0, null, "zero")));
@@ -300,7 +305,7 @@ class ProducerOrderTest {
     void splitsOversizedBatch() throws Exception {
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
                 BalsaProducer<String, String> producer =
-                        ProducerFixture.producer(cluster, Map.of(ProducerOptions.LINGER_MS, 50))) {
+                        ProducerFixture.producer(cluster, Map.of(ProducerConfig.LINGER_MS_CONFIG, 50))) {
             cluster.maxBatchBytes(300);
             List<Future<RecordMetadata>> futures = new ArrayList<>();
             for (int i = 0; i < 100; i++) {

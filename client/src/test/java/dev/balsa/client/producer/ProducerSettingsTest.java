@@ -14,26 +14,26 @@ import org.slf4j.LoggerFactory;
 /** Tests validation across options. */
 class ProducerSettingsTest {
     private static ProducerSettings settings(Object... keysAndValues) {
-        Map<String, Object> options = new HashMap<>(Map.of(ProducerOptions.BOOTSTRAP_SERVERS, "localhost:9092"));
+        Map<String, Object> options = new HashMap<>(Map.of(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG, "localhost:9092"));
         for (int i = 0; i < keysAndValues.length; i += 2) {
             options.put((String) keysAndValues[i], keysAndValues[i + 1]);
         }
         return ProducerSettings.of(
-                ProducerOptions.TABLE.read(options), LoggerFactory.getLogger(ProducerSettingsTest.class));
+                ProducerConfig.TABLE.read(options), LoggerFactory.getLogger(ProducerSettingsTest.class));
     }
 
     @Test
-    void idempotenceIsNeverSwitchedOffByAnotherOption() {
+    void otherOptionsDisableIdempotenceOnlyIfItIsNotSet() {
         assertTrue(settings().idempotent());
         assertFalse(settings("enable.idempotence", false).idempotent());
         for (Object[] conflict : new Object[][] {{"acks", "1"}, {"acks", "0"}, {"retries", 0}}) {
-            ConfigException rejected = assertThrows(ConfigException.class, () -> settings(conflict));
+            assertFalse(settings(conflict).idempotent());
+            ConfigException rejected = assertThrows(
+                    ConfigException.class, () -> settings("enable.idempotence", true, conflict[0], conflict[1]));
             assertTrue(String.valueOf(rejected.getMessage()).contains("enable.idempotence = false"));
             assertFalse(settings("enable.idempotence", false, conflict[0], conflict[1])
                     .idempotent());
         }
-        assertThrows(ConfigException.class, () -> settings("enable.idempotence", true, "acks", "1"));
-        assertThrows(ConfigException.class, () -> settings("enable.idempotence", true, "retries", 0));
         assertThrows(ConfigException.class, () -> settings("max.in.flight.requests.per.connection", 6));
         assertEquals(
                 6,

@@ -82,7 +82,7 @@ class SenderTest {
 
     private Sender sender(FakeCluster cluster, BrokerChannels channels) {
         ProducerSettings settings = ProducerSettings.of(
-                ProducerOptions.TABLE.read(Map.of(ProducerOptions.BOOTSTRAP_SERVERS, cluster.bootstrap())),
+                ProducerConfig.TABLE.read(Map.of(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG, cluster.bootstrap())),
                 NOPLogger.NOP_LOGGER);
         return new Sender(
                 settings,
