@@ -1,0 +1,310 @@
+import com.google.gson.Gson;
+import com.google.gson.GsonBuilder;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import dev.balsa.client.BalsaException;
+import dev.balsa.client.Header;
+import dev.balsa.client.TopicPartition;
+import dev.balsa.client.admin.BalsaAdmin;
+import dev.balsa.client.admin.NewTopic;
+import dev.balsa.client.admin.OffsetSpec;
+import dev.balsa.client.admin.TopicListing;
+import dev.balsa.client.consumer.BalsaConsumer;
+import dev.balsa.client.consumer.ConsumerRebalanceListener;
+import dev.balsa.client.consumer.ConsumerRecord;
+import dev.balsa.client.consumer.NoOffsetForPartitionException;
+import dev.balsa.client.producer.BalsaProducer;
+import dev.balsa.client.producer.ProducerRecord;
+import dev.balsa.client.producer.RecordMetadata;
+import dev.balsa.client.serialization.ByteArrayDeserializer;
+import dev.balsa.client.serialization.ByteArraySerializer;
+import java.io.BufferedReader;
+import java.io.InputStreamReader;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+
+/** The conformance driver of the Java client. See client/conformance/README.md. */
+public final class Driver {
+    private static final Map<String, String> OPTIONS = Map.of(
+            "bootstrap", "bootstrap.servers",
+            "linger_ms", "linger.ms",
+            "delivery_timeout_ms", "delivery.timeout.ms",
+            "compression", "compression.type",
+            "group", "group.id",
+            "auto_offset_reset", "auto.offset.reset",
+            "session_timeout_ms", "session.timeout.ms",
+            "heartbeat_interval_ms", "heartbeat.interval.ms");
+
+    private interface Client {
+        Object execute(String op, JsonObject command) throws Exception;
+    }
+
+    public static void main(String[] arguments) throws Exception {
+        PrintStream responses = new PrintStream(System.out, true, StandardCharsets.UTF_8);
+        System.setOut(System.err);
+        Gson gson = new GsonBuilder().serializeNulls().create();
+        Map<String, Client> clients = new HashMap<>();
+        BufferedReader commands = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+        for (String line = commands.readLine(); line != null; line = commands.readLine()) {
+            JsonObject command = JsonParser.parseString(line).getAsJsonObject();
+            String op = text(command, "op");
+            String id = text(command, "id");
+            Object response;
+            try {
+                Object result = null;
+                switch (op) {
+                    case "admin" -> clients.put(id, new AdminClient(command));
+                    case "producer" -> clients.put(id, new ProducerClient(command));
+                    case "consumer" -> clients.put(id, new ConsumerClient(command));
+                    case "close" -> clients.remove(id).execute(op, command);
+                    default -> result = clients.get(id).execute(op, command);
+                }
+                response = Collections.singletonMap("ok", result);
+            } catch (BalsaException e) {
+                response = failure(e);
+            }
+            responses.println(gson.toJson(response));
+        }
+        System.exit(0);
+    }
+
+    private static final class AdminClient implements Client {
+        private final BalsaAdmin admin;
+
+        AdminClient(JsonObject command) {
+            admin = new BalsaAdmin(options(command));
+        }
+
+        @Override
+        public Object execute(String op, JsonObject command) {
+            switch (op) {
+                case "create_topic" -> {
+                    Map<String, String> configs = new HashMap<>();
+                    if (command.has("configs")) {
+                        command.getAsJsonObject("configs")
+                                .asMap()
+                                .forEach((name, value) -> configs.put(name, value.getAsString()));
+                    }
+                    admin.createTopic(new NewTopic(text(command, "topic"), number(command, "partitions"), 0, configs));
+                }
+                case "delete_topic" -> admin.deleteTopic(text(command, "topic"));
+                case "add_partitions" -> admin.addPartitions(text(command, "topic"), number(command, "partitions"));
+                case "list_topics" -> {
+                    return admin.listTopics().stream().map(TopicListing::name).toList();
+                }
+                case "describe_topic" -> {
+                    return Map.of(
+                            "partitions",
+                            admin.describeTopic(text(command, "topic")).partitions().size());
+                }
+                case "end_offset" -> {
+                    return admin.listOffset(partition(command), new OffsetSpec.Latest());
+                }
+                case "group_offsets" -> {
+                    List<Object> offsets = new ArrayList<>();
+                    admin.groups()
+                            .committed(text(command, "group"))
+                            .forEach((key, offset) -> offsets.add(List.of(key.topic(), key.partition(), offset)));
+                    return offsets;
+                }
+                case "close" -> admin.close();
+                default -> throw new IllegalArgumentException("unknown op " + op);
+            }
+            return null;
+        }
+    }
+
+    private static final class ProducerClient implements Client {
+        private final BalsaProducer<byte[], byte[]> producer;
+        private final List<Future<RecordMetadata>> futures = new ArrayList<>();
+
+        ProducerClient(JsonObject command) {
+            producer = new BalsaProducer<>(options(command), new ByteArraySerializer(), new ByteArraySerializer());
+        }
+
+        @Override
+        public Object execute(String op, JsonObject command) throws Exception {
+            switch (op) {
+                case "send" -> command.getAsJsonArray("records").forEach(record -> send(record.getAsJsonObject()));
+                case "flush" -> {
+                    return flush();
+                }
+                case "close" -> producer.close();
+                default -> throw new IllegalArgumentException("unknown op " + op);
+            }
+            return null;
+        }
+
+        private void send(JsonObject record) {
+            List<Header> headers = new ArrayList<>();
+            if (record.has("headers")) {
+                for (JsonElement header : record.getAsJsonArray("headers")) {
+                    List<JsonElement> pair = header.getAsJsonArray().asList();
+                    headers.add(new Header(pair.get(0).getAsString(), decode(pair.get(1))));
+                }
+            }
+            try {
+                futures.add(producer.send(new ProducerRecord<>(
+                        text(record, "topic"),
+                        record.has("partition") ? number(record, "partition") : null,
+                        record.has("timestamp") ? record.get("timestamp").getAsLong() : null,
+                        decode(record.get("key")),
+                        decode(record.get("value")),
+                        headers)));
+            } catch (BalsaException e) {
+                futures.add(CompletableFuture.failedFuture(e));
+            }
+        }
+
+        private List<Object> flush() throws Exception {
+            producer.flush();
+            List<Object> results = new ArrayList<>();
+            for (Future<RecordMetadata> future : futures) {
+                try {
+                    RecordMetadata metadata = future.get(0, TimeUnit.SECONDS);
+                    results.add(Map.of("partition", metadata.partition(), "offset", metadata.offset()));
+                } catch (ExecutionException e) {
+                    results.add(failure((BalsaException) e.getCause()));
+                }
+            }
+            futures.clear();
+            return results;
+        }
+    }
+
+    private static final class ConsumerClient implements Client, ConsumerRebalanceListener {
+        private final BalsaConsumer<byte[], byte[]> consumer;
+        private final boolean commitOnRevoke;
+        private final List<Object> events = new ArrayList<>();
+
+        ConsumerClient(JsonObject command) {
+            Map<String, Object> options = options(command);
+            options.put("enable.auto.commit", "false");
+            consumer = new BalsaConsumer<>(options, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+            commitOnRevoke = command.has("commit_on_revoke")
+                    && command.get("commit_on_revoke").getAsBoolean();
+        }
+
+        @Override
+        public Object execute(String op, JsonObject command) {
+            switch (op) {
+                case "subscribe" ->
+                    consumer.subscribe(
+                            command.getAsJsonArray("topics").asList().stream()
+                                    .map(JsonElement::getAsString)
+                                    .toList(),
+                            this);
+                case "assign" ->
+                    consumer.assign(command.getAsJsonArray("partitions").asList().stream()
+                            .map(JsonElement::getAsJsonArray)
+                            .map(pair -> new TopicPartition(
+                                    pair.get(0).getAsString(), pair.get(1).getAsInt()))
+                            .toList());
+                case "seek" -> consumer.seek(partition(command), command.get("offset").getAsLong());
+                case "poll" -> {
+                    return poll(Duration.ofMillis(number(command, "timeout_ms")));
+                }
+                case "commit" -> consumer.commitSync();
+                case "close" -> consumer.close();
+                default -> throw new IllegalArgumentException("unknown op " + op);
+            }
+            return null;
+        }
+
+        private Object poll(Duration timeout) {
+            List<Object> records = new ArrayList<>();
+            for (ConsumerRecord<byte[], byte[]> record : consumer.poll(timeout)) {
+                List<Object> headers = new ArrayList<>();
+                record.headers().forEach(header -> headers.add(Arrays.asList(header.key(), encode(header.value()))));
+                Map<String, Object> fields = new HashMap<>();
+                fields.put("topic", record.topic());
+                fields.put("partition", record.partition());
+                fields.put("offset", record.offset());
+                fields.put("key", encode(record.key()));
+                fields.put("value", encode(record.value()));
+                fields.put("headers", headers);
+                fields.put("timestamp", record.timestampMs());
+                records.add(fields);
+            }
+            Object result = Map.of("records", records, "events", List.copyOf(events));
+            events.clear();
+            return result;
+        }
+
+        @Override
+        public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
+            addEvent("assigned", partitions);
+        }
+
+        @Override
+        public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
+            addEvent("revoked", partitions);
+            if (commitOnRevoke) {
+                consumer.commitSync();
+            }
+        }
+
+        @Override
+        public void onPartitionsLost(Collection<TopicPartition> partitions) {
+            addEvent("lost", partitions);
+        }
+
+        private void addEvent(String type, Collection<TopicPartition> partitions) {
+            List<?> pairs = partitions.stream()
+                    .map(each -> List.of(each.topic(), each.partition()))
+                    .toList();
+            events.add(Map.of("type", type, "partitions", pairs));
+        }
+    }
+
+    private static Map<String, Object> options(JsonObject command) {
+        Map<String, Object> options = new HashMap<>();
+        OPTIONS.forEach((field, option) -> {
+            if (command.has(field)) {
+                options.put(option, text(command, field));
+            }
+        });
+        return options;
+    }
+
+    private static Object failure(BalsaException e) {
+        String reason = e instanceof NoOffsetForPartitionException ? "NO_OFFSET" : e.reason();
+        return Map.of(
+                "error",
+                Map.of("reason", reason, "message", e.getMessage(), "definitely_not_written", e.definitelyNotWritten()));
+    }
+
+    private static TopicPartition partition(JsonObject command) {
+        return new TopicPartition(text(command, "topic"), number(command, "partition"));
+    }
+
+    private static String text(JsonObject object, String field) {
+        return object.get(field).getAsString();
+    }
+
+    private static int number(JsonObject object, String field) {
+        return object.get(field).getAsInt();
+    }
+
+    private static byte[] decode(JsonElement base64) {
+        return base64.isJsonNull() ? null : Base64.getDecoder().decode(base64.getAsString());
+    }
+
+    private static String encode(byte[] bytes) {
+        return bytes == null ? null : Base64.getEncoder().encodeToString(bytes);
+    }
+}

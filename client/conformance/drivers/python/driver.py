@@ -1,0 +1,162 @@
+"""The conformance driver of the Python client. See client/conformance/README.md."""
+
+import base64
+import json
+import logging
+import sys
+from concurrent.futures import Future
+
+from balsa import Admin, BalsaError, Consumer, Producer, TopicPartition
+
+
+def decode(text):
+    return None if text is None else base64.b64decode(text)
+
+
+def encode(data):
+    return None if data is None else base64.b64encode(data).decode()
+
+
+def seconds(options):
+    return {name.removesuffix("_ms"): value / 1000 for name, value in options.items()}
+
+
+def failure(error):
+    fields = {"reason": error.reason, "message": error.message, "definitely_not_written": error.definitely_not_written}
+    return {"error": fields}
+
+
+class AdminDriver:
+    def __init__(self, bootstrap, single_address=False):
+        self.client = Admin(bootstrap, single_address=single_address)
+
+    def create_topic(self, topic, partitions, configs=None):
+        self.client.create_topic(topic, partitions, configs=configs)
+
+    def delete_topic(self, topic):
+        self.client.delete_topic(topic)
+
+    def add_partitions(self, topic, partitions):
+        self.client.add_partitions(topic, partitions)
+
+    def list_topics(self):
+        return self.client.list_topics()
+
+    def describe_topic(self, topic):
+        return {"partitions": self.client.describe_topic(topic).partitions}
+
+    def end_offset(self, topic, partition):
+        return self.client.end_offset(TopicPartition(topic, partition))
+
+    def group_offsets(self, group):
+        return [[*partition, offset] for partition, offset in self.client.group_offsets(group).items()]
+
+
+class ProducerDriver:
+    def __init__(self, bootstrap, single_address=False, **durations):
+        self.client = Producer(bootstrap, single_address=single_address, **seconds(durations))
+        self.futures = []
+
+    def send(self, records):
+        for record in records:
+            try:
+                future = self.client.send(
+                    record["topic"],
+                    decode(record["value"]),
+                    key=decode(record["key"]),
+                    partition=record.get("partition"),
+                    headers=[(name, decode(value)) for name, value in record.get("headers", ())],
+                    timestamp_ms=record.get("timestamp"),
+                )
+            except BalsaError as error:
+                future = Future()
+                future.set_exception(error)
+            self.futures.append(future)
+
+    def flush(self):
+        self.client.flush()
+        futures, self.futures = self.futures, []
+        return [
+            failure(future.exception())
+            if future.exception(timeout=0)
+            else {"partition": future.result().partition, "offset": future.result().offset}
+            for future in futures
+        ]
+
+
+class ConsumerDriver:
+    def __init__(
+        self, bootstrap, auto_offset_reset, group=None, single_address=False, commit_on_revoke=False, **durations
+    ):
+        self.client = Consumer(
+            bootstrap,
+            group=group,
+            single_address=single_address,
+            auto_offset_reset=auto_offset_reset,
+            auto_commit_interval=None,
+            **seconds(durations),
+        )
+        self.commit_on_revoke = commit_on_revoke
+        self.events = []
+
+    def subscribe(self, topics):
+        def listener(kind):
+            def callback(partitions):
+                self.events.append({"type": kind, "partitions": partitions})
+                if kind == "revoked" and self.commit_on_revoke:
+                    self.client.commit()
+
+            return callback
+
+        self.client.subscribe(
+            topics, on_assign=listener("assigned"), on_revoke=listener("revoked"), on_lost=listener("lost")
+        )
+
+    def assign(self, partitions):
+        self.client.assign(TopicPartition(*partition) for partition in partitions)
+
+    def seek(self, topic, partition, offset):
+        self.client.seek(TopicPartition(topic, partition), offset)
+
+    def poll(self, timeout_ms):
+        records = [
+            {
+                "topic": record.topic,
+                "partition": record.partition,
+                "offset": record.offset,
+                "key": encode(record.key),
+                "value": encode(record.value),
+                "headers": [[name, encode(value)] for name, value in record.headers],
+                "timestamp": record.timestamp_ms,
+            }
+            for record in self.client.poll(timeout_ms / 1000)
+        ]
+        events, self.events = self.events, []
+        return {"records": records, "events": events}
+
+    def commit(self):
+        self.client.commit()
+
+
+def main():
+    logging.basicConfig(format="%(asctime)s %(levelname)s %(message)s")
+    kinds = {"admin": AdminDriver, "producer": ProducerDriver, "consumer": ConsumerDriver}
+    drivers = {}
+    for line in sys.stdin:
+        command = json.loads(line)
+        op, name = command.pop("op"), command.pop("id")
+        response = {"ok": None}
+        try:
+            if op in kinds:
+                drivers[name] = kinds[op](**command)
+            elif op == "close":
+                drivers.pop(name).client.close()
+            else:
+                response = {"ok": getattr(drivers[name], op)(**command)}
+        except BalsaError as error:
+            response = failure(error)
+        print(json.dumps(response), flush=True)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,172 @@
+"""A group with one member per language reads a topic written with every codec while its leaders are killed."""
+
+import contextlib
+import itertools
+import threading
+from collections import Counter, defaultdict
+from concurrent.futures import ThreadPoolExecutor
+
+import grpc
+from balsa import Admin, TopicPartition
+from balsa.v1 import fetch_pb2
+from harness import equal, record, text, until
+
+TOPIC = GROUP = "failover"
+PARTITIONS = 6
+KEYS = 24
+# In the order of their ids in a batch's attributes.
+CODECS = ["none", "gzip", "snappy", "lz4", "zstd"]
+
+
+class Failover:
+    def __init__(self, cluster, admin):
+        self.cluster = cluster
+        self.admin = admin
+        self.lock = threading.Lock()
+        # (partition, offset) -> (key, sequence number), as acknowledged.
+        self.acknowledged = {}
+        # (language, partition, offset, key, sequence number), in the order of delivery.
+        self.delivered = []
+        self.rejoin = set()
+        self.stop_writing = threading.Event()
+        self.stop_reading = threading.Event()
+        self.tasks = []
+
+    def write(self, driver):
+        options = {"bootstrap": self.cluster.bootstrap}
+        if driver.language == "java":
+            producers = {codec: driver.create("producer", compression=codec, **options) for codec in CODECS}
+        else:
+            producers = {driver.language: driver.create("producer", **options)}
+        for turn in itertools.count():
+            # Several records per key are in flight, so that a retry could reorder them.
+            for source, producer in producers.items():
+                entries = [(f"{source}/{key}", turn * 3 + step) for step in range(3) for key in range(KEYS)]
+                positions = producer.write([record(TOPIC, f"{number:<200}", key) for key, number in entries])
+                with self.lock:
+                    equal(self.acknowledged.keys() & positions, set())
+                    self.acknowledged.update(zip(positions, entries))
+            if self.stop_writing.wait(0.02 * len(producers)):
+                break
+        for producer in producers.values():
+            producer.close()
+
+    def read(self, driver):
+        language = driver.language
+        while not self.stop_reading.is_set():
+            consumer = driver.create(
+                "consumer",
+                bootstrap=self.cluster.bootstrap,
+                group=GROUP,
+                auto_offset_reset="earliest",
+                commit_on_revoke=True,
+            )
+            consumer.subscribe(topics=[TOPIC])
+            self.rejoin.discard(language)
+            while not self.stop_reading.is_set() and language not in self.rejoin:
+                if records := consumer.step():
+                    with self.lock:
+                        self.delivered += [
+                            (language, each["partition"], each["offset"], text(each["key"]), int(text(each["value"])))
+                            for each in records
+                        ]
+                    consumer.records.clear()
+                    consumer.commit()
+            consumer.close()
+
+    def wait(self, condition, description):
+        def check():
+            for task in self.tasks:
+                if task.done():
+                    task.result()
+            return condition()
+
+        until(check, description)
+
+    def await_progress(self, languages):
+        """Waits until the members share the partitions and have each read new records of every producer."""
+        with self.lock:
+            start = len(self.delivered)
+            ends = defaultdict(int)
+            for partition, offset in self.acknowledged:
+                ends[partition] = max(ends[partition], offset + 1)
+        sources = [language for language in languages if language != "java"] + CODECS * ("java" in languages)
+        missing = set(itertools.product([*languages, *range(PARTITIONS)], sources))
+
+        def progressed():
+            nonlocal start
+            fresh = self.delivered[start:]
+            start += len(fresh)
+            for language, partition, offset, key, _ in fresh:
+                if offset >= ends[partition]:
+                    source = key.partition("/")[0]
+                    missing.difference_update({(language, source), (partition, source)})
+            return not missing and not self.rejoin
+
+        self.wait(progressed, "every member and partition has new records of every producer")
+
+    def run(self, writers, readers):
+        languages = [driver.language for driver in readers]
+        self.admin.create_topic(TOPIC, PARTITIONS, 3)
+        with ThreadPoolExecutor(len(writers) + len(readers)) as pool, contextlib.ExitStack() as cleanup:
+            cleanup.callback(self.stop_reading.set)
+            cleanup.callback(self.stop_writing.set)
+            writing = [pool.submit(self.write, driver) for driver in writers]
+            self.tasks = writing + [pool.submit(self.read, driver) for driver in readers]
+            self.await_progress(languages)
+            survivors = {1, 2, 3}
+            for turn in range(3):
+                leaders = Counter(self.admin.describe_topic(TOPIC).leaders)
+                candidates = survivors & leaders.keys() or leaders.keys() - {-1} or survivors
+                victim = max(candidates, key=leaders.__getitem__)
+                survivors.discard(victim)
+                print(f"  killing broker {victim}, the leader of {leaders[victim]} partitions", flush=True)
+                self.cluster.kill(victim)
+                self.rejoin.add(languages[turn % len(languages)])
+                self.await_progress(languages)
+                if turn < 2:
+                    self.cluster.restart_killed()
+            self.stop_writing.set()
+            self.wait(lambda: all(task.done() for task in writing), "the producers finish")
+            partitions = [TopicPartition(TOPIC, number) for number in range(PARTITIONS)]
+            ends = {partition: self.admin.end_offset(partition) for partition in partitions}
+            self.wait(lambda: self.admin.group_offsets(GROUP) == ends, "the group has committed everything")
+        for task in self.tasks:
+            task.result()
+        self.check(sum(ends.values()))
+        if "java" in languages:
+            equal(self.stored_codecs(), set(CODECS))
+
+    def check(self, log_size):
+        assert log_size == len(self.acknowledged), f"the log has {log_size} records for {len(self.acknowledged)} sent"
+        following = defaultdict(int)
+        for language, partition, offset, key, number in self.delivered:
+            equal((key, number), self.acknowledged[partition, offset])
+            # Members commit before they give up a partition, so even duplicates are errors.
+            assert number == following[key], f"{language} read {number} of key {key} instead of {following[key]}"
+            following[key] += 1
+        equal(len(self.delivered), log_size)
+        print(f"  {log_size} records, read by {dict(Counter(entry[0] for entry in self.delivered))}", flush=True)
+
+    def stored_codecs(self):
+        codecs = set()
+
+        def fetch_all():
+            leader = self.admin.describe_topic(TOPIC).leaders[0]
+            request = fetch_pb2.FetchRequest(
+                partitions=[{"target": {"topic": TOPIC}, "max_bytes": 3 << 20}], format="RECORD_FORMAT_ENCODED"
+            )
+            with grpc.insecure_channel(self.cluster.addresses[leader - 1]) as channel:
+                call = channel.unary_unary("/balsa.v1.FetchService/Fetch")
+                with contextlib.suppress(grpc.RpcError):
+                    response = fetch_pb2.FetchResponse.FromString(call(request.SerializeToString(), timeout=10))
+                    codecs.update(CODECS[batch[22] & 7] for batch in response.partitions[0].data.encoded_batches)
+            return codecs
+
+        until(fetch_all, "the stored batches are read")
+        return codecs
+
+
+def test_mixed_group_survives_leader_kills(cluster, writers, readers):
+    with Admin(cluster.bootstrap) as admin:
+        Failover(cluster, admin).run(writers, readers)

@@ -1,0 +1,243 @@
+"""The cluster, the driver processes and a faulty port forward."""
+
+import base64
+import contextlib
+import itertools
+import json
+import os
+import queue
+import signal
+import socket
+import subprocess
+import threading
+import time
+from pathlib import Path
+
+LANGUAGES = ["java", "python", "typescript"]
+HERE = Path(__file__).resolve().parent
+# Only failing tests wait this long.
+PATIENCE = 90
+
+
+def b64(data):
+    return None if data is None else base64.b64encode(data.encode() if isinstance(data, str) else data).decode()
+
+
+def text(encoded):
+    return base64.b64decode(encoded).decode()
+
+
+def equal(actual, expected):
+    assert actual == expected, f"expected {expected!r:.1000}, got {actual!r:.1000}"
+
+
+def until(condition, description):
+    deadline = time.monotonic() + PATIENCE
+    while not condition():
+        assert time.monotonic() < deadline, f"timed out waiting until {description}"
+        time.sleep(0.02)
+
+
+class Cluster:
+    """Three broker processes."""
+
+    def __init__(self, state, port):
+        self.state = state
+        self.port = port
+        self.addresses = [f"127.0.0.1:{port + index}" for index in range(3)]
+        self.bootstrap = ",".join(self.addresses)
+
+    def start(self):
+        options = ["group.min.session.timeout.ms=1000", "auto.create.topics.enable=false"]
+        self._balsa("up", "--port", str(self.port), *(f"--config={option}" for option in options))
+
+    def kill(self, broker):
+        pid = (self.state / f"cluster/broker-{broker}/pid").read_text().split()[0]
+        os.kill(int(pid), signal.SIGKILL)
+
+    def restart_killed(self):
+        self._balsa("up")
+
+    def stop(self):
+        self._balsa("down")
+
+    def _balsa(self, *arguments):
+        command = [HERE.parents[1] / "balsa", *arguments]
+        result = subprocess.run(command, env={**os.environ, "BALSA_STATE": self.state}, capture_output=True, text=True)
+        assert result.returncode == 0, f"balsa {arguments[0]} failed: {result.stderr}"
+
+
+class ClientError(Exception):
+    def __init__(self, op, error):
+        super().__init__(f"{op} failed: {error}")
+        self.reason = error["reason"]
+
+
+class Driver:
+    """One driver process, used by one thread at a time."""
+
+    def __init__(self, language, work, name):
+        self.language = language
+        self.log = work / f"{name}.log"
+        with self.log.open("a") as log:
+            command = [HERE / "drivers" / language / "run", work / language]
+            self.process = subprocess.Popen(
+                command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, encoding="utf-8"
+            )
+        self._ids = itertools.count()
+        self._lines = queue.SimpleQueue()
+        threading.Thread(target=self._read, daemon=True).start()
+
+    def _read(self):
+        for line in self.process.stdout:
+            self._lines.put(line)
+        self._lines.put("")
+
+    def execute(self, op, **fields):
+        print(json.dumps({"op": op, **fields}), file=self.process.stdin, flush=True)
+        try:
+            line = self._lines.get(timeout=PATIENCE)
+        except queue.Empty:
+            self.kill()
+            raise AssertionError(f"the {self.language} driver did not answer {op}") from None
+        assert line, f"the {self.language} driver exited during {op}"
+        response = json.loads(line)
+        if "error" in response:
+            raise ClientError(op, response["error"])
+        return response["ok"]
+
+    def create(self, kind, **options):
+        name = f"{kind}-{next(self._ids)}"
+        self.execute(kind, id=name, **options)
+        return {"admin": Client, "producer": Producer, "consumer": Consumer}[kind](self, name)
+
+    @contextlib.contextmanager
+    def frozen(self):
+        self.process.send_signal(signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            self.process.send_signal(signal.SIGCONT)
+
+    def kill(self):
+        self.process.kill()
+        self.process.wait()
+
+
+class Client:
+    """A client in a driver. Calling an undefined method sends the command of that name."""
+
+    def __init__(self, driver, name):
+        self._driver = driver
+        self._name = name
+        self._open = True
+
+    def __getattr__(self, op):
+        return lambda **fields: self._driver.execute(op, id=self._name, **fields)
+
+    def close(self):
+        if self._open and self._driver.process.poll() is None:
+            self._open = False
+            self._driver.execute("close", id=self._name)
+
+
+def record(topic, value, key=None, **fields):
+    return {"topic": topic, "key": b64(key), "value": b64(value), **fields}
+
+
+class Producer(Client):
+    def write(self, records):
+        """Sends and flushes records that must all be acknowledged. Returns their partitions and offsets."""
+        self.send(records=records)
+        results = self.flush()
+        equal([result for result in results if "error" in result], [])
+        equal(len(results), len(records))
+        return [(result["partition"], result["offset"]) for result in results]
+
+
+class Consumer(Client):
+    """Collects what the consumer returns, and checks that its callbacks are incremental."""
+
+    def __init__(self, driver, name):
+        super().__init__(driver, name)
+        self.records = []
+        self.events = []
+        self.owned = set()
+
+    def step(self):
+        result = self.poll(timeout_ms=100)
+        for event in result["events"]:
+            partitions = {tuple(partition) for partition in event["partitions"]}
+            if event["type"] == "assigned":
+                assert not partitions & self.owned, f"{event} names partitions among {self.owned}"
+                self.owned = self.owned | partitions
+            else:
+                assert partitions <= self.owned, f"{event} names partitions beyond {self.owned}"
+                self.owned = self.owned - partitions
+            if partitions:
+                self.events.append((event["type"], partitions))
+        self.records += result["records"]
+        return result["records"]
+
+    def read(self, count):
+        """Returns the values of the next records, which are at least count."""
+        start = len(self.records)
+        poll_until([self], lambda: len(self.records) >= start + count, f"{count} records arrive")
+        return [entry["value"] and text(entry["value"]) for entry in self.records[start:]]
+
+
+def poll_until(consumers, condition, description):
+    def step():
+        for consumer in consumers:
+            consumer.step()
+        return condition()
+
+    until(step, description)
+
+
+class PortForward:
+    """Forwards TCP connections to one broker, and can drop its responses."""
+
+    def __init__(self, address):
+        host, port = address.split(":")
+        self._target = (host, int(port))
+        self._listener = socket.create_server(("127.0.0.1", 0))
+        self._sockets = []
+        self.address = f"127.0.0.1:{self._listener.getsockname()[1]}"
+        self.drop_responses = False
+        self.response_bytes = 0
+        threading.Thread(target=self._accept, daemon=True).start()
+
+    def recover(self):
+        """Breaks all connections, and forwards new ones faithfully."""
+        sockets, self._sockets = self._sockets, []
+        for connection in sockets:
+            with contextlib.suppress(OSError):
+                connection.shutdown(socket.SHUT_RDWR)
+        self.drop_responses = False
+
+    def close(self):
+        self._listener.shutdown(socket.SHUT_RDWR)
+        self._listener.close()
+        self.recover()
+
+    def _accept(self):
+        with contextlib.suppress(OSError):
+            while True:
+                client, _ = self._listener.accept()
+                broker = socket.create_connection(self._target)
+                self._sockets += [client, broker]
+                for ends in ((client, broker, False), (broker, client, True)):
+                    threading.Thread(target=self._copy, args=ends, daemon=True).start()
+
+    def _copy(self, source, sink, is_response):
+        with contextlib.suppress(OSError):
+            sink.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            dropped = False
+            while data := source.recv(1 << 16):
+                dropped |= is_response and self.drop_responses
+                if not dropped:
+                    self.response_bytes += len(data) * is_response
+                    sink.sendall(data)
+        with contextlib.suppress(OSError):
+            sink.shutdown(socket.SHUT_RDWR)

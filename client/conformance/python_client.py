@@ -1,0 +1,104 @@
+"""Tests of the Python client's own API, which the driver protocol does not reach."""
+
+import subprocess
+import sys
+
+from balsa import Admin, BalsaError, Consumer, Producer, TopicPartition
+from harness import PATIENCE, equal, until
+from suite import numbers
+
+
+def raised(action, kind=BalsaError):
+    try:
+        action()
+    except kind as error:
+        return error
+    raise AssertionError(f"expected {kind.__name__}, but the call succeeded")
+
+
+def consumer_of(t, **options):
+    return Consumer(t.cluster.bootstrap, group=t.name, auto_offset_reset="earliest", **options)
+
+
+def test_send_reports_permanent_errors_at_once(t):
+    t.topic()
+    with Producer(t.cluster.bootstrap, max_block=float("inf")) as producer:
+        equal(raised(lambda: producer.send(t.name + "-missing", b"")).reason, "UNKNOWN_TOPIC")
+        equal(raised(lambda: producer.send(t.name, b"", partition=1)).reason, "UNKNOWN_PARTITION")
+        equal(raised(lambda: producer.send(t.name, bytes(9 << 20))).reason, "RECORD_TOO_LARGE")
+    equal(raised(lambda: producer.send(t.name, b"")).reason, "CLOSED")
+
+
+def test_buffer_is_bounded_and_close_tells_sent_from_unsent(t):
+    t.topic()
+    forward, options = t.port_forward()
+    with Producer(**options, buffer_size=10_000, max_block=3) as producer:
+        producer.send(t.name, b"").result(PATIENCE)
+        forward.drop_responses = True
+        sent = producer.send(t.name, bytes(4000))
+        until(lambda: t.end_offset() == 2, "the batch is in flight")
+        unsent = producer.send(t.name, bytes(4000))
+        equal(raised(lambda: producer.send(t.name, bytes(4000))).reason, "BUFFER_FULL")
+        producer.close(timeout=0)
+    equal([future.exception(0).definitely_not_written for future in (sent, unsent)], [False, True])
+
+
+def test_exit_flushes_the_producer(t):
+    program = f"import balsa; balsa.Producer({t.cluster.bootstrap!r}, linger=100).send({t.topic()!r}, b'')"
+    subprocess.run([sys.executable, "-c", program], check=True, timeout=PATIENCE)
+    equal(t.end_offset(), 1)
+
+
+def test_automatic_commit_covers_only_processed_records(t):
+    t.topic()
+    t.fill(numbers(0, 10))
+    with consumer_of(t) as consumer:
+        consumer.subscribe(t.name)
+        equal([record.offset for _, record in zip(range(3), consumer)], [0, 1, 2])
+    equal(t.committed(), {0: 3})
+
+    def crash():
+        with consumer_of(t) as consumer:
+            consumer.subscribe(t.name)
+            raise ValueError(consumer.poll(PATIENCE)[0].offset)
+
+    equal(raised(crash, ValueError).args, (3,))
+    equal(t.committed(), {0: 3})
+
+
+def test_slow_application_leaves_the_group_and_callback_errors_skip_nothing(t):
+    t.topic()
+    t.fill(numbers(0, 2))
+
+    def on_lost(partitions):
+        raise ValueError(partitions)
+
+    with consumer_of(t, max_poll_interval=2, auto_commit_interval=None) as consumer:
+        consumer.subscribe(t.name, on_lost=on_lost)
+        equal(consumer.poll(PATIENCE, max_records=1)[0].offset, 0)
+        successor = t.member(driver=t.other_driver)
+        successor.read(2)
+        successor.close()
+        equal(raised(consumer.commit).reason, "UNKNOWN_MEMBER")
+        equal(raised(lambda: consumer.poll(PATIENCE), ValueError).args, ([(t.name, 0)],))
+        equal(consumer.poll(PATIENCE)[0].offset, 0)
+
+
+def test_pause_positions_and_time_lookups(t):
+    partition = TopicPartition(t.topic(), 0)
+    with Producer(t.cluster.bootstrap) as producer:
+        for timestamp in (1000, 2000, 3000):
+            producer.send(t.name, b"", timestamp_ms=timestamp)
+    with Admin(t.cluster.bootstrap) as admin, consumer_of(t) as consumer:
+        equal([admin.offset_for_time(partition, time) for time in (1500, 4000)], [1, None])
+        admin.alter_topic(t.name, {"retention.ms": "-1"})
+        equal(list(admin.describe_topic(t.name).configs), ["retention.ms"])
+        consumer.assign([partition])
+        consumer.seek_to_end(partition)
+        equal(consumer.position(partition), 3)
+        consumer.seek_to_beginning(partition)
+        equal(consumer.poll(PATIENCE, max_records=1)[0].offset, 0)
+        consumer.pause([partition])
+        equal(consumer.poll(0), [])
+        consumer.resume([partition])
+        equal(consumer.poll(PATIENCE)[0].offset, 1)

@@ -1,0 +1,130 @@
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any, TypeVar
+
+from ._cluster import Cluster
+from ._errors import of_partition
+from ._records import TopicPartition, target
+from .v1 import fetch_pb2, group_pb2, offset_pb2, topic_pb2
+
+Response = TypeVar("Response")
+
+
+@dataclass(frozen=True)
+class TopicDescription:
+    """A topic. leaders has one broker id per partition, or -1; configs has only the options that are set."""
+
+    name: str
+    topic_id: str
+    partitions: int
+    replication_factor: int
+    leaders: Sequence[int]
+    configs: Mapping[str, str]
+
+
+class Admin:
+    """Manages topics and consumer groups. Thread-safe.
+
+    Methods raise BalsaError. A change whose outcome is unknown is not retried.
+
+    Args:
+        bootstrap: one or more host:port, comma-separated or as a list.
+        single_address: send all requests to the bootstrap address, for a proxy or port forward.
+        timeout: seconds for one request, including its retries.
+    """
+
+    def __init__(self, bootstrap: str | Iterable[str], *, single_address: bool = False, timeout: float = 60.0) -> None:
+        self._timeout = timeout
+        self._cluster = Cluster(bootstrap, single_address)
+
+    def create_topic(
+        self, name: str, partitions: int = 0, replication_factor: int = 0, configs: Mapping[str, str] | None = None
+    ) -> None:
+        """Returns when every partition has a leader. Zero means the cluster's default."""
+        request = topic_pb2.CreateTopicRequest(
+            name=name, partitions=partitions, replication_factor=replication_factor, configs=configs
+        )
+        self._change(request, topic_pb2.CreateTopicResponse)
+
+    def delete_topic(self, name: str) -> None:
+        self._change(topic_pb2.DeleteTopicRequest(name=name), topic_pb2.DeleteTopicResponse)
+
+    def add_partitions(self, name: str, total: int) -> None:
+        self._change(topic_pb2.AddPartitionsRequest(name=name, partitions=total), topic_pb2.AddPartitionsResponse)
+
+    def alter_topic(self, name: str, configs: Mapping[str, str | None]) -> None:
+        """Sets topic options atomically. None resets an option to its default."""
+        request = topic_pb2.AlterTopicRequest(
+            name=name,
+            set_configs={key: value for key, value in configs.items() if value is not None},
+            delete_configs=[key for key, value in configs.items() if value is None],
+        )
+        self._change(request, topic_pb2.AlterTopicResponse)
+
+    def describe_topic(self, name: str) -> TopicDescription:
+        response = self._read(topic_pb2.GetTopicRequest(name=name), topic_pb2.GetTopicResponse)
+        leaders = [partition.leader.leader_id for partition in response.topic.partitions]
+        return TopicDescription(
+            name, response.topic.topic_id, len(leaders), response.replication_factor, leaders, dict(response.configs)
+        )
+
+    def list_topics(self) -> list[str]:
+        names: list[str] = []
+        token = ""
+        while True:
+            page = self._read(topic_pb2.ListTopicsRequest(page_token=token), topic_pb2.ListTopicsResponse)
+            names += [topic.name for topic in page.topics]
+            if not (token := page.next_page_token):
+                return names
+
+    def beginning_offset(self, partition: TopicPartition) -> int:
+        """Returns the log start offset."""
+        return self._list_offset(fetch_pb2.ListOffsetsPartition(target=target(partition), earliest=True))
+
+    def end_offset(self, partition: TopicPartition) -> int:
+        """Returns the high watermark."""
+        return self._list_offset(fetch_pb2.ListOffsetsPartition(target=target(partition), latest=True))
+
+    def offset_for_time(self, partition: TopicPartition, timestamp_ms: int) -> int | None:
+        """Returns the offset of the first record with at least this timestamp, or None."""
+        offset = self._list_offset(fetch_pb2.ListOffsetsPartition(target=target(partition), timestamp_ms=timestamp_ms))
+        return None if offset < 0 else offset
+
+    def group_offsets(self, group: str) -> dict[TopicPartition, int]:
+        """Returns the committed offsets of a group."""
+        response = self._read(offset_pb2.FetchOffsetsRequest(group=group), offset_pb2.FetchOffsetsResponse)
+        return {
+            TopicPartition(entry.target.topic, entry.target.partition): entry.offset
+            for entry in response.offsets
+            if entry.HasField("offset")
+        }
+
+    def delete_group(self, group: str) -> None:
+        """Deletes a group without members, and its committed offsets."""
+        self._change(group_pb2.DeleteGroupRequest(group=group), group_pb2.DeleteGroupResponse)
+
+    def close(self) -> None:
+        self._cluster.close()
+
+    def __enter__(self) -> "Admin":
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def _read(self, request: Any, response: type[Response]) -> Response:
+        return self._cluster.request(request, response, self._timeout)
+
+    def _change(self, request: Any, response: type[Response]) -> None:
+        # Finds a live broker first, because a refused connection looks like an unknown outcome.
+        self._cluster.refresh((), self._timeout)
+        self._cluster.request(request, response, self._timeout, idempotent=False)
+
+    def _list_offset(self, query: fetch_pb2.ListOffsetsPartition) -> int:
+        def check(response: fetch_pb2.ListOffsetsResponse) -> None:
+            if response.offsets[0].HasField("error"):
+                raise of_partition(response.offsets[0].error)
+
+        request = fetch_pb2.ListOffsetsRequest(partitions=[query])
+        response = self._cluster.request(request, fetch_pb2.ListOffsetsResponse, self._timeout, check=check)
+        return int(response.offsets[0].offset)

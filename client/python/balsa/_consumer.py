@@ -1,0 +1,306 @@
+import logging
+import math
+import threading
+import time
+from collections.abc import Callable, Iterable, Iterator, Mapping
+
+from ._cluster import Cluster
+from ._errors import BalsaError, of_partition
+from ._fetcher import Cursor, Fetcher, OffsetReset
+from ._member import GroupOptions, Member, Membership
+from ._records import ConsumerRecord, TopicPartition, target
+from .v1.offset_pb2 import CommitOffsetsRequest, CommitOffsetsResponse, OffsetCommit
+
+RebalanceCallback = Callable[[list[TopicPartition]], object]
+log = logging.getLogger("balsa")
+
+_AUTO_COMMIT_TIMEOUT = 5.0
+_MAX_COMMIT_OFFSETS = 5_000
+_TICK = 0.1
+
+
+def _ignore(_: list[TopicPartition]) -> None:
+    pass
+
+
+class Consumer:
+    """Reads records, as a member of a group or from manually assigned partitions. Not thread-safe.
+
+    Args:
+        bootstrap: one or more host:port, comma-separated or as a list.
+        group: the group that shares partitions and stores offsets; required for subscribe and commit.
+        single_address: send all requests to the bootstrap address, for a proxy or port forward.
+        auto_offset_reset: where to start without a valid offset. With "none", poll raises NO_OFFSET or
+            OFFSET_OUT_OF_RANGE. With "latest", a partition created after the subscription is read from its start.
+        auto_commit_interval: seconds between commits of the records that earlier polls returned; None disables them.
+            Automatic commits also precede a revocation and close.
+        session_timeout: seconds without a heartbeat after which the coordinator removes this member.
+        heartbeat_interval: seconds between heartbeats, which a background thread sends.
+        max_poll_interval: seconds without a poll after which this member leaves its group.
+        assignor: "range", "roundrobin" or "sticky"; empty for the group's choice.
+        client_id: shown when the group is described.
+    """
+
+    def __init__(
+        self,
+        bootstrap: str | Iterable[str],
+        *,
+        group: str | None = None,
+        single_address: bool = False,
+        auto_offset_reset: OffsetReset = "latest",
+        auto_commit_interval: float | None = 5.0,
+        session_timeout: float = 45.0,
+        heartbeat_interval: float = 3.0,
+        max_poll_interval: float = 300.0,
+        assignor: str = "",
+        client_id: str = "balsa-python",
+    ) -> None:
+        if auto_offset_reset not in ("earliest", "latest", "none"):
+            raise ValueError(f"auto_offset_reset is {auto_offset_reset!r}; use 'earliest', 'latest' or 'none'")
+        if not 0 < heartbeat_interval < session_timeout or max_poll_interval <= 0:
+            raise ValueError("heartbeat_interval and max_poll_interval must be positive, the first below session_timeout")
+        self._options = GroupOptions(
+            group or "", client_id, assignor, session_timeout, heartbeat_interval, max_poll_interval
+        )
+        self._auto_commit_interval = auto_commit_interval if group else None
+        self._next_auto_commit = time.monotonic() + (auto_commit_interval or 0)
+        self._wake = threading.Event()
+        self._cluster = Cluster(bootstrap, single_address, self._wake.set)
+        self._fetcher = Fetcher(self._cluster, group or None, auto_offset_reset, self._wake.set)
+        self._cursors = self._fetcher.cursors
+        self._member: Member | None = None
+        # The membership that the cursors reflect, which may be older than the heartbeat thread's.
+        self._membership: Membership | None = None
+        self._on_assign: RebalanceCallback = _ignore
+        self._on_revoke: RebalanceCallback = _ignore
+        self._on_lost: RebalanceCallback = _ignore
+        self._in_callback = False
+        self._commit_sequence = 0
+        self._closed = False
+
+    def subscribe(
+        self,
+        topics: str | Iterable[str],
+        *,
+        on_assign: RebalanceCallback = _ignore,
+        on_revoke: RebalanceCallback = _ignore,
+        on_lost: RebalanceCallback = _ignore,
+    ) -> None:
+        """Gives up the current partitions, and joins the group at the next poll.
+
+        The callbacks run inside poll, unsubscribe and close, which propagate their exceptions. They get only the
+        partitions that change owner, and may commit and seek. on_revoke runs before another member gets the
+        partitions; on_lost runs instead if this member was removed from the group and can no longer commit.
+        """
+        names = {topics} if isinstance(topics, str) else set(topics)
+        if not self._options.group or not names:
+            raise ValueError("subscribe needs a group and at least one topic; without a group, use assign")
+        self.unsubscribe()
+        self._on_assign, self._on_revoke, self._on_lost = on_assign, on_revoke, on_lost
+        self._cluster.watch(names, replace=True)
+        self._member = Member(self._cluster, self._options, names, self._wake.set)
+
+    def assign(self, partitions: Iterable[TopicPartition]) -> None:
+        """Reads exactly these partitions, without joining the group. Those already assigned keep their positions."""
+        wanted = [TopicPartition(*partition) for partition in partitions]
+        if any(partition.partition < 0 for partition in wanted):
+            raise ValueError("a partition number must not be negative")
+        self._check_usable()
+        if self._member:
+            self.unsubscribe()
+        for dropped in self._cursors.keys() - wanted:
+            del self._cursors[dropped]
+        for partition in wanted:
+            self._cursors.setdefault(partition, Cursor(partition))
+        self._cluster.watch((partition.topic for partition in wanted), replace=True)
+
+    def unsubscribe(self) -> None:
+        """Gives up all partitions, and leaves the group."""
+        self._check_usable()
+        try:
+            if self._member is None:
+                self._auto_commit()
+            else:
+                self._remove(list(self._cursors), lost=not self._member.continues(self._membership))
+        finally:
+            self._cursors.clear()
+            if self._member:
+                self._member.close()
+            self._member = self._membership = None
+
+    def assignment(self) -> set[TopicPartition]:
+        return set(self._cursors)
+
+    def poll(self, timeout: float = 1.0, max_records: int = 500) -> list[ConsumerRecord]:
+        """Returns the next records, or an empty list after timeout seconds. An exception never skips records."""
+        self._check_usable()
+        if max_records < 1:
+            raise ValueError(f"max_records is {max_records}; it must be at least 1")
+        if self._member is None and not self._cursors:
+            raise RuntimeError("the consumer has no partitions; call subscribe or assign first")
+        deadline = time.monotonic() + timeout
+        while True:
+            self._wake.clear()
+            if self._auto_commit_interval is not None and time.monotonic() >= self._next_auto_commit:
+                self._auto_commit()
+            if self._member:
+                self._rebalance(self._member)
+            if (error := self._cluster.last_error) and error.reason == "WRONG_CLUSTER":
+                raise BalsaError(error.reason, error.message)
+            if self._member is None or (self._member.in_session and self._member.continues(self._membership)):
+                self._fetcher.advance(manual=self._member is None)
+                if records := self._fetcher.take(max_records):
+                    return records
+            if (remaining := deadline - time.monotonic()) <= 0:
+                return []
+            self._wake.wait(min(remaining, _TICK))
+
+    def __iter__(self) -> Iterator[ConsumerRecord]:
+        """Yields records until the consumer is closed. The position never passes the last record yielded."""
+        while not self._closed:
+            yield from self.poll(math.inf, max_records=1)
+
+    def commit(self, offsets: Mapping[TopicPartition, int] | None = None, timeout: float = 60.0) -> None:
+        """Commits the offsets of the next records to read, by default the positions, and waits for the response."""
+        if not self._options.group:
+            raise ValueError("commit needs a group; pass one to the constructor")
+        if offsets is None:
+            offsets = {name: cursor.position for name, cursor in self._cursors.items() if cursor.position is not None}
+        commits = []
+        for partition, offset in offsets.items():
+            cursor = self._cursor(partition) if self._member else self._cursors.get(partition)
+            topic_id = cursor.topic_id if cursor else ""
+            commits.append(OffsetCommit(target=target(TopicPartition(*partition)), topic_id=topic_id, offset=offset))
+        for start in range(0, len(commits), _MAX_COMMIT_OFFSETS):
+            request = CommitOffsetsRequest(group=self._options.group, offsets=commits[start:][:_MAX_COMMIT_OFFSETS])
+            if self._membership:
+                self._commit_sequence += 1
+                request.member_id, request.member_epoch = self._membership.member_id, self._membership.epoch
+                request.commit_sequence = self._commit_sequence
+            for result in self._cluster.request(request, CommitOffsetsResponse, timeout).offsets:
+                if result.HasField("error"):
+                    raise of_partition(result.error)
+
+    def position(self, partition: TopicPartition, timeout: float = 60.0) -> int:
+        """Returns the offset of the next record, and looks it up if necessary."""
+        deadline = time.monotonic() + timeout
+        while True:
+            self._wake.clear()
+            self._fetcher.advance(manual=self._member is None)
+            cursor = self._cursor(partition)
+            if cursor.position is not None:
+                return cursor.position
+            self._fetcher.raise_error(cursor)
+            if time.monotonic() >= deadline:
+                raise BalsaError("TIMEOUT", f"the position of {partition} is unknown; check that the partition exists")
+            self._wake.wait(_TICK)
+
+    def seek(self, partition: TopicPartition, offset: int) -> None:
+        if offset < 0:
+            raise ValueError(f"offset is {offset}; use seek_to_beginning or seek_to_end")
+        self._restart(partition).position = offset
+
+    def seek_to_beginning(self, partition: TopicPartition) -> None:
+        self._restart(partition).reset = "earliest"
+
+    def seek_to_end(self, partition: TopicPartition) -> None:
+        """Takes effect at the next poll or position."""
+        self._restart(partition).reset = "latest"
+
+    def pause(self, partitions: Iterable[TopicPartition]) -> None:
+        """Stops returning records of these partitions, until resume or until they are revoked."""
+        for partition in partitions:
+            self._cursor(partition).paused = True
+
+    def resume(self, partitions: Iterable[TopicPartition]) -> None:
+        for partition in partitions:
+            self._cursor(partition).paused = False
+
+    def close(self) -> None:
+        """Commits if automatic commits are enabled, leaves the group and disconnects."""
+        if not self._closed:
+            self._check_usable()
+            try:
+                self.unsubscribe()
+            finally:
+                self._closed = True
+                self._cluster.close()
+
+    def __enter__(self) -> "Consumer":
+        return self
+
+    def __exit__(self, exception_type: object, *_: object) -> None:
+        """After an exception, does not commit automatically: the last records may not have been processed."""
+        if exception_type is not None:
+            self._auto_commit_interval = None
+        self.close()
+
+    def _check_usable(self) -> None:
+        if self._closed:
+            raise BalsaError("CLOSED", "the consumer is closed; create a new one")
+        if self._in_callback:
+            raise RuntimeError("a rebalance callback cannot poll, close or change the subscription")
+
+    def _cursor(self, partition: TopicPartition) -> Cursor:
+        if partition not in self._cursors:
+            raise BalsaError("PARTITION_NOT_OWNED", f"{partition} is not assigned to this consumer; see assignment()")
+        return self._cursors[partition]
+
+    def _restart(self, partition: TopicPartition) -> Cursor:
+        old = self._cursor(partition)
+        self._cursors[old.partition] = Cursor(old.partition, old.topic_id, paused=old.paused)
+        return self._cursors[old.partition]
+
+    def _rebalance(self, member: Member) -> None:
+        """Applies the latest assignment. After an exception in a callback, the next call does the remaining steps."""
+        previous, latest = self._membership, member.acquire(self._membership)
+        if latest is previous:
+            return
+        if previous and previous.member_id != latest.member_id:
+            self._remove(list(self._cursors), lost=True)
+        # Partitions of a deleted topic are lost, because their offsets cannot be committed.
+        gone = [name for name, cursor in self._cursors.items() if latest.assignment.get(name) != cursor.topic_id]
+        self._remove(self._of_deleted_topics(gone), lost=True)
+        self._remove([name for name in gone if name in self._cursors], lost=False)
+        self._membership = latest
+        member.release(latest)
+        added = sorted(latest.assignment.keys() - self._cursors.keys())
+        for partition in added:
+            self._cursors[partition] = Cursor(partition, latest.assignment[partition])
+        if added:
+            self._call(self._on_assign, added)
+
+    def _of_deleted_topics(self, partitions: list[TopicPartition]) -> list[TopicPartition]:
+        return [
+            partition
+            for partition in partitions
+            if self._cluster.knows(partition.topic)
+            and ((topic := self._cluster.topic(partition.topic)) is None or topic.id != self._cursors[partition].topic_id)
+        ]
+
+    def _remove(self, partitions: list[TopicPartition], lost: bool) -> None:
+        if not partitions:
+            return
+        try:
+            self._call(self._on_lost if lost else self._on_revoke, sorted(partitions))
+            if not lost:
+                self._auto_commit()
+        finally:
+            for partition in partitions:
+                del self._cursors[partition]
+
+    def _call(self, callback: RebalanceCallback, partitions: list[TopicPartition]) -> None:
+        self._in_callback = True
+        try:
+            callback(partitions)
+        finally:
+            self._in_callback = False
+
+    def _auto_commit(self) -> None:
+        if self._auto_commit_interval is None:
+            return
+        try:
+            self.commit(timeout=_AUTO_COMMIT_TIMEOUT)
+        except BalsaError as error:
+            log.warning("An automatic commit of group %s failed: %s", self._options.group, error)
+        self._next_auto_commit = time.monotonic() + self._auto_commit_interval

@@ -1,0 +1,66 @@
+from typing import Any
+
+from .v1 import common_pb2
+
+# See docs/reference/errors.md. The second line has the gRPC status codes of calls that failed without a reason.
+_UNKNOWN_OUTCOME = frozenset(
+    {"COMMIT_TIMEOUT", "LEADERSHIP_LOST", "INTERNAL"} | {"UNAVAILABLE", "DEADLINE_EXCEEDED", "CANCELLED", "UNKNOWN"}
+)
+_RETRIABLE = _UNKNOWN_OUTCOME | {
+    "NOT_LEADER",
+    "NO_LEADER",
+    "SHUTTING_DOWN",
+    "STALE_LEADER_EPOCH",
+    "QUORUM_LOST",
+    "THROTTLED",
+    "DISK_FULL",
+    "NOT_COORDINATOR",
+}
+
+
+class BalsaError(Exception):
+    """A failed operation.
+
+    Attributes:
+        reason: a reason of docs/reference/errors.md, the name of a gRPC status code, or one of the client's reasons
+            TIMEOUT, BUFFER_FULL, NO_OFFSET and CLOSED.
+        definitely_not_written: True if the operation had and will have no effect, False if its outcome is unknown.
+    """
+
+    def __init__(self, reason: str, message: str, definitely_not_written: bool = True) -> None:
+        super().__init__(reason, message, definitely_not_written)
+        self.reason = reason
+        self.message = message
+        self.definitely_not_written = definitely_not_written
+
+    def __str__(self) -> str:
+        outcome = "" if self.definitely_not_written else "; the outcome is unknown"
+        return f"{self.message} ({self.reason}{outcome})"
+
+
+class AttemptError(BalsaError):
+    """The failure of one request, with the broker's hints for the next one."""
+
+    leader = ""
+    backoff = 0.1
+
+    @property
+    def retriable(self) -> bool:
+        return self.reason in _RETRIABLE
+
+
+def of_partition(error: common_pb2.PartitionError) -> AttemptError:
+    result = AttemptError(error.reason, error.message, error.definitely_not_written)
+    result.leader = error.leader.endpoint
+    result.backoff = max(result.backoff, error.retry_after_ms / 1000)
+    return result
+
+
+def of_call(error: Any, endpoint: str) -> AttemptError:
+    """Converts a grpc.RpcError."""
+    trailers = dict(error.trailing_metadata() or ())
+    if reason := trailers.get("balsa-reason"):
+        result = AttemptError(reason, error.details(), reason not in _UNKNOWN_OUTCOME)
+        result.leader = trailers.get("balsa-leader", "").partition("@")[2].partition(";")[0]
+        return result
+    return AttemptError(error.code().name, f"the request to {endpoint} failed: {error.details()}", False)

@@ -1,0 +1,122 @@
+import time
+from collections import deque
+from concurrent.futures import Future
+from dataclasses import dataclass, field
+
+from ._errors import AttemptError, BalsaError
+from ._records import RecordMetadata, TopicPartition, target
+from .v1.common_pb2 import Record, RecordList
+from .v1.produce_pb2 import PartitionWrite, ProducerSequence
+
+_MAX_EPOCH = 32_767
+_SEQUENCES = 1 << 31
+_CAUSED_BY_ONE_RECORD = {"RECORD_TOO_LARGE", "INVALID_RECORD", "INVALID_TIMESTAMP"}
+_SEQUENCE_ERRORS = {"UNKNOWN_PRODUCER", "OUT_OF_ORDER_SEQUENCE"}
+
+
+@dataclass(slots=True)
+class Pending:
+    record: Record
+    size: int
+    future: Future[RecordMetadata]
+
+
+@dataclass
+class Batch:
+    created: float
+    records: list[Pending] = field(default_factory=list)
+    size: int = 0
+    # A sealed batch takes no more records, so that every attempt is identical.
+    sealed: bool = False
+    maybe_written: bool = False
+    last_error: BalsaError | None = None
+
+
+class SendQueue:
+    """The unacknowledged batches of one partition. Not thread-safe.
+
+    Only the first batch is ever in flight, so a retry cannot be overtaken. It starts at the queue's sequence number,
+    which advances when the batch is acknowledged.
+    """
+
+    def __init__(self, partition: TopicPartition) -> None:
+        self.partition = partition
+        self.batches: deque[Batch] = deque()
+        self.in_flight = False
+        self.retry_at = 0.0
+        self.appended = 0
+        self.completed = 0
+        self.producer_id: int | None = None
+        self._epoch = 0
+        self._sequence = 0
+
+    def append(self, pending: Pending, batch_size: int) -> bool:
+        """Returns True if the record starts a new batch."""
+        last = self.batches[-1] if self.batches else None
+        is_new = last is None or last.sealed or last.size + pending.size > batch_size
+        if is_new:
+            self.batches.append(Batch(time.monotonic()))
+        self.batches[-1].records.append(pending)
+        self.batches[-1].size += pending.size
+        self.appended += 1
+        return is_new
+
+    @property
+    def epochs_exhausted(self) -> bool:
+        return self._epoch > _MAX_EPOCH
+
+    def use_producer_id(self, producer_id: int) -> None:
+        self.producer_id, self._epoch, self._sequence = producer_id, 0, 0
+
+    def start_attempt(self) -> PartitionWrite:
+        batch = self.batches[0]
+        batch.sealed = self.in_flight = True
+        return PartitionWrite(
+            target=target(self.partition),
+            records=RecordList(records=[pending.record for pending in batch.records]),
+            producer=ProducerSequence(
+                producer_id=self.producer_id, producer_epoch=self._epoch, base_sequence=self._sequence
+            ),
+        )
+
+    def acknowledge(self) -> Batch:
+        self.in_flight = False
+        self._sequence = (self._sequence + len(self.batches[0].records)) % _SEQUENCES
+        return self.batches.popleft()
+
+    def retry(self, error: AttemptError, partition_exists: bool) -> bool:
+        """Records a failed attempt. Returns False if the first batch must be abandoned."""
+        self.in_flight = False
+        batch = self.batches[0]
+        batch.last_error = error
+        batch.maybe_written |= not error.definitely_not_written
+        # A broker may learn of a new partition later than this client.
+        if error.retriable or (error.reason in ("UNKNOWN_TOPIC", "UNKNOWN_PARTITION") and partition_exists):
+            self.retry_at = time.monotonic() + error.backoff
+            return True
+        # The remaining remedies change sequence numbers, so the broker would not recognize a duplicate.
+        if batch.maybe_written:
+            return False
+        if error.reason in _SEQUENCE_ERRORS and self._sequence > 0:
+            self._bump_epoch()
+            return True
+        if error.reason in _CAUSED_BY_ONE_RECORD and len(batch.records) > 1:
+            self.batches.popleft()
+            middle = len(batch.records) // 2
+            for half in (batch.records[middle:], batch.records[:middle]):
+                self.batches.appendleft(Batch(batch.created, half, sum(each.size for each in half), sealed=True))
+            return True
+        return False
+
+    def abandon(self) -> Batch:
+        """Removes the first batch. The next epoch fences an attempt that may still be on its way."""
+        batch = self.batches.popleft()
+        batch.maybe_written |= self.in_flight
+        self.in_flight = False
+        if batch.maybe_written:
+            self._bump_epoch()
+        return batch
+
+    def _bump_epoch(self) -> None:
+        self._epoch += 1
+        self._sequence = 0

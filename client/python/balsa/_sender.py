@@ -1,0 +1,225 @@
+import logging
+import threading
+import time
+from collections import defaultdict
+
+from ._cluster import REQUEST_TIMEOUT, Cluster
+from ._errors import AttemptError, BalsaError, of_partition
+from ._records import RecordMetadata, TopicPartition
+from ._send_queue import Batch, Pending, SendQueue
+from ._transport import Call
+from .v1.produce_pb2 import InitProducerRequest, InitProducerResponse, ProduceRequest, ProduceResponse
+
+log = logging.getLogger("balsa")
+
+_MAX_REQUEST_BYTES = 1 << 20
+_MAX_REQUEST_WRITES = 1_000
+_MAX_REQUESTS_IN_FLIGHT = 32
+_TICK = 0.1
+
+
+def bounded(timeout: float | None) -> float | None:
+    """Converts a timeout that a lock would reject as too large."""
+    return None if timeout is None or timeout >= threading.TIMEOUT_MAX else timeout
+
+
+class Sender:
+    """The producer's buffer, and the thread that sends its batches and completes their futures."""
+
+    def __init__(
+        self,
+        cluster: Cluster,
+        wake: threading.Event,
+        *,
+        linger: float,
+        batch_size: int,
+        buffer_size: int,
+        delivery_timeout: float,
+    ) -> None:
+        self._cluster = cluster
+        self._wake = wake
+        self._linger = linger
+        self._batch_size = batch_size
+        self._delivery_timeout = delivery_timeout
+        # Guards the queues and the four fields after them.
+        self._changed = threading.Condition()
+        self._queues: dict[TopicPartition, SendQueue] = {}
+        self._free = buffer_size
+        self._waiters = 0
+        self._accepting = True
+        self._aborted = False
+        # Used only by the sender thread.
+        self._calls: list[tuple[Call[ProduceResponse], list[SendQueue]]] = []
+        self._outcomes: list[tuple[SendQueue, Batch, int | BalsaError]] = []
+        self._producer_id: int | None = None
+        self._init_call: Call[InitProducerResponse] | None = None
+        self._init_at = 0.0
+        self._init_error: BalsaError | None = None
+        self._thread = threading.Thread(target=self._run, name="balsa-sender", daemon=True)
+        self._thread.start()
+
+    @property
+    def in_callback(self) -> bool:
+        return threading.current_thread() is self._thread
+
+    def append(self, partition: TopicPartition, pending: Pending, timeout: float) -> None:
+        with self._changed:
+            if self._free < pending.size and not self.in_callback:
+                self._waiters += 1
+                self._wake.set()
+                try:
+                    self._changed.wait_for(lambda: self._free >= pending.size or not self._accepting, bounded(timeout))
+                finally:
+                    self._waiters -= 1
+            if not self._accepting:
+                raise BalsaError("CLOSED", "the producer is closed; create a new one")
+            if self._free < pending.size:
+                raise BalsaError("BUFFER_FULL", "the buffer is full; send more slowly, or raise buffer_size")
+            self._free -= pending.size
+            if partition not in self._queues:
+                self._queues[partition] = SendQueue(partition)
+            is_new = self._queues[partition].append(pending, self._batch_size)
+        if is_new:
+            self._wake.set()
+
+    def flush(self, timeout: float | None) -> bool:
+        with self._changed:
+            goals = [(queue, queue.appended) for queue in self._queues.values()]
+            self._waiters += 1
+            self._wake.set()
+            try:
+                return self._changed.wait_for(
+                    lambda: all(queue.completed >= goal for queue, goal in goals), bounded(timeout)
+                )
+            finally:
+                self._waiters -= 1
+
+    def close(self, timeout: float | None) -> None:
+        with self._changed:
+            self._accepting = False
+            self._changed.notify_all()
+        try:
+            self.flush(timeout)
+        finally:
+            self._aborted = True
+            self._wake.set()
+            self._thread.join()
+
+    def _run(self) -> None:
+        try:
+            while not self._aborted:
+                self._wake.clear()
+                with self._changed:
+                    self._receive()
+                    wait = self._send()
+                self._complete()
+                self._wake.wait(wait)
+        finally:
+            with self._changed:
+                self._accepting = False
+                for queue in self._queues.values():
+                    while queue.batches:
+                        self._fail(queue, "CLOSED", "the producer was closed before the record was acknowledged")
+            self._complete()
+
+    def _receive(self) -> None:
+        for call, queues in [entry for entry in self._calls if entry[0].done()]:
+            self._calls.remove((call, queues))
+            try:
+                results = self._cluster.finish(call).results
+            except AttemptError as error:
+                for queue in queues:
+                    self._attempt_failed(queue, error)
+                continue
+            for queue, result in zip(queues, results, strict=True):
+                if result.HasField("error"):
+                    self._attempt_failed(queue, of_partition(result.error))
+                else:
+                    self._outcomes.append((queue, queue.acknowledge(), result.appended.base_offset))
+
+    def _attempt_failed(self, queue: SendQueue, error: AttemptError) -> None:
+        self._cluster.partition_failed(queue.partition, error)
+        if not queue.retry(error, self._cluster.has(queue.partition)):
+            self._fail(queue, error.reason, error.message)
+
+    def _fail(self, queue: SendQueue, reason: str, message: str) -> None:
+        batch = queue.abandon()
+        self._outcomes.append((queue, batch, BalsaError(reason, message, not batch.maybe_written)))
+
+    def _send(self) -> float | None:
+        """Sends the batches that are ready. Returns the time until the next one may be."""
+        now = time.monotonic()
+        waits = []
+        ready: dict[str, list[SendQueue]] = defaultdict(list)
+        for queue in self._queues.values():
+            self._expire(queue, now)
+            if queue.in_flight or not queue.batches:
+                continue
+            first = queue.batches[0]
+            hurry = self._waiters or first.sealed or len(queue.batches) > 1 or first.size >= self._batch_size
+            due = max(queue.retry_at, first.created + (0 if hurry else self._linger))
+            if due <= now and self._identify(queue, now) and (leader := self._cluster.leader(queue.partition)):
+                ready[leader].append(queue)
+            waits.append(min(due - now, _TICK) if due > now else _TICK)
+        for leader, queues in ready.items():
+            queues.sort(key=lambda queue: queue.batches[0].created)
+            while queues and len(self._calls) < _MAX_REQUESTS_IN_FLIGHT:
+                self._start_request(leader, queues, now)
+        return min(waits, default=None)
+
+    def _expire(self, queue: SendQueue, now: float) -> None:
+        while not queue.in_flight and queue.batches and now >= queue.batches[0].created + self._delivery_timeout:
+            cause = queue.batches[0].last_error or self._init_error or self._cluster.last_error
+            message = f"{queue.partition} did not acknowledge the record within delivery_timeout"
+            self._fail(queue, "TIMEOUT", message + (f"; last error: {cause.message}" if cause else ""))
+
+    def _identify(self, queue: SendQueue, now: float) -> bool:
+        """Returns whether the queue has a producer id, and requests one if necessary."""
+        if queue.producer_id is not None and not queue.epochs_exhausted:
+            return True
+        if self._producer_id == queue.producer_id:
+            self._producer_id = None
+        if self._init_call is not None and self._init_call.done():
+            try:
+                self._producer_id, self._init_error = self._cluster.finish(self._init_call).producer_id, None
+            except AttemptError as error:
+                self._init_at, self._init_error = now + error.backoff, error
+            self._init_call = None
+        if self._producer_id is not None:
+            queue.use_producer_id(self._producer_id)
+            return True
+        if self._init_call is None and now >= self._init_at:
+            self._init_call = self._cluster.start(InitProducerRequest(), InitProducerResponse, on_done=self._wake.set)
+        return False
+
+    def _start_request(self, leader: str, ready: list[SendQueue], now: float) -> None:
+        """Sends the first batches of a prefix of ready, and removes that prefix."""
+        count, size = 0, 0
+        for queue in ready[:_MAX_REQUEST_WRITES]:
+            size += queue.batches[0].size
+            if count and size > _MAX_REQUEST_BYTES:
+                break
+            count += 1
+        queues = ready[:count]
+        del ready[:count]
+        timeout = min(REQUEST_TIMEOUT, queues[0].batches[0].created + self._delivery_timeout - now)
+        request = ProduceRequest(writes=[queue.start_attempt() for queue in queues])
+        self._calls.append((self._cluster.start(request, ProduceResponse, leader, timeout, self._wake.set), queues))
+
+    def _complete(self) -> None:
+        """Runs the futures' callbacks without the lock. They may send, and so find the batch's memory free."""
+        outcomes, self._outcomes = self._outcomes, []
+        for queue, batch, outcome in outcomes:
+            with self._changed:
+                self._free += batch.size
+            if isinstance(outcome, BalsaError):
+                log.error("Failed to send %d records to %s: %s", len(batch.records), queue.partition, outcome)
+                for pending in batch.records:
+                    pending.future.set_exception(outcome)
+            else:
+                topic, partition = queue.partition
+                for offset, pending in enumerate(batch.records, outcome):
+                    pending.future.set_result(RecordMetadata(topic, partition, offset))
+            with self._changed:
+                queue.completed += len(batch.records)
+                self._changed.notify_all()
