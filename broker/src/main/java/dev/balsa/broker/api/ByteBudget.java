@@ -75,6 +75,10 @@ public final class ByteBudget {
         return usedBytes.get();
     }
 
+    long limitBytes() {
+        return limitBytes;
+    }
+
     /** Returns and clears whether an acquisition failed because memory was low. For a single polling thread. */
     public boolean pollShortage() {
         boolean result = shortage;

@@ -3,7 +3,11 @@ package dev.balsa.broker.api;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.TopicName;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
 
 /** Errors that several APIs return. */
 final class Failures {
@@ -36,5 +40,19 @@ final class Failures {
             throw invalid(name + " is " + value + "; it must be in " + min + ".." + max)
                     .toException();
         }
+    }
+
+    static void checkDistinct(List<PartitionId> partitions) throws FailureException {
+        Set<PartitionId> seen = HashSet.newHashSet(partitions.size());
+        for (PartitionId partition : partitions) {
+            if (!seen.add(partition)) {
+                throw duplicate(partition).toException();
+            }
+        }
+    }
+
+    static Failure duplicate(PartitionId partition) {
+        return invalid("the request names partition " + partition.partition() + " of topic "
+                + TopicName.quoted(partition.topic()) + " twice; name it once");
     }
 }

@@ -6,9 +6,12 @@ import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.raft.runtime.MonotonicClock;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -17,7 +20,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads committed records and looks up offsets. */
 public final class FetchApi {
-    private static final int MAX_PARTITIONS = 1_000;
+    /** As many as a cluster can have. */
+    private static final int MAX_PARTITIONS = 20_000;
+
     private static final int MAX_WAIT_MS = 30_000;
     private static final int MAX_BYTES = 32 << 20;
     private static final int DEFAULT_BYTES = 3 << 20;
@@ -41,7 +46,7 @@ public final class FetchApi {
         }
     }
     /**
-     * @param partitions 1 to 1,000, read in order
+     * @param partitions 1 to 20,000 different ones, read in order
      * @param maxWaitMs how long to wait for {@code minBytes}; up to 30,000
      * @param maxBytes up to 32 MiB; 0 for 3 MiB. The first batch is returned even if it is larger.
      * @param linearizable confirm leadership with a quorum first, instead of relying on the read lease
@@ -63,6 +68,7 @@ public final class FetchApi {
             for (Partition partition : partitions) {
                 Failures.checkRange("max_bytes of a partition", partition.maxBytes(), 0, MAX_BYTES);
             }
+            Failures.checkDistinct(partitions.stream().map(Partition::id).toList());
         }
     }
     /** The offset to look up. */
@@ -124,30 +130,46 @@ public final class FetchApi {
         request.validate();
         return new DelayedFetch(router, clock, context, request).start();
     }
-    /**
-     * Returns the broker to which a fetch can be forwarded: one other broker that leads all of its partitions.
-     *
-     * @throws FailureException {@code INVALID_REQUEST}
-     */
-    public OptionalInt remoteLeader(Request request) throws FailureException {
+
+    /** Like {@link #fetch(RequestContext, Request)}, but also reads the partitions that other brokers lead. */
+    public CompletableFuture<List<Result<FetchedRecords>>> fetch(
+            RequestContext context, Request request, RemotePartitions remote) throws FailureException {
         request.validate();
-        OptionalInt common = OptionalInt.empty();
-        for (Partition partition : request.partitions()) {
-            if (!(router.route(partition.id()) instanceof PartitionRouter.Target.Remote(LeaderAddress leader))
-                    || common.orElse(leader.leaderId()) != leader.leaderId()) {
-                return OptionalInt.empty();
-            }
-            common = OptionalInt.of(leader.leaderId());
+        Map<Integer, List<Integer>> indexesByLeader = new TreeMap<>();
+        for (int i = 0; i < request.partitions().size(); i++) {
+            int leaderId = remoteLeader(request.partitions().get(i).id()).orElse(ForwardedFetch.LOCAL);
+            indexesByLeader.computeIfAbsent(leaderId, _ -> new ArrayList<>()).add(i);
         }
-        return common;
+        return indexesByLeader.size() == 1 && indexesByLeader.containsKey(ForwardedFetch.LOCAL)
+                ? new DelayedFetch(router, clock, context, request).start()
+                : new ForwardedFetch(router, remote, clock, context, request, indexesByLeader).start();
     }
+
+    private OptionalInt remoteLeader(PartitionId partition) {
+        return router.route(partition) instanceof PartitionRouter.Target.Remote(LeaderAddress leader)
+                ? OptionalInt.of(leader.leaderId())
+                : OptionalInt.empty();
+    }
+
     /**
      * Streams one partition to the subscriber as records commit, until leadership is lost.
      *
-     * @throws FailureException if this broker does not lead the partition or has too many subscriptions
+     * @param remote reads the partition if another broker leads it
+     * @throws FailureException if the partition has no leader or this broker has too many subscriptions
      */
-    public void subscribe(RequestContext context, Subscribe request, ResponseStream stream, Subscriber subscriber)
+    public void subscribe(
+            RequestContext context,
+            Subscribe request,
+            ResponseStream stream,
+            Subscriber subscriber,
+            RemotePartitions remote)
             throws FailureException {
+        OptionalInt leader = remoteLeader(request.partition());
+        if (leader.isPresent()) {
+            new ForwardedSubscription(this, router, remote, executor, context, request, stream, subscriber)
+                    .start(leader.getAsInt());
+            return;
+        }
         PartitionReplica replica;
         try {
             replica = router.localLeader(request.partition());
@@ -166,14 +188,14 @@ public final class FetchApi {
                 .start(request);
     }
     /**
-     * @param queries 1 to 1,000
+     * @param queries 1 to 40,000
      * @param forwarding handles partitions led by other brokers; if null, they fail with {@code NOT_LEADER}
      * @return one offset per query, in order
      */
     public CompletableFuture<List<Result<Long>>> listOffsets(
             RequestContext context, List<OffsetQuery> queries, @Nullable Forwarding<Long> forwarding)
             throws FailureException {
-        Failures.checkRange("the number of partitions", queries.size(), 1, MAX_PARTITIONS);
+        Failures.checkRange("the number of partitions", queries.size(), 1, 2 * MAX_PARTITIONS);
         long timeoutNanos = context.timeoutNanos();
         return router.fanOut(
                 queries, OffsetQuery::partition, forwarding, timeoutNanos, (query, replica, onValue, onFailure) -> {

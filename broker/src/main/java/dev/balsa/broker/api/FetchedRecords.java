@@ -1,6 +1,9 @@
 package dev.balsa.broker.api;
 
 import dev.balsa.broker.partition.fetch.ReadOutcome;
+import dev.balsa.common.record.InvalidBatchException;
+import dev.balsa.common.record.RecordBatch;
+import dev.balsa.log.entry.StoredEntries;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -16,6 +19,40 @@ public final class FetchedRecords {
     FetchedRecords(ReadOutcome.Found found) {
         this.found = found;
     }
+
+    /**
+     * Wraps batches that another broker has read.
+     *
+     * @param offset the offset that was requested
+     */
+    public static FetchedRecords of(
+            List<ByteBuffer> batches, long offset, long highWatermark, long logStartOffset, int leaderEpoch) {
+        try {
+            return new FetchedRecords(new ReadOutcome.Found(
+                    batches,
+                    batches.stream().mapToLong(ByteBuffer::remaining).sum(),
+                    batches.isEmpty()
+                            ? offset
+                            : RecordBatch.of(batches.getLast()).nextOffset(),
+                    highWatermark,
+                    logStartOffset,
+                    leaderEpoch,
+                    StoredEntries.NONE));
+        } catch (InvalidBatchException e) {
+            throw new IllegalStateException("cannot parse a committed batch", e);
+        }
+    }
+
+    long sizeBytes() {
+        return found.sizeBytes();
+    }
+
+    /** Releases the batches, and returns the result of an empty read at the requested offset. */
+    FetchedRecords discardBatches(long offset) {
+        release();
+        return new FetchedRecords(found.withoutBatches(offset));
+    }
+
     /**
      * Whole RecordBatch v2 batches in offset order, not to be modified. The first may start before the fetch offset.
      */

@@ -43,4 +43,14 @@ public final class Futures {
         return Failure.of(
                 ErrorReason.INTERNAL, "internal broker error; see the broker log for the cause and report it");
     }
+
+    /** Returns {@code source}, which is cancelled when {@code dependent} is. */
+    public static <T> CompletableFuture<T> cancelling(CompletableFuture<?> dependent, CompletableFuture<T> source) {
+        var _ = dependent.whenComplete((_, _) -> {
+            if (dependent.isCancelled()) {
+                source.cancel(false);
+            }
+        });
+        return source;
+    }
 }

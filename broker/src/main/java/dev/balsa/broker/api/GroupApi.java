@@ -8,6 +8,7 @@ import dev.balsa.broker.coordinator.group.state.GroupsState;
 import dev.balsa.broker.coordinator.group.state.Member;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.ArrayList;
 import java.util.List;
@@ -92,6 +93,22 @@ public final class GroupApi {
         TopicCatalog.Topic topic = topics.catalog().byId(topicId);
         return topic == null ? "" : topic.name();
     }
+
+    /**
+     * Checks a topic that a request gives by both name and id.
+     *
+     * @param given the name in the request; may be empty
+     * @param actual the name of the topic with that id; empty if there is none
+     * @throws FailureException {@code INVALID_REQUEST} if they differ
+     */
+    public static void checkSameTopic(String given, String actual, UUID id) throws FailureException {
+        if (!given.isEmpty() && !actual.isEmpty() && !given.equals(actual)) {
+            throw Failures.invalid("topic id " + id + " belongs to " + TopicName.quoted(actual) + ", not to "
+                            + TopicName.quoted(given) + "; use the id from the metadata, or omit it")
+                    .toException();
+        }
+    }
+
     /** Finds the group's coordinator. Any broker serves this request. */
     public CompletableFuture<Coordinator> findCoordinator(RequestContext context, String group)
             throws FailureException {

@@ -2,10 +2,32 @@ package dev.balsa.broker.api;
 
 /** The memory reserved by one request or stream, charged to its connection's shares. Thread-safe. */
 public final class MemoryAccount implements AutoCloseable {
+    /** Calls that wait leave a part of the request budget to the others, however many of them there are. */
+    public enum Priority {
+        /** Writes, commits and administration. */
+        NORMAL(0),
+        /** Group heartbeats, which wait but must not be displaced by fetches. */
+        HEARTBEAT(1),
+        /** Fetches, subscriptions and watches. */
+        LONG_POLL(2);
+
+        private final int eighthsLeftFree;
+
+        Priority(int eighthsLeftFree) {
+            this.eighthsLeftFree = eighthsLeftFree;
+        }
+
+        private boolean admits(ByteBudget budget, long bytes) {
+            long limitBytes = budget.limitBytes();
+            return this == NORMAL || limitBytes - budget.usedBytes() - bytes >= limitBytes / 8 * eighthsLeftFree;
+        }
+    }
+
     private final ClientMemory memory;
     private final ClientMemory.Shares shares;
     private long responseBytes;
     private long requestBytes;
+    private Priority priority = Priority.NORMAL;
     private boolean closed;
 
     public MemoryAccount(ClientMemory memory, ClientMemory.Shares shares) {
@@ -27,9 +49,17 @@ public final class MemoryAccount implements AutoCloseable {
         memory.responses().release(shares.responses(), responseBytes);
         responseBytes = 0;
     }
+
+    /** Applies to later calls of {@link #reserve}. */
+    public synchronized void setPriority(Priority priority) {
+        this.priority = priority;
+    }
+
     /** Reserves memory for request state. Returns false if the budget is exhausted or the account is closed. */
     public synchronized boolean reserve(long bytes) {
-        boolean reserved = !closed && memory.requests().tryAcquire(shares.requests(), bytes);
+        boolean reserved = !closed
+                && priority.admits(memory.requests(), bytes)
+                && memory.requests().tryAcquire(shares.requests(), bytes);
         requestBytes += reserved ? bytes : 0;
         return reserved;
     }

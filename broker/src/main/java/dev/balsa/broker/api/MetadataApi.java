@@ -35,7 +35,7 @@ public final class MetadataApi {
         MetadataImage image = metadata.image();
         Stream<TopicImage> topics = topicNames.isEmpty()
                 ? image.topics().values().stream().filter(topic -> !TopicName.isInternal(topic.name()))
-                : topicNames.stream().flatMap(name -> Stream.ofNullable(image.topic(name)));
+                : topicNames.stream().distinct().flatMap(name -> Stream.ofNullable(image.topic(name)));
         List<Broker> brokers = image.brokers().values().stream()
                 .map(broker -> new Broker(broker, isAlive.test(broker.id())))
                 .toList();

@@ -24,6 +24,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -59,11 +60,30 @@ public final class OffsetApi {
      */
     public CompletableFuture<List<Optional<Failure>>> commit(
             RequestContext context, GroupRequest.Commit commit, int sizeBytes) throws FailureException {
+        checkUnambiguous(commit.offsets());
         return router.submit(commit, sizeBytes, deadlineNanos(context)).thenApply(OffsetApi::errors);
     }
+
+    private void checkUnambiguous(List<GroupRequest.Commit.Offset> offsets) throws FailureException {
+        TopicCatalog catalog = topics.catalog();
+        List<PartitionId> partitions = new ArrayList<>();
+        for (GroupRequest.Commit.Offset offset : offsets) {
+            UUID id = offset.topicId();
+            TopicCatalog.Topic topic = id == null ? null : catalog.byId(id);
+            if (topic != null) {
+                GroupApi.checkSameTopic(offset.topic(), topic.name(), topic.id());
+                partitions.add(new PartitionId(topic.name(), offset.partition()));
+            } else if (id == null) {
+                partitions.add(new PartitionId(offset.topic(), offset.partition()));
+            }
+        }
+        Failures.checkDistinct(partitions);
+    }
+
     /** Returns the offsets of the partitions in order, or all of the group's offsets if none are given. */
     public CompletableFuture<List<GroupOffset>> fetch(RequestContext context, String name, List<PartitionId> partitions)
             throws FailureException {
+        Failures.checkDistinct(partitions);
         return router.read(name, deadlineNanos(context), (_, snapshot) -> {
             Group group = snapshot.state().group(name);
             return CompletableFuture.completedFuture(
@@ -78,6 +98,7 @@ public final class OffsetApi {
      */
     public CompletableFuture<List<Optional<Failure>>> delete(
             RequestContext context, String group, List<PartitionId> partitions, int sizeBytes) throws FailureException {
+        Failures.checkDistinct(partitions);
         List<GroupOffset> offsets = resolve(null, partitions);
         List<PartitionKey> keys = offsets.stream()
                 .filter(offset -> offset.topicId() != null)
@@ -158,10 +179,11 @@ public final class OffsetApi {
         return router.read(
                 name,
                 deadlineNanos,
-                (_, snapshot) -> measureLag(GroupRouter.existing(snapshot.state(), name), topicNames, deadlineNanos));
+                (_, snapshot) -> measureLag(
+                        GroupRouter.existing(snapshot.state(), name), Set.copyOf(topicNames), deadlineNanos));
     }
 
-    private CompletableFuture<GroupLag> measureLag(Group group, List<String> topicNames, long deadlineNanos) {
+    private CompletableFuture<GroupLag> measureLag(Group group, Set<String> topicNames, long deadlineNanos) {
         long asOfMs = wallClock.millis();
         Map<PartitionKey, Member> owners = new HashMap<>();
         for (Map.Entry<String, Member> entry : group.members().entrySet()) {

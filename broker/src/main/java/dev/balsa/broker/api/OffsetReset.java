@@ -8,6 +8,7 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.TopicName;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -60,7 +61,7 @@ public record OffsetReset(
             return GroupOffset.committedKeys(existing);
         }
         Set<PartitionKey> keys = new TreeSet<>();
-        for (String name : topics) {
+        for (String name : new LinkedHashSet<>(topics)) {
             TopicCatalog.Topic topic = topic(catalog, name);
             for (int partition = 0; partition < topic.partitions(); partition++) {
                 keys.add(new PartitionKey(topic.id(), partition));

@@ -9,11 +9,13 @@ import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.ReplicaView;
 import dev.balsa.broker.partition.Replicas;
+import dev.balsa.raft.GroupId;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -62,6 +64,14 @@ public final class PartitionRouter {
             case LeaderLookup.Route.Known known -> target(partition, latestLeader(known, replica), replica);
         };
     }
+
+    /** Returns the partition's Raft group, which differs if its topic is deleted and created again. */
+    Optional<GroupId> group(PartitionId partition) {
+        return lookup.find(partition) instanceof LeaderLookup.Route.Known known
+                ? Optional.of(known.group())
+                : Optional.empty();
+    }
+
     /** @throws FailureException unless the partition is routed to this broker */
     PartitionReplica localLeader(PartitionId partition) throws FailureException {
         return switch (route(partition)) {

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Appends record batches to partitions. Batches are validated on the calling thread. */
 public final class ProduceApi {
-    private static final int MAX_WRITES = 1_000;
+    private static final int MAX_WRITES = 4_096;
     /** Supplies a batch once its partition is known to be led by this broker. */
     public interface Payload {
         /**
@@ -37,15 +37,17 @@ public final class ProduceApi {
      *     accepted again
      */
     public record Write(PartitionId partition, Payload payload, int leaderEpoch, boolean resume) {
-        CheckedBatch validate(PartitionReplica replica) throws FailureException {
+        CheckedBatch validate(PartitionReplica replica, ProducerIds producerIds) throws FailureException {
             int maxBatchBytes = replica.settings().maxBatchBytes();
-            return CheckedBatch.of(payload.batch(maxBatchBytes), maxBatchBytes);
+            CheckedBatch batch = CheckedBatch.of(payload.batch(maxBatchBytes), maxBatchBytes);
+            producerIds.check(batch);
+            return batch;
         }
     }
     /**
-     * @param writes 1 to 1,000 (4,096 in a session); writes to the same partition are appended in order
+     * @param writes 1 to 4,096; writes to the same partition are appended in order
      * @param timeoutMs 0 for the default
-     * @param sizeBytes the encoded size of the request, charged to the produce budget
+     * @param sizeBytes the decoded size of the request, charged to the produce budget
      */
     public record Request(List<Write> writes, Acks acks, int timeoutMs, long sizeBytes) {
         void validate(int maxWrites) throws FailureException {
@@ -109,7 +111,7 @@ public final class ProduceApi {
                                         outcome -> result(outcome, router).match(onValue, onFailure);
                                 try {
                                     replica.produce(new ProduceWrite(
-                                            write.validate(replica),
+                                            write.validate(replica, producerIds),
                                             request.acks(),
                                             write.leaderEpoch(),
                                             deadlineNanos,
@@ -129,7 +131,7 @@ public final class ProduceApi {
     }
     /** Opens a pipelined session and asks the client for its first request. */
     public ProduceSession openSession(RequestContext context, ResponseStream stream, ProduceSession.Client client) {
-        return new ProduceSession(router, budget, clock, context, stream, client);
+        return new ProduceSession(router, producerIds, budget, clock, context, stream, client);
     }
 
     static Result<ProduceOutcome.Appended> result(ProduceOutcome outcome, PartitionRouter router) {

@@ -76,6 +76,7 @@ public final class ProduceSession {
     }
 
     private final PartitionRouter router;
+    private final ProducerIds producerIds;
     private final ByteBudget budget;
     private final MonotonicClock clock;
     private final RequestContext context;
@@ -94,12 +95,14 @@ public final class ProduceSession {
 
     ProduceSession(
             PartitionRouter router,
+            ProducerIds producerIds,
             ByteBudget budget,
             MonotonicClock clock,
             RequestContext context,
             ResponseStream stream,
             Client client) {
         this.router = router;
+        this.producerIds = producerIds;
         this.budget = budget;
         this.clock = clock;
         this.context = context;
@@ -164,7 +167,7 @@ public final class ProduceSession {
             if (!request.charged) {
                 throw ProduceApi.overBudget().toException();
             }
-            CheckedBatch batch = write.validate(replica);
+            CheckedBatch batch = write.validate(replica, producerIds);
             return (queue, done) -> replica.produce(new ProduceWrite(
                     batch, request.acks, write.leaderEpoch(), request.deadlineNanos, queue, write.resume(), done));
         } catch (FailureException e) {

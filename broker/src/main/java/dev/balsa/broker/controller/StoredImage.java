@@ -53,6 +53,7 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
     private static final byte CLUSTER = 6;
     private static final int NEXT_GROUP_ID = 1;
     private static final int NEXT_PRODUCER_ID = 2;
+    private static final int PLAIN_PRODUCER_ID_LIMIT = 3;
     private static final int FEATURE_LEVEL = 1;
     private static final int FENCED = 2;
 
@@ -76,6 +77,11 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
     protected void diff(MetadataImage before, MetadataImage after, RowWriter rows) {
         rows.write(StateKeys.row(GROUP, COUNTERS, NEXT_GROUP_ID), StateKeys.value(after.nextGroupId()));
         rows.write(StateKeys.row(GROUP, COUNTERS, NEXT_PRODUCER_ID), StateKeys.value(after.nextProducerId()));
+        if (before.plainProducerIdLimit() != after.plainProducerIdLimit()) {
+            rows.write(
+                    StateKeys.row(GROUP, COUNTERS, PLAIN_PRODUCER_ID_LIMIT),
+                    StateKeys.value(after.plainProducerIdLimit()));
+        }
         if (before.featureLevel() != after.featureLevel()) {
             rows.write(
                     StateKeys.row(GROUP, CLUSTER, FEATURE_LEVEL),
@@ -193,6 +199,7 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
                 version,
                 counter(rows, NEXT_GROUP_ID, MetadataImage.EMPTY.nextGroupId()),
                 counter(rows, NEXT_PRODUCER_ID, MetadataImage.EMPTY.nextProducerId()),
+                counter(rows, PLAIN_PRODUCER_ID_LIMIT, MetadataImage.EMPTY.plainProducerIdLimit()),
                 brokers,
                 topics,
                 names,

@@ -3,6 +3,8 @@ package dev.balsa.broker.grpc;
 import dev.balsa.broker.grpc.limits.CallLimiter;
 import dev.balsa.broker.grpc.limits.ClientConnections;
 import dev.balsa.broker.grpc.limits.ConnectionLimiter;
+import dev.balsa.broker.grpc.limits.ForwardedCalls;
+import dev.balsa.broker.grpc.limits.RequestDecoder;
 import dev.balsa.broker.peer.transport.EventLoops;
 import dev.balsa.common.net.FrameAlignedAllocator;
 import dev.balsa.proto.v1.FetchServiceGrpc;
@@ -10,6 +12,8 @@ import dev.balsa.proto.v1.ProduceServiceGrpc;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallExecutorSupplier;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.netty.shaded.io.netty.channel.ChannelFactory;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
@@ -74,7 +78,7 @@ public final class ClientListeners {
                         ChannelOption.RECVBUF_ALLOCATOR, FrameAlignedAllocator.fromClients(MAX_FRAMES_PER_READ))
                 .addTransportFilter(limiter.filter())
                 .addStreamTracerFactory(connections.tracers())
-                .intercept(new CallLimiter(HotCallsOnEventLoop.HOT, Set.of(ProduceServiceGrpc.SERVICE_NAME)))
+                .intercept(new CallLimiter(HotCallsOnEventLoop.HOT))
                 // Method lookup runs on the event loop; the call executor then picks the thread for the handler.
                 .directExecutor()
                 .callExecutor(new HotCallsOnEventLoop(executor))
@@ -87,6 +91,14 @@ public final class ClientListeners {
                 .permitKeepAliveWithoutCalls(true)
                 .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    }
+
+    /** Prepares a client service for the peer listener, where it has the same limits as on the client listener. */
+    public static ServerServiceDefinition forwarded(ServerServiceDefinition service, ClientConnections connections) {
+        return ServerInterceptors.interceptForward(
+                RequestDecoder.bind(service),
+                new ForwardedCalls(connections),
+                new CallLimiter(HotCallsOnEventLoop.HOT));
     }
 
     /** @param others runs everything else */

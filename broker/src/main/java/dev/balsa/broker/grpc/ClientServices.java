@@ -2,8 +2,8 @@ package dev.balsa.broker.grpc;
 
 import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.api.BrokerIdentity;
-import dev.balsa.broker.peer.BrokerChannels;
 import dev.balsa.broker.peer.Forwarder;
+import dev.balsa.broker.peer.ForwardingChannels;
 import io.grpc.ServerServiceDefinition;
 import java.time.InstantSource;
 import java.util.List;
@@ -11,29 +11,19 @@ import java.util.concurrent.Executor;
 
 /** Assembles the {@code balsa.v1} services. */
 public final class ClientServices {
-    /** Heartbeats stay open for seconds, and a connection carries a limited number of calls. */
-    private static final int MAX_FORWARDED_GROUP_REQUESTS = 200;
-
     private ClientServices() {}
     /**
-     * @param channels channels to other brokers' client listeners
-     * @param groupChannels separate channels for group requests, whose long polls must not delay other requests
      * @param responses encodes fetch responses; must not reject tasks
      */
     public static List<ServerServiceDefinition> of(
-            BrokerApi api,
-            BrokerChannels channels,
-            BrokerChannels groupChannels,
-            Executor responses,
-            InstantSource wallClock) {
+            BrokerApi api, ForwardingChannels channels, Executor responses, InstantSource wallClock) {
         BrokerIdentity identity = api.identity();
-        // The call limits of the listener already bound these requests.
-        Forwarder forwarder = new Forwarder(channels, Integer.MAX_VALUE);
-        Forwarder groupForwarder = new Forwarder(groupChannels, MAX_FORWARDED_GROUP_REQUESTS);
+        Forwarder forwarder = new Forwarder(channels.requests());
+        Forwarder groupForwarder = new Forwarder(channels.groups());
         MetadataMessages messages = new MetadataMessages(api.metadata());
         return List.of(
-                new ProduceService(identity, api.produce(), channels, wallClock).definition(),
-                new FetchService(identity, api.fetch(), channels, responses).bindService(),
+                new ProduceService(identity, api.produce(), channels.requests(), wallClock).bindService(),
+                new FetchService(identity, api.fetch(), channels.fetches(), responses).bindService(),
                 new GroupService(identity, api.groups(), api.offsets(), groupForwarder).definition(),
                 new OffsetService(identity, api.offsets(), groupForwarder).bindService(),
                 new MetadataService(identity, api.metadata(), messages).bindService(),

@@ -4,15 +4,15 @@ import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.FetchApi;
 import dev.balsa.broker.api.FetchedRecords;
 import dev.balsa.broker.api.Forwarding;
-import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.api.RemotePartitions;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.peer.BrokerChannels;
+import dev.balsa.broker.peer.FetchClient;
 import dev.balsa.broker.protocol.CommonMessages;
 import dev.balsa.broker.protocol.GrpcErrors;
-import dev.balsa.broker.protocol.UnaryCalls;
 import dev.balsa.proto.v1.FetchPartition;
 import dev.balsa.proto.v1.FetchRequest;
 import dev.balsa.proto.v1.FetchResponse;
@@ -29,9 +29,7 @@ import dev.balsa.proto.v1.SubscribeResponse;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalInt;
 import java.util.OptionalLong;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
@@ -40,19 +38,19 @@ import java.util.function.Consumer;
  * onNext} returns, so fetched records are released right after that call.
  */
 final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
-    private static final int MAX_FORWARDED_BYTES = 1 << 20;
-    private static final long FORWARDED_RESERVE_BYTES = 128 << 10;
     private static final int MAX_SUBSCRIBE_BYTES = 1 << 20;
 
     private final BrokerIdentity identity;
     private final FetchApi api;
     private final BrokerChannels channels;
+    private final RemotePartitions remote;
     private final Executor executor;
     /** @param executor encodes and sends fetch responses, off the event loops; must not reject tasks */
     FetchService(BrokerIdentity identity, FetchApi api, BrokerChannels channels, Executor executor) {
         this.identity = identity;
         this.api = api;
         this.channels = channels;
+        this.remote = new FetchClient(identity.clusterId(), channels);
         this.executor = executor;
     }
 
@@ -63,11 +61,6 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
             identity.checkCluster(request.getClusterId());
             boolean encoded = isEncoded(request.getFormat());
             FetchApi.Request fetch = request(request);
-            OptionalInt leader = request.getNoForward() ? OptionalInt.empty() : api.remoteLeader(fetch);
-            if (leader.isPresent()) {
-                UnaryCalls.respond(observer, forward(call, leader.getAsInt(), request, fetch));
-                return;
-            }
             Consumer<List<Result<FetchedRecords>>> send = results -> {
                 if (!call.isCancelled()) {
                     FetchResponse response = response(request, results, encoded, fetch.maxBytes());
@@ -77,34 +70,14 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
                 }
                 results.forEach(result -> result.match(FetchedRecords::release, _ -> {}));
             };
-            var _ = api.fetch(call, fetch).thenAcceptAsync(send, executor).exceptionally(error -> {
+            var fetched = request.getNoForward() ? api.fetch(call, fetch) : api.fetch(call, fetch, remote);
+            var _ = fetched.thenAcceptAsync(send, executor).exceptionally(error -> {
                 call.fail(error);
                 return null;
             });
         } catch (FailureException | RuntimeException e) {
             call.fail(e);
         }
-    }
-    /** The leader's response arrives before it can be charged, so its size is capped and part is reserved first. */
-    private CompletableFuture<FetchResponse> forward(
-            GrpcCall call, int leaderId, FetchRequest request, FetchApi.Request fetch) {
-        if (!call.memory().reserveResponse(FORWARDED_RESERVE_BYTES)) {
-            return Futures.failed(FetchApi.responseMemoryExhausted());
-        }
-        FetchRequest forwarded = request.toBuilder()
-                .setMaxBytes(Math.min(fetch.maxBytes(), MAX_FORWARDED_BYTES))
-                .setNoForward(true)
-                .build();
-        return channels.call(
-                        leaderId, FetchServiceGrpc.getFetchMethod(), forwarded, call.timeoutNanos(fetch.timeoutMs()))
-                .thenCompose(response -> {
-                    long extraBytes = response.getSerializedSize() - FORWARDED_RESERVE_BYTES;
-                    if (extraBytes > 0 && !call.memory().reserveResponse(extraBytes)) {
-                        return Futures.failed(FetchApi.responseMemoryExhausted());
-                    }
-                    call.setStalled(true);
-                    return CompletableFuture.completedFuture(response);
-                });
     }
 
     @Override
@@ -118,7 +91,7 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
                     request.hasOffset() ? OptionalLong.of(request.getOffset()) : OptionalLong.empty(),
                     request.hasLatest(),
                     request.getUntilEnd());
-            api.subscribe(call, subscribe, call, (records, fromOffset) -> {
+            FetchApi.Subscriber subscriber = (records, fromOffset) -> {
                 try {
                     Chunk chunk = chunk(
                             records, fromOffset, encoded || records.batches().isEmpty(), MAX_SUBSCRIBE_BYTES, true);
@@ -128,7 +101,8 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
                 } finally {
                     records.release();
                 }
-            });
+            };
+            api.subscribe(call, subscribe, call, subscriber, remote);
         } catch (FailureException | RuntimeException e) {
             call.fail(e);
         }
@@ -191,9 +165,7 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
             case FETCH_CONSISTENCY_UNSPECIFIED, FETCH_CONSISTENCY_LEADER -> false;
             case FETCH_CONSISTENCY_LINEARIZABLE -> true;
             case UNRECOGNIZED ->
-                throw Failure.of(
-                                ErrorReason.UNSUPPORTED_VERSION,
-                                "unknown consistency level; use LEADER or LINEARIZABLE")
+                throw Failure.of(ErrorReason.INVALID_REQUEST, "unknown consistency level; use LEADER or LINEARIZABLE")
                         .toException();
         };
         List<FetchApi.Partition> partitions = new ArrayList<>(request.getPartitionsCount());

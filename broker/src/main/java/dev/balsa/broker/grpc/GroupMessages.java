@@ -43,14 +43,17 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Maps consumer group requests and results to and from protobuf. */
 final class GroupMessages {
+    private static final Pattern UUID_TEXT = Pattern.compile("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}");
 
     private GroupMessages() {}
 
-    static GroupRequest.Heartbeat heartbeat(GroupHeartbeatRequest request, String host) throws FailureException {
+    static GroupRequest.Heartbeat heartbeat(
+            GroupHeartbeatRequest request, String host, Function<UUID, String> topicNames) throws FailureException {
         Subscription subscription = request.hasSubscription()
                 ? new Subscription(
                         request.getSubscription().getTopicsList(),
@@ -62,7 +65,7 @@ final class GroupMessages {
                 request.getMemberEpoch(),
                 request.getInstanceId(),
                 subscription,
-                request.hasOwned() ? owned(request.getOwned().getTopicsList()) : null,
+                request.hasOwned() ? owned(request.getOwned().getTopicsList(), topicNames) : null,
                 request.getLastEpoch(),
                 request.getSessionTimeoutMs(),
                 request.getHeartbeatIntervalMs(),
@@ -72,11 +75,15 @@ final class GroupMessages {
                 host);
     }
 
-    private static GroupRequest.Owned owned(List<GroupPartitions> named) throws FailureException {
+    private static GroupRequest.Owned owned(List<GroupPartitions> named, Function<UUID, String> topicNames)
+            throws FailureException {
         SortedSet<PartitionKey> keys = new TreeSet<>();
         SortedMap<String, SortedSet<Integer>> byName = new TreeMap<>();
         for (GroupPartitions topic : named) {
             UUID id = topicId(topic.getTopicId());
+            if (id != null) {
+                GroupApi.checkSameTopic(topic.getTopic(), topicNames.apply(id), id);
+            }
             for (int partition : topic.getPartitionsList()) {
                 if (id == null) {
                     byName.computeIfAbsent(topic.getTopic(), ignored -> new TreeSet<>())
@@ -113,14 +120,14 @@ final class GroupMessages {
         if (text.isEmpty()) {
             return null;
         }
-        try {
-            return UUID.fromString(text);
-        } catch (IllegalArgumentException e) {
+        // UUID.fromString also accepts short groups and signs.
+        if (!UUID_TEXT.matcher(text).matches()) {
             throw Failure.of(
                             ErrorReason.INVALID_REQUEST,
                             TopicName.quoted(text) + " is not a topic id; use the id from the metadata, or omit it")
                     .toException();
         }
+        return UUID.fromString(text);
     }
 
     static GroupHeartbeatResponse heartbeat(Member member, Function<UUID, String> topicNames) {

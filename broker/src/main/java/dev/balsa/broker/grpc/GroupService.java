@@ -61,12 +61,16 @@ final class GroupService extends GroupServiceGrpc.GroupServiceImplBase {
     public void groupHeartbeat(GroupHeartbeatRequest request, StreamObserver<GroupHeartbeatResponse> observer) {
         GrpcCall.serve(observer, call -> {
             identity.checkCluster(request.getClusterId());
-            GroupRequest.Heartbeat heartbeat = GroupMessages.heartbeat(request, call.clientHost());
+            GroupRequest.Heartbeat heartbeat = GroupMessages.heartbeat(request, call.clientHost(), api::topicName);
             long timeoutMs = GroupApi.heartbeatTimeoutMs(request.getMaxWaitMs());
             return api.heartbeat(call, heartbeat, request.getMaxWaitMs(), request.getSerializedSize())
                     .thenApply(member -> GroupMessages.heartbeat(member, api::topicName))
                     .exceptionallyCompose(error -> forwarder.followRedirect(
-                            error, GroupServiceGrpc.getGroupHeartbeatMethod(), request, call.timeoutNanos(timeoutMs)));
+                            error,
+                            GroupServiceGrpc.getGroupHeartbeatMethod(),
+                            request,
+                            call,
+                            call.timeoutNanos(timeoutMs)));
         });
     }
 

@@ -14,6 +14,7 @@ import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +31,7 @@ final class GrpcCall implements RequestContext, ResponseStream {
     private final String clientHost = ClientAddress.current();
     private final @Nullable Deadline deadline = Context.current().getDeadline();
     private volatile Runnable cancelHandler = () -> {};
+    private volatile @Nullable Runnable readyHandler;
 
     GrpcCall(StreamObserver<?> observer) {
         this.observer = (ServerCallStreamObserver<?>) observer;
@@ -51,7 +53,7 @@ final class GrpcCall implements RequestContext, ResponseStream {
                 observer,
                 call -> call.run(handler)
                         .exceptionallyCompose(
-                                error -> forwarder.followRedirect(error, method, request, call.timeoutNanos())));
+                                error -> forwarder.followRedirect(error, method, request, call, call.timeoutNanos())));
     }
 
     private <R> CompletableFuture<R> run(Handler<R> handler) {
@@ -60,6 +62,12 @@ final class GrpcCall implements RequestContext, ResponseStream {
         } catch (FailureException | RuntimeException e) {
             return CompletableFuture.failedFuture(e);
         }
+    }
+
+    /** The heap that the request takes, for a handler that charges it. Only while the request is being delivered. */
+    long sizeBytes(Message request) {
+        long decodedBytes = tracer.decodedBytes();
+        return decodedBytes > 0 ? decodedBytes : request.getSerializedSize();
     }
 
     @Override
@@ -107,7 +115,13 @@ final class GrpcCall implements RequestContext, ResponseStream {
 
     @Override
     public void onReady(Runnable handler) {
-        observer.setOnReadyHandler(handler);
+        boolean isFirst = readyHandler == null;
+        readyHandler = handler;
+        // gRPC accepts a handler only while the call is being started.
+        if (isFirst) {
+            observer.setOnReadyHandler(
+                    () -> Objects.requireNonNull(readyHandler).run());
+        }
     }
 
     @Override

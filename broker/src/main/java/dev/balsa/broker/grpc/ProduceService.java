@@ -13,7 +13,6 @@ import dev.balsa.broker.partition.produce.ProduceOutcome;
 import dev.balsa.broker.peer.BrokerChannels;
 import dev.balsa.broker.protocol.CommonMessages;
 import dev.balsa.broker.protocol.GrpcErrors;
-import dev.balsa.common.net.AliasedRequests;
 import dev.balsa.proto.v1.AckLevel;
 import dev.balsa.proto.v1.Appended;
 import dev.balsa.proto.v1.IndexedWriteResult;
@@ -27,13 +26,14 @@ import dev.balsa.proto.v1.ProduceServiceGrpc;
 import dev.balsa.proto.v1.ProduceStreamRequest;
 import dev.balsa.proto.v1.ProduceStreamResponse;
 import dev.balsa.proto.v1.TopicPartition;
-import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** Adapts {@link ProduceApi} to gRPC. Handlers run on network threads. */
 final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplBase {
@@ -48,11 +48,6 @@ final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplBase {
         this.channels = channels;
         this.encoder = new BatchEncoder(wallClock);
     }
-    /** Binds the service with a stream parser that copies each batch only once. */
-    ServerServiceDefinition definition() {
-        return AliasedRequests.of(
-                bindService(), ProduceServiceGrpc.getProduceStreamMethod(), ProduceStreamRequest.parser());
-    }
 
     @Override
     public void initProducer(InitProducerRequest request, StreamObserver<InitProducerResponse> observer) {
@@ -66,19 +61,21 @@ final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplBase {
 
     @Override
     public void produce(ProduceRequest request, StreamObserver<ProduceResponse> observer) {
-        GrpcCall.serve(observer, call -> {
-            identity.checkCluster(request.getClusterId());
-            ProduceApi.Request produce = request(
-                    request.getWritesList(), request.getAcks(), request.getTimeoutMs(), request.getSerializedSize());
-            return api.produce(call, produce, request.getNoForward() ? null : forwarding(request))
-                    .thenApply(results -> {
-                        ProduceResponse.Builder response = ProduceResponse.newBuilder();
-                        for (int i = 0; i < results.size(); i++) {
-                            response.addResults(message(request.getWrites(i).getTarget(), results.get(i)));
-                        }
-                        return response.build();
-                    });
-        });
+        GrpcCall.serve(observer, call -> produce(call, request));
+    }
+
+    private CompletableFuture<ProduceResponse> produce(GrpcCall call, ProduceRequest request) throws FailureException {
+        identity.checkCluster(request.getClusterId());
+        ProduceApi.Request produce =
+                request(request.getWritesList(), request.getAcks(), request.getTimeoutMs(), call.sizeBytes(request));
+        return api.produce(call, produce, request.getNoForward() ? null : forwarding(request))
+                .thenApply(results -> {
+                    ProduceResponse.Builder response = ProduceResponse.newBuilder();
+                    for (int i = 0; i < results.size(); i++) {
+                        response.addResults(message(request.getWrites(i).getTarget(), results.get(i)));
+                    }
+                    return response.build();
+                });
     }
 
     private Forwarding<ProduceOutcome.Appended> forwarding(ProduceRequest request) {
@@ -100,14 +97,22 @@ final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplBase {
         var responses = (ServerCallStreamObserver<ProduceStreamResponse>) observer;
         responses.disableAutoRequest();
         GrpcCall call = new GrpcCall(observer);
-        return new StreamRequests(api.openSession(call, call, new StreamResponses(responses)));
+        return new StreamRequests(call, responses, api.openSession(call, call, new StreamResponses(responses)));
     }
 
     private final class StreamRequests implements StreamObserver<ProduceStreamRequest> {
+        private final GrpcCall call;
+        private final ServerCallStreamObserver<ProduceStreamResponse> responses;
         private final ProduceSession session;
+        /** Takes over from the session if the first request asks for forwarding. */
+        private @Nullable ForwardedProduceStream forwarded;
+
         private boolean clusterChecked;
 
-        StreamRequests(ProduceSession session) {
+        StreamRequests(
+                GrpcCall call, ServerCallStreamObserver<ProduceStreamResponse> responses, ProduceSession session) {
+            this.responses = responses;
+            this.call = call;
             this.session = session;
         }
 
@@ -117,6 +122,13 @@ final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplBase {
                 if (!clusterChecked) {
                     identity.checkCluster(request.getClusterId());
                     clusterChecked = true;
+                    if (request.getForward()) {
+                        forwarded = new ForwardedProduceStream(call, responses, unary -> produce(call, unary));
+                    }
+                }
+                if (forwarded != null) {
+                    forwarded.onNext(request);
+                    return;
                 }
                 session.submit(
                         request.getCorrelationId(),
@@ -124,7 +136,7 @@ final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplBase {
                                 request.getWritesList(),
                                 request.getAcks(),
                                 request.getTimeoutMs(),
-                                request.getSerializedSize()));
+                                call.sizeBytes(request)));
             } catch (FailureException | RuntimeException e) {
                 session.abort(e);
             }
@@ -132,12 +144,19 @@ final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplBase {
 
         @Override
         public void onError(Throwable thrown) {
+            if (forwarded != null) {
+                forwarded.onError(thrown);
+            }
             session.cancel();
         }
 
         @Override
         public void onCompleted() {
-            session.halfClose();
+            if (forwarded != null) {
+                forwarded.onCompleted();
+            } else {
+                session.halfClose();
+            }
         }
     }
 
@@ -161,7 +180,7 @@ final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplBase {
         }
     }
 
-    private ProduceApi.Request request(List<PartitionWrite> messages, AckLevel level, int timeoutMs, int sizeBytes)
+    private ProduceApi.Request request(List<PartitionWrite> messages, AckLevel level, int timeoutMs, long sizeBytes)
             throws FailureException {
         if (level == AckLevel.UNRECOGNIZED) {
             throw Failure.of(ErrorReason.INVALID_REQUEST, "unknown acknowledgement level; use NONE, LEADER or QUORUM")

@@ -53,7 +53,7 @@ final class TopicService extends TopicServiceGrpc.TopicServiceImplBase {
                             .putAllDefaultConfigs(api.defaultConfigs(created.topic()))
                             .build())
                     .exceptionallyCompose(error -> forwarder.followRedirect(
-                            error, TopicServiceGrpc.getCreateTopicMethod(), request, call.timeoutNanos()));
+                            error, TopicServiceGrpc.getCreateTopicMethod(), request, call, call.timeoutNanos()));
             return request.getNoWait() || request.getValidateOnly()
                     ? response
                     : response.thenCompose(

@@ -36,6 +36,7 @@ public final class ImageBuilder {
     private long version;
     private long nextGroupId;
     private long nextProducerId;
+    private long plainProducerIdLimit;
     private NavigableMap<Integer, BrokerRegistration> brokers;
     private NavigableMap<String, TopicImage> topics;
     private NavigableMap<UUID, String> topicNames;
@@ -47,6 +48,7 @@ public final class ImageBuilder {
         this.version = base.version();
         this.nextGroupId = base.nextGroupId();
         this.nextProducerId = base.nextProducerId();
+        this.plainProducerIdLimit = base.plainProducerIdLimit();
         this.brokers = base.brokers();
         this.topics = base.topics();
         this.topicNames = base.topicNames();
@@ -79,7 +81,7 @@ public final class ImageBuilder {
             case ProducerIdsAllocated ids -> applyProducerIds(ids);
             case ReassignmentStarted change -> applyReassignment(change);
             case ReplicasChanged changed -> applyReplicas(changed);
-            case FeatureLevelRaised raised -> featureLevel = Math.max(featureLevel, raised.level());
+            case FeatureLevelRaised raised -> applyFeatureLevel(raised.level());
             case DirectoriesFenced lost -> applyFence(lost.directories());
         }
         return this;
@@ -87,7 +89,16 @@ public final class ImageBuilder {
 
     public MetadataImage image() {
         return new MetadataImage(
-                version, nextGroupId, nextProducerId, brokers, topics, topicNames, partitions, featureLevel, fenced);
+                version,
+                nextGroupId,
+                nextProducerId,
+                plainProducerIdLimit,
+                brokers,
+                topics,
+                topicNames,
+                partitions,
+                featureLevel,
+                fenced);
     }
 
     public MetadataDelta delta() {
@@ -198,6 +209,13 @@ public final class ImageBuilder {
         return assignment;
     }
 
+    private void applyFeatureLevel(int level) {
+        if (featureLevel == FeatureLevel.BASELINE && level > featureLevel) {
+            plainProducerIdLimit = nextProducerId;
+        }
+        featureLevel = Math.max(featureLevel, level);
+    }
+
     private void applyProducerIds(ProducerIdsAllocated ids) {
         require(
                 ids.firstProducerId() >= nextProducerId && ids.count() > 0,
@@ -214,6 +232,7 @@ public final class ImageBuilder {
         fenced.addAll(directories);
         nextGroupId += fenced.size() * SKIPPED_GROUP_IDS;
         nextProducerId += fenced.size() * SKIPPED_PRODUCER_IDS;
+        plainProducerIdLimit = nextProducerId;
     }
 
     private TopicImage topicOf(UUID topicId) {

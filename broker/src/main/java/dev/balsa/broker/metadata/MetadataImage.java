@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param version the last applied Raft index
  * @param nextGroupId the next Raft group id to allocate; ids are never reused
  * @param nextProducerId the next producer id to allocate
+ * @param plainProducerIdLimit above feature level 1, the ids below it may have been issued without a checksum
  * @param brokers by id
  * @param topics by name
  * @param topicNames by topic id
@@ -28,6 +29,7 @@ public record MetadataImage(
         long version,
         long nextGroupId,
         long nextProducerId,
+        long plainProducerIdLimit,
         NavigableMap<Integer, BrokerRegistration> brokers,
         NavigableMap<String, TopicImage> topics,
         NavigableMap<UUID, String> topicNames,
@@ -37,6 +39,7 @@ public record MetadataImage(
     /** Ids start at 1: group 0 is the metadata group, and producer id 0 would match an unset field. */
     public static final MetadataImage EMPTY = new MetadataImage(
             0,
+            1,
             1,
             1,
             Collections.emptyNavigableMap(),
@@ -109,6 +112,15 @@ public record MetadataImage(
 
     public MetadataImage withVersion(long newVersion) {
         return new MetadataImage(
-                newVersion, nextGroupId, nextProducerId, brokers, topics, topicNames, partitions, featureLevel, fenced);
+                newVersion,
+                nextGroupId,
+                nextProducerId,
+                plainProducerIdLimit,
+                brokers,
+                topics,
+                topicNames,
+                partitions,
+                featureLevel,
+                fenced);
     }
 }

@@ -19,7 +19,10 @@ public interface BrokerChannels {
     /** Returns a shared channel, or null if the broker's endpoint is unknown. */
     @Nullable
     Channel channel(int brokerId);
-    /** Makes a unary call. The future fails with a {@code FailureException}; see {@link GrpcErrors#ofForwarded}. */
+    /**
+     * Makes a unary call. The future fails with a {@code FailureException}; see {@link GrpcErrors#ofForwarded}.
+     * Cancelling it cancels the call.
+     */
     default <Q, R> CompletableFuture<R> call(
             int brokerId, MethodDescriptor<Q, R> method, Q request, long timeoutNanos) {
         Channel channel = channel(brokerId);
@@ -31,7 +34,16 @@ public interface BrokerChannels {
         CallOptions options = CallOptions.DEFAULT
                 .withDeadlineAfter(timeoutNanos, TimeUnit.NANOSECONDS)
                 .withMaxInboundMessageSize(MAX_RESPONSE_BYTES);
-        return UnaryCalls.call(channel, method, options, request)
-                .exceptionallyCompose(thrown -> Futures.failed(GrpcErrors.ofForwarded(thrown, brokerId)));
+        CompletableFuture<R> response = new CompletableFuture<>();
+        var _ = Futures.cancelling(response, UnaryCalls.call(channel, method, options, request))
+                .whenComplete((value, thrown) -> {
+                    if (thrown == null) {
+                        response.complete(value);
+                    } else {
+                        response.completeExceptionally(
+                                GrpcErrors.ofForwarded(thrown, brokerId).toException());
+                    }
+                });
+        return response;
     }
 }

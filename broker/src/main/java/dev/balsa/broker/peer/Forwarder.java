@@ -4,9 +4,9 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RedirectException;
+import dev.balsa.broker.api.RequestContext;
 import io.grpc.MethodDescriptor;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Semaphore;
 
 /**
  * Forwards a client request that this broker rejected because another broker is the leader or coordinator. The
@@ -15,34 +15,32 @@ import java.util.concurrent.Semaphore;
 public final class Forwarder {
 
     private final BrokerChannels channels;
-    private final Semaphore permits;
-    /**
-     * @param channels channels to client listeners
-     * @param maxInFlight beyond this many forwarded requests, clients get the redirect instead
-     */
-    public Forwarder(BrokerChannels channels, int maxInFlight) {
 
+    /** @param channels channels to the client services of other brokers */
+    public Forwarder(BrokerChannels channels) {
         this.channels = channels;
-        this.permits = new Semaphore(maxInFlight);
     }
+
     /**
      * Returns the leader's response if the error is a redirect that may be followed, and otherwise fails with the
      * error.
      *
      * @param request a message with a {@code no_forward} field
+     * @param client its cancellation cancels the forwarded request, which would otherwise outlive its memory account
      */
     public <Q extends Message, R> CompletableFuture<R> followRedirect(
-            Throwable error, MethodDescriptor<Q, R> method, Q request, long timeoutNanos) {
+            Throwable error, MethodDescriptor<Q, R> method, Q request, RequestContext client, long timeoutNanos) {
         if (!(Futures.cause(error) instanceof RedirectException redirect)) {
             return CompletableFuture.failedFuture(error);
         }
         FieldDescriptor noForward = request.getDescriptorForType().findFieldByName("no_forward");
-        if ((boolean) request.getField(noForward) || !permits.tryAcquire()) {
+        if ((boolean) request.getField(noForward)) {
             return CompletableFuture.failedFuture(error);
         }
         @SuppressWarnings("unchecked") // A message's builder builds the same type.
         Q forwarded = (Q) request.toBuilder().setField(noForward, true).build();
-        return channels.call(redirect.brokerId(), method, forwarded, timeoutNanos)
-                .whenComplete((_, _) -> permits.release());
+        CompletableFuture<R> response = channels.call(redirect.brokerId(), method, forwarded, timeoutNanos);
+        client.onCancel(() -> response.cancel(false));
+        return response;
     }
 }

@@ -22,7 +22,7 @@ import java.util.concurrent.CompletableFuture;
  * Implements the application layer's queries to other brokers over gRPC.
  *
  * @param peers channels to peer listeners
- * @param coordinators channels to client listeners
+ * @param coordinators channels to the client services of other brokers
  */
 public record PeerClient(BrokerChannels peers, BrokerChannels coordinators) implements Peers {
     @Override

@@ -39,7 +39,7 @@ public final class ReportClient implements HealthPeers {
 
     /**
      * @param connected tests whether the Raft connections to a broker are established
-     * @param clientChannels to client listeners, for brokers whose release has no report service
+     * @param clientChannels to the client services, for brokers whose release has no report service
      */
     public ReportClient(
             BrokerIdentity identity,

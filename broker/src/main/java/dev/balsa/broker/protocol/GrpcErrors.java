@@ -15,6 +15,7 @@ import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
+import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +37,11 @@ public final class GrpcErrors {
 
     static final String DEFINITE = "definitely_not_written";
 
+    /** A status travels twice in the trailers, once escaped, and clients accept 8 KiB of them. */
+    private static final int MAX_MESSAGE_BYTES = 1_200;
+
+    private static final int MAX_DETAIL_BYTES = 300;
+
     private static final Logger LOG = LoggerFactory.getLogger(GrpcErrors.class);
 
     private GrpcErrors() {}
@@ -45,8 +51,8 @@ public final class GrpcErrors {
         ErrorInfo.Builder info = ErrorInfo.newBuilder()
                 .setReason(failure.reason().name())
                 .setDomain(ErrorReason.DOMAIN)
-                .putAllMetadata(failure.metadata())
                 .putMetadata(DEFINITE, Boolean.toString(failure.definitelyNotWritten()));
+        failure.metadata().forEach((key, value) -> info.putMetadata(key, shorten(value, MAX_DETAIL_BYTES)));
         Metadata trailers = new Metadata();
         trailers.put(REASON_TRAILER, failure.reason().name());
         LeaderAddress leader = failure.leader();
@@ -59,7 +65,7 @@ public final class GrpcErrors {
         }
         com.google.rpc.Status.Builder status = com.google.rpc.Status.newBuilder()
                 .setCode(failure.reason().code().value())
-                .setMessage(failure.message())
+                .setMessage(shorten(failure.message(), MAX_MESSAGE_BYTES))
                 .addDetails(Any.pack(info.build()));
         if (failure.retryAfterMs() > 0) {
             status.addDetails(Any.pack(RetryInfo.newBuilder()
@@ -69,6 +75,11 @@ public final class GrpcErrors {
                     .build()));
         }
         return StatusProto.toStatusRuntimeException(status.build(), trailers);
+    }
+
+    private static String shorten(String text, int maxBytes) {
+        byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
+        return bytes.length <= maxBytes ? text : new String(bytes, 0, maxBytes, StandardCharsets.UTF_8) + "...";
     }
 
     /** Maps the failure of one partition. */
@@ -110,11 +121,11 @@ public final class GrpcErrors {
     /**
      * The inverse of {@link #toPartitionError}. An unknown reason becomes {@code INTERNAL}, with an unknown outcome.
      */
-    public static <T> Result<T> toResult(PartitionError error) {
+    public static Failure toFailure(PartitionError error) {
         ErrorReason known = reasonOf(error.getReason());
         ErrorReason reason = known == null ? ErrorReason.INTERNAL : known;
         LeaderHint hint = error.getLeader();
-        return new Result.Failed<>(new Failure(
+        return new Failure(
                 reason,
                 error.getMessage(),
                 error.getDefinitelyNotWritten() && reason.isDefinite(),
@@ -122,7 +133,12 @@ public final class GrpcErrors {
                         ? new LeaderAddress(hint.getLeaderId(), hint.getEndpoint(), hint.getLeaderEpoch())
                         : null,
                 error.getRetryAfterMs(),
-                error.getMetadataMap()));
+                error.getMetadataMap());
+    }
+
+    /** Wraps {@link #toFailure}. */
+    public static <T> Result<T> toResult(PartitionError error) {
+        return new Result.Failed<>(toFailure(error));
     }
 
     /** Maps a failed call to another broker. The outcome of a write is unknown unless that broker reported it. */
@@ -146,6 +162,9 @@ public final class GrpcErrors {
                 Failure.of(
                         ErrorReason.LEADERSHIP_LOST,
                         "the connection to broker " + brokerId + " failed; the outcome is unknown");
+            // A starting broker serves only discovery on its peer listener.
+            case UNIMPLEMENTED ->
+                Failure.of(ErrorReason.NO_LEADER, "broker " + brokerId + " is still starting; try again shortly");
             default ->
                 Failure.of(
                         ErrorReason.INTERNAL,

@@ -35,13 +35,18 @@ public final class UnaryCalls {
                     return null;
                 });
     }
-    /** Makes a client call. The future fails with the call's {@code StatusRuntimeException}. */
+    /** Makes a client call. The future fails with its {@code StatusRuntimeException}; cancelling it cancels the call. */
     public static <Q, R> CompletableFuture<R> call(
             Channel channel, MethodDescriptor<Q, R> method, CallOptions options, Q request) {
         CompletableFuture<R> response = new CompletableFuture<>();
         // Detached from the inbound call, whose cancellation must not abort a forwarded write.
-        Context.ROOT.run(
-                () -> ClientCalls.asyncUnaryCall(channel.newCall(method, options), request, completing(response)));
+        Context.CancellableContext context = Context.ROOT.withCancellation();
+        context.run(() -> ClientCalls.asyncUnaryCall(channel.newCall(method, options), request, completing(response)));
+        var _ = response.whenComplete((_, _) -> {
+            if (response.isCancelled()) {
+                context.cancel(null);
+            }
+        });
         return response;
     }
 

@@ -2,6 +2,7 @@ package dev.balsa.broker.server;
 
 import dev.balsa.broker.api.AdminApi;
 import dev.balsa.broker.api.BrokerApi;
+import dev.balsa.broker.api.CheckedProducerIds;
 import dev.balsa.broker.api.ClientMemory;
 import dev.balsa.broker.api.ClusterApi;
 import dev.balsa.broker.api.ControllerRouter;
@@ -39,8 +40,8 @@ record ApplicationLayer(BrokerApi api, ClientMemory memory, PartitionPositions p
         KnownLeaders leaders = control.leaders;
         int brokerId = context.brokerId();
 
-        var memory = ClientMemory.withDefaults();
-        var peers = new PeerClient(control.peerChannels, control.groupChannels);
+        var memory = ClientMemory.forHeap(context.ports().platform().heapBytes());
+        var peers = new PeerClient(control.peerChannels, control.forwarding.groups());
         var visibility = new TopicVisibility(metadata, leaders, threads.control(), clock);
         var groupTopic = new GroupTopicCreation(
                 () -> control.controller.createInternalTopic(
@@ -50,7 +51,10 @@ record ApplicationLayer(BrokerApi api, ClientMemory memory, PartitionPositions p
         var groups = new GroupRouter(brokerId, metadata, leaders, machines.coordinators, groupTopic, threads.calls());
         var controller = new ControllerRouter(brokerId, machines.controller, leaders, clock);
         var positions = new PartitionPositions(partitions, peers, context.wallClock(), clock);
-        var producerIds = new ProducerIdBlocks(control.controller, storage.self());
+        var producerIds = new CheckedProducerIds(
+                new ProducerIdBlocks(control.controller, storage.self()),
+                metadata,
+                context.identity().clusterId());
         var api = new BrokerApi(
                 context.identity(),
                 new ProduceApi(partitions, producerIds, memory.produce(), clock),

@@ -44,4 +44,7 @@ public interface BrokerPlatform {
     MultiRaftHost host(HostSettings settings, HostPorts ports, BrokerNetwork network);
 
     BrokerNetwork network();
+
+    /** The maximum heap size, to which memory budgets are scaled. */
+    long heapBytes();
 }

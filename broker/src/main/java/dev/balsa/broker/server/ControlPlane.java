@@ -8,11 +8,13 @@ import dev.balsa.broker.cluster.recovery.ClusterRecovery;
 import dev.balsa.broker.cluster.recovery.LocalRecovery;
 import dev.balsa.broker.cluster.session.BrokerSession;
 import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.peer.BrokerChannels;
 import dev.balsa.broker.peer.ControllerClient;
 import dev.balsa.broker.peer.ControllerHandler;
 import dev.balsa.broker.peer.ControllerService;
+import dev.balsa.broker.peer.ForwardingChannels;
 import dev.balsa.broker.peer.MaintenanceClient;
 import dev.balsa.broker.peer.RecoveryService;
 import dev.balsa.broker.peer.RepairClient;
@@ -24,6 +26,7 @@ import dev.balsa.broker.replica.DiskMonitor;
 import dev.balsa.raft.runtime.MonotonicClock;
 import io.grpc.BindableService;
 import java.util.List;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
 
 /**
@@ -33,8 +36,7 @@ import java.util.function.Supplier;
 final class ControlPlane {
     final KnownLeaders leaders;
     final BrokerChannels peerChannels;
-    final BrokerChannels clientChannels;
-    final BrokerChannels groupChannels;
+    final ForwardingChannels forwarding;
     final ControllerClient controller;
     final DiskMonitor disk;
     final BrokerSession session;
@@ -59,8 +61,12 @@ final class ControlPlane {
         transport = replication.transport;
         leaders = new KnownLeaders(metadata, replication.leaderships, this::isDead);
         peerChannels = context.openChannels("peer requests", addresses::endpoint);
-        clientChannels = context.openChannels("forwarded requests", leaders::endpoint);
-        groupChannels = context.openChannels("forwarded group requests", leaders::endpoint);
+        IntFunction<String> forwardTo =
+                id -> servesClientsOnPeerListener(metadata, id) ? addresses.endpoint(id) : leaders.endpoint(id);
+        forwarding = new ForwardingChannels(
+                context.openChannels("forwarded requests", forwardTo),
+                context.openChannels("forwarded fetches", forwardTo),
+                context.openChannels("forwarded group requests", forwardTo));
 
         disk = new DiskMonitor(
                 identity.brokerId(),
@@ -85,8 +91,8 @@ final class ControlPlane {
                 context.fatal());
 
         BrokerChannels healthChannels = context.openChannels("health checks", addresses::endpoint);
-        var reports =
-                new ReportClient(identity, metadata, addresses, transport::isConnected, healthChannels, clientChannels);
+        var reports = new ReportClient(
+                identity, metadata, addresses, transport::isConnected, healthChannels, forwarding.requests());
         var sources = new BrokerInspector.Sources(
                 storage.self(),
                 metadata,
@@ -130,5 +136,11 @@ final class ControlPlane {
      */
     private boolean isDead(int brokerId) {
         return !session.isAlive(brokerId) && !transport.isConnected(brokerId);
+    }
+
+    /** Versions that support only feature level 1 accept forwarded requests on their client listener alone. */
+    private static boolean servesClientsOnPeerListener(MetadataSource metadata, int brokerId) {
+        BrokerRegistration broker = metadata.image().broker(brokerId);
+        return broker != null && broker.features().max() > FeatureLevel.BASELINE;
     }
 }

@@ -6,6 +6,7 @@ import dev.balsa.broker.fault.FaultyFiles;
 import dev.balsa.broker.fault.FaultyTransport;
 import dev.balsa.broker.fault.PauseInterceptor;
 import dev.balsa.broker.grpc.FaultService;
+import dev.balsa.broker.grpc.limits.RequestDecoder;
 import dev.balsa.proto.fault.v1alpha1.FaultServiceGrpc;
 import dev.balsa.raft.runtime.PeerListener;
 import dev.balsa.raft.runtime.PeerTransport;
@@ -86,7 +87,7 @@ final class FaultInjection {
      * Makes the client server subject to pause faults and adds the fault service, which rejects calls when disabled.
      */
     ServerBuilder<?> clients(ServerBuilder<?> builder, BrokerIdentity identity) {
-        return peers(builder).addService(new FaultService(identity, faults));
+        return peers(builder).addService(RequestDecoder.bind(new FaultService(identity, faults).bindService()));
     }
 
     /**

@@ -2,17 +2,22 @@ package dev.balsa.broker.server;
 
 import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.api.ClientMemory;
+import dev.balsa.broker.grpc.ClientListeners;
 import dev.balsa.broker.grpc.ClientServices;
 import dev.balsa.broker.grpc.MaintenanceService;
 import dev.balsa.broker.grpc.limits.ClientConnections;
+import dev.balsa.broker.grpc.limits.RequestDecoder;
 import dev.balsa.broker.peer.PositionService;
 import dev.balsa.broker.peer.transport.TransportSettings;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.raft.runtime.MultiRaftHost;
 import io.grpc.Server;
 import io.grpc.ServerBuilder;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
@@ -31,9 +36,11 @@ final class Listeners {
         settings = context.settings();
         connections = new ClientConnections(context.clock(), layer.memory(), ClientMemory.DEFAULT_BYTES);
         readiness.publish(false);
-        peerServer = bindPeerServer(node, replication, control, layer);
+        List<ServerServiceDefinition> clientServices = ClientServices.of(
+                layer.api(), control.forwarding, context.threads().responses(), context.wallClock());
+        peerServer = bindPeerServer(node, replication, control, layer, clientServices);
         context.resources().onClose("peer listener", () -> GrpcServers.shutdownNow(peerServer));
-        clientServer = bindClientServer(control, layer.api());
+        clientServer = bindClientServer(control, layer.api(), clientServices);
         context.resources().onClose("client listener", () -> drain(replication.host));
     }
 
@@ -55,7 +62,12 @@ final class Listeners {
         clientServer.shutdownNow();
     }
 
-    private Server bindPeerServer(Node node, Replication replication, ControlPlane control, ApplicationLayer layer)
+    private Server bindPeerServer(
+            Node node,
+            Replication replication,
+            ControlPlane control,
+            ApplicationLayer layer,
+            List<ServerServiceDefinition> clientServices)
             throws IOException {
         Endpoint endpoint = settings.peerListener();
         Executor executor = context.threads().calls();
@@ -65,19 +77,21 @@ final class Listeners {
                 .addService(new MaintenanceService(layer.api().maintenance(), null))
                 .addService(new PositionService(layer.positions()));
         control.peerServices.forEach(builder::addService);
+        clientServices.forEach(service -> builder.addService(ClientListeners.forwarded(service, connections)));
         return GrpcServers.bind(context.faults().peers(builder), "peer.listener", endpoint);
     }
 
-    private Server bindClientServer(ControlPlane control, BrokerApi api) throws IOException {
+    private Server bindClientServer(ControlPlane control, BrokerApi api, List<ServerServiceDefinition> clientServices)
+            throws IOException {
         Endpoint endpoint = settings.listener();
         BrokerThreads threads = context.threads();
         ServerBuilder<?> builder =
                 context.network().clientListener(endpoint, threads.calls(), connections, settings.clientLimits());
-        builder.addServices(ClientServices.of(
-                        api, control.clientChannels, control.groupChannels, threads.responses(), context.wallClock()))
-                .addService(new MaintenanceService(api.maintenance(), control.maintenancePeers))
-                .addService(readiness.service())
-                .addService(ProtoReflectionServiceV1.newInstance());
+        List<ServerServiceDefinition> services = new ArrayList<>(clientServices);
+        services.add(new MaintenanceService(api.maintenance(), control.maintenancePeers).bindService());
+        services.add(readiness.service().bindService());
+        services.add(ProtoReflectionServiceV1.newInstance().bindService());
+        services.forEach(service -> builder.addService(RequestDecoder.bind(service)));
         return GrpcServers.bind(context.faults().clients(builder, api.identity()), "listener", endpoint);
     }
 

@@ -77,4 +77,9 @@ final class SystemPlatform implements BrokerPlatform {
     public BrokerNetwork network() {
         return new NettyNetwork(EventLoops.forCores(Runtime.getRuntime().availableProcessors()));
     }
+
+    @Override
+    public long heapBytes() {
+        return Runtime.getRuntime().maxMemory();
+    }
 }

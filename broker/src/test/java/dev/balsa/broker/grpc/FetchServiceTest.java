@@ -33,6 +33,7 @@ import dev.balsa.proto.v1.Record;
 import dev.balsa.proto.v1.RecordFormat;
 import dev.balsa.proto.v1.TopicPartition;
 import io.grpc.Status;
+import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -75,16 +76,20 @@ class FetchServiceTest {
             small.world.group.leadReady(1);
             RecordedCall<FetchRequest, FetchResponse> two = new RecordedCall<>();
             append(small.world, Batches.plain("a"));
-            FetchRequest both =
-                    request(0).addPartitions(request(0).getPartitions(0)).build();
-            FetchServiceGrpc.newStub(small.channel).fetch(both, two);
+            append(small.world, Batches.plain("b"));
+            small.routes.put(GrpcFixture.id("logs", 0), GrpcFixture.known(10, new LeaderAddress(2, "broker2:9092", 5)));
+            Recorder second = new Recorder();
+            small.other(2, second);
+            FetchServiceGrpc.newStub(small.channel)
+                    .fetch(request(1).addPartitions(logs()).build(), two);
             small.world.group.run();
+            second.respond(Batches.bytes(ProducerStamp.NONE, "c"));
             List<FetchedPartition> fetched = two.responses().getFirst().getPartitionsList();
-            assertEquals(List.of("0 a"), values(fetched.get(0).getData()));
-            assertEquals(List.of(), values(fetched.get(1).getData()));
+            assertEquals(List.of("1 b"), values(fetched.get(0).getData()));
+            assertEquals("THROTTLED", fetched.get(1).getError().getReason());
             append(small.world, Batches.plain("b".repeat(100)));
             RecordedCall<FetchRequest, FetchResponse> none = new RecordedCall<>();
-            FetchServiceGrpc.newStub(small.channel).fetch(request(1).build(), none);
+            FetchServiceGrpc.newStub(small.channel).fetch(request(2).build(), none);
             small.world.group.run();
             assertEquals(
                     "THROTTLED",
@@ -284,32 +289,102 @@ class FetchServiceTest {
                 request(0).setMaxBytes(-5),
                 request(0).setMinBytes(Integer.MAX_VALUE),
                 request(0).setFormatValue(17),
+                request(0).setConsistencyValue(9),
+                request(0).addPartitions(partition(1)),
                 FetchRequest.newBuilder().addPartitions(partition(0).setMaxBytes(-1)));
         invalid.forEach(each -> fetch(each).error(Status.Code.INVALID_ARGUMENT, "INVALID_REQUEST"));
         fetch(request(0).setClusterId("another")).error(Status.Code.FAILED_PRECONDITION, "WRONG_CLUSTER");
-        fetch(request(0).setConsistencyValue(9)).error(Status.Code.UNIMPLEMENTED, "UNSUPPORTED_VERSION");
     }
 
     @Test
-    void fetchIsForwardedIfOneBrokerLeadsAllPartitions() throws IOException {
+    void fetchIsForwardedOneHop() throws IOException {
+        Recorder second = otherLeader();
+        FetchRequest.Builder request = FetchRequest.newBuilder().addPartitions(logs());
+        RecordedCall<FetchRequest, FetchResponse> call = fetch(request);
+        assertTrue(second.fetches.getFirst().getNoForward());
+        second.respond(Batches.bytes(ProducerStamp.NONE, "x"));
+        assertEquals(List.of("0 x"), values(data(call)));
+        PartitionError again = error(fetch(request.setNoForward(true)));
+        assertEquals("NOT_LEADER", again.getReason());
+        assertEquals(2, again.getLeader().getLeaderId());
+    }
+
+    @Test
+    void localCommitEndsTheLongPollAtOtherLeaders() throws IOException {
+        Recorder second = otherLeader();
+        RecordedCall<FetchRequest, FetchResponse> call = pollBoth(second, request(0));
+        ServerCallStreamObserver<FetchResponse> poll = second.open.getLast();
+        append(Batches.plain("a"));
+        assertTrue(poll.isCancelled());
+        assertEquals(0, second.fetches.getLast().getMaxWaitMs());
+        second.respond();
+        assertEquals(List.of("0 a"), values(data(call)));
+    }
+
+    @Test
+    void remoteCommitEndsTheLocalLongPoll() throws IOException {
+        Recorder second = otherLeader();
+        RecordedCall<FetchRequest, FetchResponse> call = pollBoth(second, request(0));
+        second.respond(Batches.bytes(ProducerStamp.NONE, "x"));
+        world.group.run();
+        assertEquals(List.of(), values(data(call)));
+        assertEquals(List.of("0 x"), values(call.response().getPartitions(1).getData()));
+    }
+
+    @Test
+    void minBytesCountsAcrossLeaders() throws IOException {
+        Recorder second = otherLeader();
+        int batchBytes = Batches.plain("a").sizeBytes();
+        RecordedCall<FetchRequest, FetchResponse> call =
+                pollBoth(second, request(0).setMinBytes(2 * batchBytes));
+        append(Batches.plain("a"));
+        second.respond();
+        world.group.run();
+        assertFalse(call.isClosed());
+        second.respond(Batches.bytes(ProducerStamp.NONE, "x"));
+        world.group.run();
+        assertEquals(List.of("0 a"), values(data(call)));
+        assertEquals(List.of("0 x"), values(call.response().getPartitions(1).getData()));
+    }
+
+    @Test
+    void maxBytesCountsAcrossLeaders() throws IOException {
+        Recorder second = otherLeader();
+        append(Batches.plain("a"));
+        RecordedCall<FetchRequest, FetchResponse> call =
+                fetch(request(0).addPartitions(logs()).setMaxBytes(1).setFormat(RecordFormat.RECORD_FORMAT_ENCODED));
+        second.respond(Batches.bytes(ProducerStamp.NONE, "x"));
+        assertEquals(1, data(call).getEncodedBatchesCount());
+        assertEquals(0, call.response().getPartitions(1).getData().getEncodedBatchesCount());
+    }
+
+    @Test
+    void cancelledFetchEndsItsForwardedPoll() throws IOException {
+        Recorder second = otherLeader();
+        pollBoth(second, request(0)).cancel();
+        assertTrue(second.open.getLast().isCancelled());
+    }
+
+    private Recorder otherLeader() throws IOException {
         Recorder second = new Recorder();
         rpc.other(2, second);
         rpc.routes.put(GrpcFixture.id("logs", 0), GrpcFixture.known(10, new LeaderAddress(2, "broker2:9092", 5)));
-        FetchRequest.Builder request = FetchRequest.newBuilder()
-                .addPartitions(FetchPartition.newBuilder()
-                        .setTarget(TopicPartition.newBuilder().setTopic("logs")));
-        fetch(request).response();
-        assertTrue(second.fetches.getFirst().getNoForward());
-        PartitionError mixed = fetch(request.clone().addPartitions(partition(0)))
-                .response()
-                .getPartitions(0)
-                .getError();
-        assertEquals("NOT_LEADER", mixed.getReason());
-        assertEquals(2, mixed.getLeader().getLeaderId());
-        assertEquals(1, second.fetches.size());
-        PartitionError again =
-                fetch(request.setNoForward(true)).response().getPartitions(0).getError();
-        assertEquals("NOT_LEADER", again.getReason());
+        return second;
+    }
+
+    /** Returns a fetch that waits at this broker and at the other leader. */
+    private RecordedCall<FetchRequest, FetchResponse> pollBoth(Recorder second, FetchRequest.Builder local) {
+        RecordedCall<FetchRequest, FetchResponse> call =
+                fetch(local.addPartitions(logs()).setMaxWaitMs(20_000));
+        second.respond();
+        world.group.run();
+        assertEquals(20_000, second.fetches.getLast().getMaxWaitMs());
+        assertFalse(call.isClosed());
+        return call;
+    }
+
+    private static FetchPartition.Builder logs() {
+        return FetchPartition.newBuilder().setTarget(TopicPartition.newBuilder().setTopic("logs"));
     }
 
     @Test
@@ -346,13 +421,23 @@ class FetchServiceTest {
 
     private static final class Recorder extends FetchServiceGrpc.FetchServiceImplBase {
         private final List<FetchRequest> fetches = new ArrayList<>();
+        private final List<ServerCallStreamObserver<FetchResponse>> open = new ArrayList<>();
 
         @Override
         public void fetch(FetchRequest request, StreamObserver<FetchResponse> client) {
             fetches.add(request);
-            client.onNext(FetchResponse.newBuilder()
-                    .addPartitions(FetchedPartition.getDefaultInstance())
-                    .build());
+            open.add((ServerCallStreamObserver<FetchResponse>) client);
+        }
+
+        /** Responds to the latest fetch. */
+        void respond(ByteBuffer... batches) {
+            FetchResponse.Builder response = FetchResponse.newBuilder();
+            FetchedData.Builder data = response.addPartitionsBuilder().getDataBuilder();
+            for (ByteBuffer batch : batches) {
+                data.addEncodedBatches(ByteString.copyFrom(batch)).setHighWatermark(1);
+            }
+            StreamObserver<FetchResponse> client = open.getLast();
+            client.onNext(response.build());
             client.onCompleted();
         }
 

@@ -64,8 +64,7 @@ final class GrpcFixture implements AutoCloseable, LeaderLookup, BrokerChannels {
         ProduceApi produceApi = new ProduceApi(router, ids, budget, world.clock);
         FetchApi fetchApi = new FetchApi(router, world.clock, Runnable::run);
         channel = serve(
-                new ProduceService(identity, produceApi, this, () -> Instant.ofEpochMilli(world.clock.millis()))
-                        ::definition,
+                new ProduceService(identity, produceApi, this, () -> Instant.ofEpochMilli(world.clock.millis())),
                 new FetchService(identity, fetchApi, this, Runnable::run));
         routes.put(id("orders", 0), known(1, LeaderAddress.UNKNOWN));
     }

@@ -133,11 +133,11 @@ class SubscriptionTest {
     }
 
     @Test
-    void subscriptionElsewhereIsNotForwarded() {
+    void subscriptionFailsIfItCannotBeServed() {
         rpc.routes.put(GrpcFixture.id("logs", 0), GrpcFixture.known(10, new LeaderAddress(2, "broker2:9092", 5)));
         SubscribeRequest.Builder elsewhere =
                 request().setTarget(GrpcFixture.TARGET.toBuilder().setTopic("logs"));
-        subscribe(elsewhere).error(Status.Code.FAILED_PRECONDITION, "NOT_LEADER");
+        subscribe(elsewhere).error(Status.Code.UNAVAILABLE, "NO_LEADER");
         subscribe(request().setTarget(GrpcFixture.TARGET.toBuilder().setTopic("../x")))
                 .error(Status.Code.INVALID_ARGUMENT, "INVALID_NAME");
         subscribe(request().setClusterId("another")).error(Status.Code.FAILED_PRECONDITION, "WRONG_CLUSTER");

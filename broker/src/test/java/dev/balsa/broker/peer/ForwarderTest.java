@@ -2,6 +2,7 @@ package dev.balsa.broker.peer;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RedirectException;
@@ -10,6 +11,7 @@ import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.protocol.GrpcErrors;
+import dev.balsa.broker.testing.TestContext;
 import dev.balsa.proto.v1.DeleteTopicRequest;
 import dev.balsa.proto.v1.TopicServiceGrpc;
 import io.grpc.Channel;
@@ -27,7 +29,8 @@ class ForwarderTest implements BrokerChannels {
     private static final Failure REDIRECT =
             Failure.of(ErrorReason.NOT_LEADER, "redirect").withLeader(new LeaderAddress(2, "broker2:9092", 1));
 
-    private final Forwarder forwarder = new Forwarder(this, 1);
+    private final Forwarder forwarder = new Forwarder(this);
+    private final TestContext client = new TestContext();
     private final List<Object> requests = new ArrayList<>();
     private final List<CompletableFuture<?>> responses = new ArrayList<>();
 
@@ -40,17 +43,16 @@ class ForwarderTest implements BrokerChannels {
 
     @Test
     void requestThatAReplicaHasProcessedIsNotForwarded() {
-        var response =
-                forwarder.followRedirect(REDIRECT.toException(), TopicServiceGrpc.getDeleteTopicMethod(), REQUEST, 1);
+        var response = forwarder.followRedirect(
+                REDIRECT.toException(), TopicServiceGrpc.getDeleteTopicMethod(), REQUEST, client, 1);
         assertEquals(REDIRECT, Futures.failure(response.exceptionNow()));
     }
 
     @Test
-    void clientGetsTheRedirectWhileTooManyRequestsAreInFlight() {
+    void forwardedRequestEndsWithItsClient() {
         assertFalse(follow(REDIRECT, REQUEST).isDone());
-        assertNotForwarded(REDIRECT, REQUEST);
-        responses.getFirst().completeExceptionally(REDIRECT.toException());
-        assertFalse(follow(REDIRECT, REQUEST).isDone());
+        client.cancel();
+        assertTrue(responses.getFirst().isCancelled());
     }
 
     @Test
@@ -67,7 +69,7 @@ class ForwarderTest implements BrokerChannels {
 
     private CompletableFuture<?> follow(Failure failure, DeleteTopicRequest request) {
         return forwarder.followRedirect(
-                new RedirectException(failure), TopicServiceGrpc.getDeleteTopicMethod(), request, 1);
+                new RedirectException(failure), TopicServiceGrpc.getDeleteTopicMethod(), request, client, 1);
     }
 
     @Override

@@ -17,6 +17,7 @@ import dev.balsa.proto.v1.GetClusterRequest;
 import dev.balsa.proto.v1.GetClusterResponse;
 import dev.balsa.proto.v1.GetMetadataRequest;
 import dev.balsa.proto.v1.GetMetadataResponse;
+import dev.balsa.proto.v1.InitProducerRequest;
 import dev.balsa.proto.v1.MetadataServiceGrpc;
 import dev.balsa.proto.v1.PartitionWrite;
 import dev.balsa.proto.v1.PartitionWriteResult;
@@ -144,5 +145,18 @@ final class BrokerCalls {
         return ClusterServiceGrpc.newBlockingStub(brokers.channel(via))
                 .withDeadlineAfter(10, TimeUnit.SECONDS)
                 .getCluster(GetClusterRequest.getDefaultInstance());
+    }
+
+    static long producerId(LocalBrokers brokers, int via) {
+        return Awaitility.await()
+                .atMost(Duration.ofSeconds(15))
+                .pollDelay(Duration.ZERO)
+                .ignoreExceptions()
+                .until(
+                        () -> ProduceServiceGrpc.newBlockingStub(brokers.channel(via))
+                                .withDeadlineAfter(10, TimeUnit.SECONDS)
+                                .initProducer(InitProducerRequest.getDefaultInstance())
+                                .getProducerId(),
+                        id -> id > 0);
     }
 }

@@ -48,11 +48,13 @@ import org.junit.jupiter.api.io.TempDir;
 /** Topic retention: segment deletion, out-of-range reads, and catch-up of a replica that was down. */
 class RetentionTest {
     private static final String TOPIC = "short";
-    private static final long PRODUCER = 4_711;
+
     private static final int RECORD_BYTES = 100_000;
 
     @TempDir
     private Path directory;
+
+    private long producerId;
 
     private LocalBrokers brokers(int count) throws Exception {
         LocalBrokers brokers =
@@ -81,7 +83,10 @@ class RetentionTest {
     }
 
     /** Produces one record idempotently, retrying until it is acknowledged. */
-    private static Appended produce(LocalBrokers brokers, int via, int sequence) {
+    private Appended produce(LocalBrokers brokers, int via, int sequence) {
+        if (producerId == 0) {
+            producerId = BrokerCalls.producerId(brokers, via);
+        }
         RecordBatchBuilder batch = new RecordBatchBuilder(RECORD_BYTES + 100);
         batch.append(1_000 + sequence, null, ByteBuffer.allocate(RECORD_BYTES).putInt(0, sequence), List.of());
         ProduceRequest request = ProduceRequest.newBuilder()
@@ -89,7 +94,7 @@ class RetentionTest {
                 .addWrites(PartitionWrite.newBuilder()
                         .setTarget(BrokerCalls.target(TOPIC, 0))
                         .setEncodedBatch(UnsafeByteOperations.unsafeWrap(
-                                batch.build(new ProducerStamp(PRODUCER, (short) 0, sequence, false)))))
+                                batch.build(new ProducerStamp(producerId, (short) 0, sequence, false)))))
                 .build();
         Appended[] appended = new Appended[1];
         Awaitility.await()

@@ -51,6 +51,8 @@ class StateRebuildTest {
     @TempDir
     private Path directory;
 
+    private long producerId;
+
     private long updates;
 
     @ParameterizedTest
@@ -233,12 +235,15 @@ class StateRebuildTest {
                 .getOffset();
     }
 
-    private static Appended produceIdempotently(LocalBrokers brokers) {
+    private Appended produceIdempotently(LocalBrokers brokers) {
+        if (producerId == 0) {
+            producerId = BrokerCalls.producerId(brokers, 1);
+        }
         var request = ProduceRequest.newBuilder();
         request.addWritesBuilder()
                 .setTarget(BrokerCalls.target(TOPIC, 0))
                 .setEncodedBatch(
-                        ByteString.copyFrom(Batches.bytes(new ProducerStamp(42, (short) 0, 0, false), "once")));
+                        ByteString.copyFrom(Batches.bytes(new ProducerStamp(producerId, (short) 0, 0, false), "once")));
         return eventually()
                 .until(
                         () -> ProduceServiceGrpc.newBlockingStub(brokers.channel(1))

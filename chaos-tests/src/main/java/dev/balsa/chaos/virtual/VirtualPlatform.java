@@ -111,4 +111,10 @@ final class VirtualPlatform implements BrokerPlatform {
     public BrokerNetwork network() {
         return new VirtualBrokerNetwork(network, process);
     }
+
+    /** The default heap, so that a run does not depend on the heap of the simulator. */
+    @Override
+    public long heapBytes() {
+        return 1L << 30;
+    }
 }

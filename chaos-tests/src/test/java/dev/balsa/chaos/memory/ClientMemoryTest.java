@@ -72,7 +72,7 @@ class ClientMemoryTest {
     @BeforeAll
     static void start() throws IOException {
         loops = EventLoops.withThreads(1);
-        broker = WatchedBroker.start(home, List.of("fault.injection.enable=true", "segment.bytes=16MiB"));
+        broker = WatchedBroker.start(home, List.of(), List.of("fault.injection.enable=true", "segment.bytes=16MiB"));
         broker.createTopic("flood", 8);
         broker.createTopic("old", 1);
         fill();

@@ -37,7 +37,7 @@ final class WatchedBroker implements AutoCloseable {
     }
 
     /** Starts the process without waiting. The broker is ready once {@link #createTopic} returns. */
-    static WatchedBroker start(Path home, List<String> configs) throws IOException {
+    static WatchedBroker start(Path home, List<String> jvmOptions, List<String> configs) throws IOException {
         PortBlock ports = PortBlock.reserve();
         Path data = home.resolve("data");
         List<String> lines = new ArrayList<>(List.of(
@@ -49,14 +49,14 @@ final class WatchedBroker implements AutoCloseable {
         lines.addAll(configs);
         Path properties = Files.write(home.resolve("broker.properties"), lines);
         Path log = home.resolve("server.log");
-        Process process = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "@" + OPTIONS,
-                        "-XX:NativeMemoryTracking=summary",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        BrokerMain.class.getName(),
-                        properties.toString())
+        List<String> command = new ArrayList<>(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "@" + OPTIONS,
+                "-XX:NativeMemoryTracking=summary"));
+        command.addAll(jvmOptions);
+        command.addAll(List.of(
+                "-cp", System.getProperty("java.class.path"), BrokerMain.class.getName(), properties.toString()));
+        Process process = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile())
                 .start();

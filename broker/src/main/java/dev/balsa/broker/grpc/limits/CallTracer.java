@@ -40,6 +40,9 @@ public final class CallTracer extends ServerStreamTracer {
     /** The bytes of complete messages that are queued for parsing. */
     private final AtomicLong unparsedBytes = new AtomicLong();
 
+    /** The estimated heap size of the latest request. Confined to the call's listener. */
+    private long decodedBytes;
+
     CallTracer(ClientConnections connections) {
         this.connections = connections;
     }
@@ -137,6 +140,19 @@ public final class CallTracer extends ServerStreamTracer {
         messageSinceNanos = NOT_WAITING;
         connection().addPartialBytes(-bytes);
         return bytes;
+    }
+
+    /** The estimated heap size of the request that is being handled; 0 if it was not measured. */
+    public long decodedBytes() {
+        return decodedBytes;
+    }
+
+    void decoded(long bytes) {
+        decodedBytes = bytes;
+    }
+
+    long maxDecodedBytes() {
+        return connections.budgets().maxRequestBytes();
     }
 
     /** Keeps complete messages charged until {@link #parsed}, since they queue for a worker thread. */

@@ -2,7 +2,10 @@ package dev.balsa.broker.peer.transport;
 
 import dev.balsa.common.net.FrameAlignedAllocator;
 import dev.balsa.proto.internal.v1.PeerServiceGrpc;
+import dev.balsa.proto.v1.FetchServiceGrpc;
+import dev.balsa.proto.v1.ProduceServiceGrpc;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallExecutorSupplier;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
@@ -18,14 +21,16 @@ public final class PeerListeners {
     static final int FLOW_CONTROL_WINDOW_BYTES = 4 << 20;
 
     private static final int MAX_METADATA_BYTES = 8 << 10;
-    private static final int MAX_CALLS_PER_CONNECTION = 64;
+    /** More than a broker's request budget admits, so that a forwarded request never queues behind long polls. */
+    private static final int MAX_CALLS_PER_CONNECTION = 16_384;
+
     private static final long MIN_PEER_KEEP_ALIVE_SECONDS = 5;
     /** 256 KiB of HTTP/2 frames. */
     private static final int MAX_FRAMES_PER_READ = 16;
 
     private PeerListeners() {}
 
-    /** @param executor runs all handlers except those of the Raft streams, which only decode and enqueue */
+    /** @param executor runs all handlers except those of the Raft streams, produce and fetch, which only decode and enqueue */
     public static NettyServerBuilder builder(
             InetSocketAddress address, TransportSettings settings, EventLoops loops, Executor executor) {
         return NettyServerBuilder.forAddress(address)
@@ -33,7 +38,7 @@ public final class PeerListeners {
                 .workerEventLoopGroup(loops.group())
                 .channelType(loops.serverType())
                 .executor(executor)
-                .callExecutor(new RaftStreamsOnEventLoop())
+                .callExecutor(new DataPathOnEventLoop())
                 .withChildOption(
                         ChannelOption.RECVBUF_ALLOCATOR, FrameAlignedAllocator.fromClients(MAX_FRAMES_PER_READ))
                 .flowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
@@ -46,13 +51,17 @@ public final class PeerListeners {
                 .keepAliveTimeout(settings.keepAliveTimeout().toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    private static final class RaftStreamsOnEventLoop implements ServerCallExecutorSupplier {
+    private static final class DataPathOnEventLoop implements ServerCallExecutorSupplier {
         private static final String RAFT_STREAM_METHOD =
                 PeerServiceGrpc.getLaneMethod().getFullMethodName();
 
         @Override
         public <ReqT, RespT> @Nullable Executor getExecutor(ServerCall<ReqT, RespT> call, Metadata metadata) {
-            return call.getMethodDescriptor().getFullMethodName().equals(RAFT_STREAM_METHOD) ? Runnable::run : null;
+            MethodDescriptor<ReqT, RespT> method = call.getMethodDescriptor();
+            boolean isDataPath = method.getFullMethodName().equals(RAFT_STREAM_METHOD)
+                    || ProduceServiceGrpc.SERVICE_NAME.equals(method.getServiceName())
+                    || FetchServiceGrpc.SERVICE_NAME.equals(method.getServiceName());
+            return isDataPath ? Runnable::run : null;
         }
     }
 }

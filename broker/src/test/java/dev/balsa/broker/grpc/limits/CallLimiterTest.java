@@ -41,12 +41,12 @@ class CallLimiterTest {
                 open.add(client);
             }
         };
-        CallLimiter limiter = new CallLimiter(Set.of(), Set.of());
+        CallLimiter limiter = new CallLimiter(Set.of());
         try {
             return InProcessServerBuilder.forName("calls")
                     .directExecutor()
                     .addStreamTracerFactory(connections.tracers())
-                    .addService(ServerInterceptors.intercept(service, limiter))
+                    .addService(ServerInterceptors.intercept(RequestDecoder.bind(service.bindService()), limiter))
                     .build()
                     .start();
         } catch (IOException e) {
@@ -104,9 +104,9 @@ class CallLimiterTest {
 
     @Test
     void requestsBeyondTheBudgetAreRejected() {
-        call(CALL_BYTES);
+        call(CALL_BYTES / 3);
         assertEquals(1, open.size());
-        assertEquals(Status.Code.RESOURCE_EXHAUSTED, call(CALL_BYTES).ended);
+        assertEquals(Status.Code.RESOURCE_EXHAUSTED, call(CALL_BYTES / 3).ended);
         assertEquals(1, open.size());
     }
 
@@ -118,8 +118,8 @@ class CallLimiterTest {
 
     @Test
     void closedCallsReleaseTheirMemory() {
-        call(1_000);
-        call(2_000);
+        call(300);
+        call(600);
         assertEquals(2, open.size());
         open.remove().onCompleted();
         open.remove().onError(Status.ABORTED.asRuntimeException());

@@ -1,0 +1,16 @@
+package dev.balsa.broker.api;
+
+import dev.balsa.broker.metadata.PartitionId;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** Reads partitions at the other broker that leads them. Thread-safe and non-blocking. */
+public interface RemotePartitions {
+    /** Returns one result per partition, in order. Cancelling the future ends the leader's long poll. */
+    CompletableFuture<List<Result<FetchedRecords>>> fetch(int leaderId, FetchApi.Request request, long timeoutNanos);
+
+    CompletableFuture<Long> logStartOffset(int leaderId, PartitionId partition, long timeoutNanos);
+
+    /** Returns the high watermark, confirmed by a quorum. */
+    CompletableFuture<Long> highWatermark(int leaderId, PartitionId partition, long timeoutNanos);
+}

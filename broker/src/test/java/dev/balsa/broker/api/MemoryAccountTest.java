@@ -1,0 +1,27 @@
+package dev.balsa.broker.api;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import org.junit.jupiter.api.Test;
+
+class MemoryAccountTest {
+    private final ClientMemory memory = ClientMemory.of(0, 0, 80);
+
+    /** Opens calls of one byte, each on its own connection, until one is rejected. */
+    private int admitted(MemoryAccount.Priority priority) {
+        for (int calls = 0; ; calls++) {
+            MemoryAccount account = new MemoryAccount(memory, new ClientMemory.Shares());
+            account.setPriority(priority);
+            if (!account.reserve(1)) {
+                return calls;
+            }
+        }
+    }
+
+    @Test
+    void longPollsLeaveRoomForHeartbeatsAndBothForWrites() {
+        assertEquals(60, admitted(MemoryAccount.Priority.LONG_POLL));
+        assertEquals(10, admitted(MemoryAccount.Priority.HEARTBEAT));
+        assertEquals(10, admitted(MemoryAccount.Priority.NORMAL));
+    }
+}

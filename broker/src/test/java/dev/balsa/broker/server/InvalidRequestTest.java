@@ -1,0 +1,263 @@
+package dev.balsa.broker.server;
+
+import static dev.balsa.broker.server.BrokerCalls.target;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import com.google.protobuf.UnknownFieldSet;
+import dev.balsa.broker.testing.Batches;
+import dev.balsa.common.record.ProducerStamp;
+import dev.balsa.proto.v1.CommitOffsetsRequest;
+import dev.balsa.proto.v1.DeleteOffsetsRequest;
+import dev.balsa.proto.v1.FetchOffsetsRequest;
+import dev.balsa.proto.v1.FetchRequest;
+import dev.balsa.proto.v1.FetchServiceGrpc;
+import dev.balsa.proto.v1.GetMetadataRequest;
+import dev.balsa.proto.v1.GroupHeartbeatRequest;
+import dev.balsa.proto.v1.ListGroupsRequest;
+import dev.balsa.proto.v1.ListOffsetsPartition;
+import dev.balsa.proto.v1.ListOffsetsRequest;
+import dev.balsa.proto.v1.ListTopicsRequest;
+import dev.balsa.proto.v1.ListedOffset;
+import dev.balsa.proto.v1.MetadataServiceGrpc;
+import dev.balsa.proto.v1.OffsetCommit;
+import dev.balsa.proto.v1.PartitionWriteResult;
+import dev.balsa.proto.v1.ProduceRequest;
+import dev.balsa.proto.v1.ProduceServiceGrpc;
+import dev.balsa.proto.v1.Record;
+import dev.balsa.proto.v1.RecordHeader;
+import dev.balsa.proto.v1.ResetOffsetsRequest;
+import dev.balsa.proto.v1.SubscribeRequest;
+import dev.balsa.proto.v1.TopicPartition;
+import io.grpc.CallOptions;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ClientCalls;
+import java.io.ByteArrayInputStream;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What a broker rejects as malformed, ambiguous or too large, and what it must still accept. */
+class InvalidRequestTest {
+    private static final TopicPartition ORDERS = target("orders", 0);
+
+    private static final MethodDescriptor.Marshaller<byte[]> BYTES = new MethodDescriptor.Marshaller<>() {
+        @Override
+        public InputStream stream(byte[] value) {
+            return new ByteArrayInputStream(value);
+        }
+
+        @Override
+        public byte[] parse(InputStream stream) {
+            return new byte[0];
+        }
+    };
+
+    @TempDir
+    static Path directory;
+
+    private static LocalBrokers brokers;
+    private static String ordersId;
+
+    @BeforeAll
+    static void start() throws Exception {
+        brokers = new LocalBrokers(directory, 1, 1);
+        brokers.start(1);
+        BrokerCalls.awaitReady(brokers);
+        ordersId = BrokerCalls.create(brokers, 1, "orders", 1, 1).getTopic().getTopicId();
+        BrokerCalls.produceWithRetry(brokers, 1, "orders", 0, "first");
+    }
+
+    @AfterAll
+    static void stop() {
+        brokers.close();
+    }
+
+    private static void assertInvalid(String method, Message.Builder request, String cause) {
+        assertInvalid(method, request.build().toByteString(), cause);
+    }
+
+    private static void assertInvalid(String method, ByteString request, String cause) {
+        MethodDescriptor<byte[], byte[]> raw = MethodDescriptor.newBuilder(BYTES, BYTES)
+                .setType(MethodDescriptor.MethodType.UNARY)
+                .setFullMethodName("balsa.v1." + method)
+                .build();
+        CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(30, TimeUnit.SECONDS);
+        StatusRuntimeException error = assertThrows(
+                StatusRuntimeException.class,
+                () -> ClientCalls.blockingUnaryCall(brokers.channel(1), raw, options, request.toByteArray()));
+        assertEquals(Status.Code.INVALID_ARGUMENT, error.getStatus().getCode(), error.getMessage());
+        assertTrue(error.getMessage().contains(cause), error.getMessage());
+    }
+
+    @Test
+    void oneofMustHaveOneTrueMember() {
+        ResetOffsetsRequest.Builder reset =
+                ResetOffsetsRequest.newBuilder().setGroup("g").addTopics("orders");
+        assertInvalid("OffsetService/ResetOffsets", reset.setLatest(false), "latest is false");
+        ByteString both = reset.setEarliest(true)
+                .build()
+                .toByteString()
+                .concat(ResetOffsetsRequest.newBuilder().setLatest(true).build().toByteString());
+        assertInvalid("OffsetService/ResetOffsets", both, "both set");
+        assertInvalid(
+                "FetchService/Subscribe",
+                SubscribeRequest.newBuilder().setTarget(ORDERS).setLatest(false),
+                "is false");
+        assertInvalid(
+                "FetchService/ListOffsets",
+                ListOffsetsRequest.newBuilder()
+                        .addPartitions(ListOffsetsPartition.newBuilder()
+                                .setTarget(ORDERS)
+                                .setEarliest(false)),
+                "is false");
+    }
+
+    @Test
+    void unknownEnumValuesAndNegativeNumbers() {
+        assertInvalid("GroupService/ListGroups", ListGroupsRequest.newBuilder().addStatesValue(9), "states is 9");
+        assertInvalid("TopicService/ListTopics", ListTopicsRequest.newBuilder().setPageSize(-1), "page_size is -1");
+        assertInvalid(
+                "OffsetService/ResetOffsets",
+                ResetOffsetsRequest.newBuilder().setGroup("g").setDurationMs(Long.MIN_VALUE),
+                "must not be negative");
+    }
+
+    @Test
+    void bytesThatAreNoMessage() {
+        assertInvalid("MetadataService/GetMetadata", ByteString.fromHex("0a0561"), "not a valid");
+        assertInvalid("MetadataService/GetMetadata", ByteString.fromHex("0a01ff"), "not a valid");
+        assertInvalid("MetadataService/GetMetadata", ByteString.fromHex("0801"), "wrong type");
+        assertInvalid("ProduceService/ProduceStream", ByteString.fromHex("ff"), "not a valid");
+    }
+
+    @Test
+    void duplicatePartitions() {
+        OffsetCommit.Builder byName = OffsetCommit.newBuilder().setTarget(ORDERS);
+        assertInvalid(
+                "OffsetService/CommitOffsets",
+                CommitOffsetsRequest.newBuilder()
+                        .setGroup("g")
+                        .addOffsets(byName)
+                        .addOffsets(
+                                OffsetCommit.newBuilder().setTopicId(ordersId).setOffset(1)),
+                "twice");
+        assertInvalid(
+                "OffsetService/FetchOffsets",
+                FetchOffsetsRequest.newBuilder()
+                        .setGroup("g")
+                        .addPartitions(ORDERS)
+                        .addPartitions(ORDERS),
+                "twice");
+        assertInvalid(
+                "OffsetService/DeleteOffsets",
+                DeleteOffsetsRequest.newBuilder()
+                        .setGroup("g")
+                        .addPartitions(ORDERS)
+                        .addPartitions(ORDERS),
+                "twice");
+    }
+
+    @Test
+    void topicNameAndIdMustAgree() {
+        CommitOffsetsRequest.Builder commit = CommitOffsetsRequest.newBuilder().setGroup("g");
+        commit.addOffsetsBuilder().setTarget(target("other", 0)).setTopicId(ordersId);
+        assertInvalid("OffsetService/CommitOffsets", commit, "belongs to");
+        commit.getOffsetsBuilder(0).setTopicId("1-1-1-1-1");
+        assertInvalid("OffsetService/CommitOffsets", commit, "not a topic id");
+        GroupHeartbeatRequest.Builder heartbeat =
+                GroupHeartbeatRequest.newBuilder().setGroup("g").setMemberId("m");
+        heartbeat.getOwnedBuilder().addTopicsBuilder().setTopic("other").setTopicId(ordersId);
+        assertInvalid("GroupService/GroupHeartbeat", heartbeat, "belongs to");
+    }
+
+    @Test
+    void tinyElementsCountByTheirDecodedSize() {
+        Record record = Record.newBuilder()
+                .addHeaders(RecordHeader.getDefaultInstance())
+                .build();
+        assertInvalid("ProduceService/Produce", write(2_000_000, record), "too many elements");
+        Record headers = Record.newBuilder()
+                .addAllHeaders(Collections.nCopies(2_000_000, RecordHeader.getDefaultInstance()))
+                .build();
+        assertInvalid("ProduceService/Produce", write(1, headers), "too many elements");
+        ByteString unknownFields = ByteString.copyFrom(Collections.nCopies(300_000, ByteString.fromHex("7800")));
+        assertInvalid("MetadataService/GetMetadata", unknownFields, "too many elements");
+        assertTrue(produce(write(100_000, Record.getDefaultInstance())).hasAppended());
+    }
+
+    private static ProduceRequest.Builder write(int count, Record record) {
+        ProduceRequest.Builder request = ProduceRequest.newBuilder();
+        request.addWritesBuilder()
+                .setTarget(ORDERS)
+                .getRecordsBuilder()
+                .addAllRecords(Collections.nCopies(count, record));
+        return request;
+    }
+
+    private static PartitionWriteResult produce(ProduceRequest.Builder request) {
+        return ProduceServiceGrpc.newBlockingStub(brokers.channel(1))
+                .produce(request.build())
+                .getResults(0);
+    }
+
+    @Test
+    void fieldsOfNewerClientsAndRepeatedNamesAreHarmless() {
+        GetMetadataRequest request = GetMetadataRequest.newBuilder()
+                .addAllTopics(Collections.nCopies(1_000, "orders"))
+                .setUnknownFields(
+                        UnknownFieldSet.newBuilder().mergeVarintField(99, -1).build())
+                .build();
+        assertEquals(
+                1,
+                MetadataServiceGrpc.newBlockingStub(brokers.channel(1))
+                        .getMetadata(request)
+                        .getTopicsCount());
+    }
+
+    @Test
+    void producerIdMustHaveBeenIssued() {
+        long issued = BrokerCalls.producerId(brokers, 1);
+        for (long id : new long[] {0, 2, issued + 1, issued}) {
+            ProduceRequest.Builder request = ProduceRequest.newBuilder();
+            request.addWritesBuilder()
+                    .setTarget(ORDERS)
+                    .setEncodedBatch(
+                            ByteString.copyFrom(Batches.bytes(new ProducerStamp(id, (short) 0, 0, false), "a")));
+            assertEquals(
+                    id == issued ? "" : "INVALID_RECORD",
+                    produce(request).getError().getReason());
+        }
+    }
+
+    @Test
+    void oneRequestCoversAllPartitionsOfAWideTopic() {
+        int partitions = 1_001;
+        BrokerCalls.create(brokers, 1, "wide", partitions, 1);
+        FetchRequest.Builder fetch = FetchRequest.newBuilder();
+        ListOffsetsRequest.Builder list = ListOffsetsRequest.newBuilder();
+        for (int partition = 0; partition < partitions; partition++) {
+            fetch.addPartitionsBuilder().setTarget(target("wide", partition));
+            list.addPartitionsBuilder().setTarget(target("wide", partition)).setEarliest(true);
+            list.addPartitionsBuilder().setTarget(target("wide", partition)).setLatest(true);
+        }
+        var stub = FetchServiceGrpc.newBlockingStub(brokers.channel(1));
+        await().atMost(Duration.ofSeconds(90))
+                .until(() ->
+                        stub.listOffsets(list.build()).getOffsetsList().stream().allMatch(ListedOffset::hasOffset));
+        stub.fetch(fetch.build()).getPartitionsList().forEach(each -> assertFalse(each.hasError(), each::toString));
+    }
+}

@@ -1,0 +1,52 @@
+package dev.balsa.broker.testing;
+
+import dev.balsa.broker.api.ClientMemory;
+import dev.balsa.broker.api.MemoryAccount;
+import dev.balsa.broker.api.RequestContext;
+
+/** A request without a deadline, which the test can cancel. */
+public final class TestContext implements RequestContext {
+    private final MemoryAccount memory = new MemoryAccount(ClientMemory.withDefaults(), new ClientMemory.Shares());
+    private Runnable cancelHandler = () -> {};
+    private boolean isCancelled;
+
+    public void cancel() {
+        isCancelled = true;
+        cancelHandler.run();
+    }
+
+    @Override
+    public String principal() {
+        return ANONYMOUS;
+    }
+
+    @Override
+    public String listener() {
+        return "test";
+    }
+
+    @Override
+    public String clientHost() {
+        return "";
+    }
+
+    @Override
+    public long remainingNanos() {
+        return Long.MAX_VALUE;
+    }
+
+    @Override
+    public boolean isCancelled() {
+        return isCancelled;
+    }
+
+    @Override
+    public void onCancel(Runnable handler) {
+        cancelHandler = handler;
+    }
+
+    @Override
+    public MemoryAccount memory() {
+        return memory;
+    }
+}
