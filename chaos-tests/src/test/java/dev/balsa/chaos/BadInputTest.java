@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.junit.jupiter.api.Tag;
 import com.google.protobuf.ByteString;
 import dev.balsa.chaos.cluster.CommandResult;
 import dev.balsa.chaos.cluster.ProcessCluster;
@@ -42,6 +43,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Invalid input produces a one-line error with a remedy and the right exit code, and changes nothing on disk. */
+@Tag("long")
 @Timeout(120)
 class BadInputTest {
     private static final String TOPIC = "logs";

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.junit.jupiter.api.Tag;
 import dev.balsa.chaos.cluster.ProcessCluster;
 import dev.balsa.chaos.disk.LoopVolume;
 import dev.balsa.chaos.verify.LogContents;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Runs three broker processes under load, one of them on a small file system that fails or fills up. */
+@Tag("long")
 @Timeout(180)
 class BrokerDiskTest {
     private static final String TOPIC = "logs";

@@ -3,6 +3,7 @@ package dev.balsa.chaos;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.junit.jupiter.api.Tag;
 import dev.balsa.chaos.check.Anomaly;
 import dev.balsa.chaos.check.CheckResult;
 import dev.balsa.chaos.check.HistoryChecker;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.Timeout;
  * detect disks that skip fsync. For another seed or a longer run, use {@code -Dbalsa.chaos.seed=N
  * -Dbalsa.chaos.seconds=N}.
  */
+@Tag("long")
 @Timeout(value = 30, unit = java.util.concurrent.TimeUnit.MINUTES)
 class ChaosRunTest {
     private static final Path HOME = Path.of("target/chaos/runs").toAbsolutePath();

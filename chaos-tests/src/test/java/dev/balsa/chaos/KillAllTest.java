@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.junit.jupiter.api.Tag;
 import dev.balsa.chaos.cluster.ProcessCluster;
 import dev.balsa.chaos.verify.LogContents;
 import dev.balsa.chaos.workload.KeyedLoad;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.Timeout;
  * Kills all brokers simultaneously under load and restarts them. No acknowledged record is lost, and the producer
  * continues.
  */
+@Tag("long")
 @Timeout(300)
 class KillAllTest {
     private static final String TOPIC = "logs";

@@ -3,6 +3,7 @@ package dev.balsa.chaos;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
+import org.junit.jupiter.api.Tag;
 import dev.balsa.chaos.check.Anomaly;
 import dev.balsa.chaos.check.CheckResult;
 import dev.balsa.chaos.check.HistoryChecker;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.Timeout;
  * Runs all workloads with client crashes as the only fault. Each must give the checker enough operations and no
  * anomalies.
  */
+@Tag("long")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 class LoadTest {
     private static final Path HOME = Path.of("target/chaos/load").toAbsolutePath();

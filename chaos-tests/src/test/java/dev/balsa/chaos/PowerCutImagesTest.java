@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.junit.jupiter.api.Tag;
 import dev.balsa.chaos.cluster.SingleBroker;
 import dev.balsa.chaos.disk.LoopVolume;
 import dev.balsa.chaos.disk.NoSyncFileIo;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.Timeout;
  * <p>For a longer run: {@code mvn -o verify -pl chaos-tests -am -Dtest=PowerCutImagesTest
  * -Dsurefire.failIfNoSpecifiedTests=false -Dbalsa.test.args="-Dbalsa.chaos.images=1000"}.
  */
+@Tag("long")
 @Timeout(3_600)
 class PowerCutImagesTest {
     private static final int IMAGES = Integer.getInteger("balsa.chaos.images", 60);

@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.junit.jupiter.api.Tag;
 import dev.balsa.chaos.cluster.ProcessCluster;
 import dev.balsa.chaos.disk.BrokerDisk;
 import dev.balsa.chaos.disk.LoopVolume;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.Timeout;
  * Cuts the power of all brokers simultaneously under load, each on its own file system. Every record acknowledged with
  * acks=all must survive. Unlike a kill, a power cut loses unsynced data.
  */
+@Tag("long")
 @Timeout(300)
 class PowerCutTest {
     private static final String TOPIC = "logs";

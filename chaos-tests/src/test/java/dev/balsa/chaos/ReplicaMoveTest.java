@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.junit.jupiter.api.Tag;
 import dev.balsa.chaos.cluster.ProcessCluster;
 import dev.balsa.chaos.verify.LogContents;
 import dev.balsa.chaos.workload.KeyedLoad;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.Timeout;
  * Under acks=all load, transfers leadership, reassigns a replica to a fourth broker, and wipes a broker's disk. No
  * request fails, and no record is lost or duplicated.
  */
+@Tag("long")
 @Timeout(300)
 class ReplicaMoveTest {
     private static final String TOPIC = "moving";

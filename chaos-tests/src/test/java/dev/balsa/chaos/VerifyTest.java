@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.junit.jupiter.api.Tag;
 import dev.balsa.chaos.cluster.ProcessCluster;
 import dev.balsa.chaos.command.ChaosMain;
 import dev.balsa.cli.ExitCode;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.Timeout;
 import picocli.CommandLine;
 
 /** Tests that {@code balsa verify} checks an existing cluster, injects faults only if allowed, and cleans up. */
+@Tag("long")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 class VerifyTest {
     private static final Path HOME = Path.of("target/chaos/verify").toAbsolutePath();

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.junit.jupiter.api.Tag;
 import dev.balsa.proto.v1.ClusterBroker;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Silent corruption in the segments of one of three brokers. */
+@Tag("long")
 class BitRotTest {
     /** Enough to wrap the journal, so that the first segment is the only local copy of its entries. */
     private static final int RECORDS = 130;

@@ -3,6 +3,7 @@ package dev.balsa.broker.server;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.junit.jupiter.api.Tag;
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.proto.v1.ClusterBroker;
 import dev.balsa.proto.v1.ClusterServiceGrpc;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>For a longer run: {@code mvn -o verify -pl broker -am -Dtest=DiskCorruptionTest
  * -Dsurefire.failIfNoSpecifiedTests=false -Dbalsa.test.args="-Dbalsa.corruptions=500"}.
  */
+@Tag("long")
 class DiskCorruptionTest {
     private static final int CORRUPTIONS = Integer.getInteger("balsa.corruptions", 8);
     private static final long SEED = Long.getLong("balsa.corruptions.seed", 7);

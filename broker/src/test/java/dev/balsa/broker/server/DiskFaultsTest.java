@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.junit.jupiter.api.Tag;
 import dev.balsa.proto.v1.ClusterBroker;
 import dev.balsa.proto.v1.PartitionMetadata;
 import dev.balsa.proto.v1.PartitionWriteResult;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three brokers, some of whose disks are full, fail or hang. */
+@Tag("long")
 class DiskFaultsTest {
     private static final int PARTITIONS = 6;
 

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.junit.jupiter.api.Tag;
 import dev.balsa.broker.protocol.GrpcErrors;
 import dev.balsa.proto.fault.v1alpha1.DropMessages;
 import dev.balsa.proto.fault.v1alpha1.Fault;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Injects faults into a three-broker cluster through the fault service. */
+@Tag("long")
 class FaultInjectionTest {
     private static final long LONG_MS = 600_000;
 

@@ -3,6 +3,7 @@ package dev.balsa.broker.server;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.junit.jupiter.api.Tag;
 import dev.balsa.proto.v1.AlterTopicRequest;
 import dev.balsa.proto.v1.ClusterServiceGrpc;
 import dev.balsa.proto.v1.ListReplicasRequest;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Retention of the metadata log. */
+@Tag("long")
 class MetadataRetentionTest {
     @TempDir
     private Path directory;

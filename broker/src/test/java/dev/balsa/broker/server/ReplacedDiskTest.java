@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.junit.jupiter.api.Tag;
 import dev.balsa.log.JournaledLogStore;
 import dev.balsa.log.LogStoreSettings;
 import dev.balsa.log.io.NioFileIo;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * A broker with a replaced disk is a new replica: it replicates all data again and never votes under its old identity.
  */
+@Tag("long")
 class ReplacedDiskTest {
     private static final String TOPIC = "kept";
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.junit.jupiter.api.Tag;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.balsa.common.record.ProducerStamp;
 import dev.balsa.common.record.RecordBatchBuilder;
@@ -46,6 +47,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Topic retention: segment deletion, out-of-range reads, and catch-up of a replica that was down. */
+@Tag("long")
 class RetentionTest {
     private static final String TOPIC = "short";
 

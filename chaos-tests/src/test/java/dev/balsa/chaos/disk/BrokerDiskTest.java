@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.junit.jupiter.api.Tag;
 import dev.balsa.chaos.Requirement;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests restoring a disk from a copy, and overlapping disk faults. */
+@Tag("long")
 @Timeout(60)
 class BrokerDiskTest {
     private static final Path HOME = Path.of("target/chaos/disk-copy").toAbsolutePath();

@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.junit.jupiter.api.Tag;
 import com.sun.management.OperatingSystemMXBean;
 import dev.balsa.chaos.cluster.ProcessCluster;
 import dev.balsa.chaos.verify.LogContents;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.Timeout;
  * -Dsurefire.failIfNoSpecifiedTests=false -Dbalsa.test.args="-Dbalsa.chaos.group.minutes=10"}. On an idle machine this
  * also enforces the latency bounds.
  */
+@Tag("long")
 @Timeout(3_600)
 class GroupKillTest {
     private static final long MINUTES = Long.getLong("balsa.chaos.group.minutes", 0);

@@ -3,6 +3,7 @@ package dev.balsa.chaos.junit;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
+import org.junit.jupiter.api.Tag;
 import dev.balsa.chaos.remote.BrokerFaults;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.admin.BalsaAdmin;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** An example application, an order book in one partition, tested as the documentation shows. */
+@Tag("long")
 @BalsaCluster(brokers = 3)
 class OrdersTest {
     private static final int ORDERS = 200;

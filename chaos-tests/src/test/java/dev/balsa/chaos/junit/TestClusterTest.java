@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.junit.jupiter.api.Tag;
 import dev.balsa.chaos.remote.BrokerFaults;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -15,6 +16,7 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 /** Tests the healing and cleanup that the extension runs after tests. */
+@Tag("long")
 class TestClusterTest {
     @Test
     void healsFaultsAndCleansUpOnClose() throws Exception {

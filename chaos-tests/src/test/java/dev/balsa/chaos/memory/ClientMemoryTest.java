@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.junit.jupiter.api.Tag;
 import dev.balsa.broker.peer.transport.EventLoops;
 import dev.balsa.proto.fault.v1alpha1.DelaySyncs;
 import dev.balsa.proto.fault.v1alpha1.Fault;
@@ -40,6 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
  *
  * <p>{@code -Dbalsa.memory.rounds=10} runs ten times as long.
  */
+@Tag("long")
 @Timeout(600)
 class ClientMemoryTest {
     private static final int KIB = 1 << 10;

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.junit.jupiter.api.Tag;
 import dev.balsa.chaos.Requirement;
 import dev.balsa.chaos.Shell;
 import java.io.IOException;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.Timeout;
  * Echoes datagrams off a broker's namespace, and checks that they are delayed, duplicated or reordered only as
  * configured.
  */
+@Tag("long")
 @Timeout(60)
 class BadCableTest {
     private static final Path HOME = Path.of("target/chaos/bad-cable").toAbsolutePath();

@@ -3,6 +3,7 @@ package dev.balsa.chaos.net;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import org.junit.jupiter.api.Tag;
 import dev.balsa.chaos.Requirement;
 import dev.balsa.chaos.Shell;
 import java.io.IOException;
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests network partitions. A host counts as reachable if it promptly rejects a connection to a closed port. */
+@Tag("long")
 @Timeout(60)
 class NetworkLabTest {
     private static final Path HOME = Path.of("target/chaos/network-lab").toAbsolutePath();

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.junit.jupiter.api.Tag;
 import dev.balsa.chaos.check.Anomaly;
 import dev.balsa.chaos.history.HistoryFile;
 import dev.balsa.chaos.plan.Fault;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that cluster simulation is deterministic, passes with working disks, and detects disks that skip fsync. */
+@Tag("long")
 class VirtualRunTest {
     private static final VirtualOptions SHORT = VirtualOptions.DEFAULT.withFaultsMs(10_000);
     private static final int MAX_LYING_RUNS = 20;
