@@ -54,8 +54,4 @@ final class Operations {
     static HistoryFormatException malformed(HistoryLine line, String what) {
         return new HistoryFormatException(line.number(), what, ADVICE);
     }
-
-    static long recordsOf(Request request) {
-        return request instanceof Request.Send send ? send.values().length : 0;
-    }
 }

@@ -87,10 +87,6 @@ abstract class VirtualClient {
         context.network().onProcessDeath(process);
     }
 
-    final boolean hasCrashed() {
-        return process.isDead();
-    }
-
     // ---- calls --------------------------------------------------------------------------------------------------
 
     final int channelCount() {

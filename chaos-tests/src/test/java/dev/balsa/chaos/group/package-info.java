@@ -1,4 +1,4 @@
-/** Consumer group fault tests and tests of their checker. */
+/** Consumer group fault tests: member processes that record their histories, and a checker for those histories. */
 @NullMarked
 package dev.balsa.chaos.group;
 

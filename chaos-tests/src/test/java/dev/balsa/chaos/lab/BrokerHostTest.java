@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.junit.jupiter.api.Tag;
 import dev.balsa.chaos.Requirement;
 import dev.balsa.chaos.disk.BrokerDisk;
 import java.io.IOException;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests the handling of process exits, using a script that exits with code 74 when a file appears. */
+@Tag("long")
 @Timeout(60)
 class BrokerHostTest {
     private static final Path HOME = Path.of("target/chaos/broker-host").toAbsolutePath();
