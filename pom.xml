@@ -44,9 +44,9 @@
     <awaitility.version>4.3.0</awaitility.version>
     <errorprone.version>2.50.0</errorprone.version>
     <grpc.version>1.85.1</grpc.version>
-    <!-- Apart from grpc.version: 1.85.1 of the generator did not resolve; its output runs on the runtime above. -->
+    <!-- The generator is older than grpc.version; its output is compatible with that runtime. -->
     <grpc.generator.version>1.83.1</grpc.generator.version>
-    <!-- The one that gRPC and protobuf bring along. -->
+    <!-- The version that gRPC and protobuf depend on. -->
     <gson.version>2.14.0</gson.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <hppc.version>0.10.0</hppc.version>
@@ -167,7 +167,7 @@
         <artifactId>gson</artifactId>
         <version>${gson.version}</version>
         <exclusions>
-          <!-- Of another version than gRPC's. -->
+          <!-- Conflicts with the version that gRPC uses. -->
           <exclusion>
             <groupId>com.google.errorprone</groupId>
             <artifactId>error_prone_annotations</artifactId>

@@ -14,7 +14,7 @@
   <name>Balsa chaos-tests: fault injection against real clusters</name>
 
   <properties>
-    <!-- The brokers need the processors that the optimizing compiler of this JVM would take. -->
+    <!-- Disables the C2 compiler, which would compete with the brokers for CPU. -->
     <balsa.test.args>-XX:TieredStopAtLevel=1</balsa.test.args>
   </properties>
 
@@ -67,7 +67,7 @@
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
     </dependency>
-    <!-- Of whoever uses the extension; not part of the distribution. -->
+    <!-- Supplied by users of the JUnit extension; not part of the distribution. -->
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter-api</artifactId>

@@ -3,14 +3,14 @@
   (default), warn or error. Everything goes to standard error, so that a command's standard output stays its own.
 -->
 <configuration>
-  <!-- Only what is wrong with this file itself is worth a line; the status of every step is not. -->
+  <!-- Report errors in this file, but not Logback's status messages. -->
   <statusListener class="ch.qos.logback.core.status.NopStatusListener"/>
   <!-- Propagates log levels to java.util.logging, so that disabled statements cost nothing. -->
   <contextListener class="ch.qos.logback.classic.jul.LevelChangePropagator"/>
 
   <include resource="dev/balsa/broker/logging/${BALSA_LOG_FORMAT:-text}.xml"/>
 
-  <!-- One line for each connection that ends is no news. -->
+  <!-- Suppresses a message for every closed connection. -->
   <logger name="io.grpc" level="WARN"/>
   <logger name="io.grpc.netty" level="ERROR"/>
   <logger name="io.grpc.netty.shaded" level="ERROR"/>

@@ -81,10 +81,10 @@ class ChaosRunTest {
     void brokerWithCorruptJournalGetsEmptyDisk() throws Exception {
         Plan plan = PlanText.parse(
                 List.of("balsa-plan 1", "seed 1", "duration 8000ms", "1 at 3000ms for 500ms bit-flip(30000) one(1)"));
-        CheckResult checkResult = run("rotten", plan, "", new HistoryHeader.MinimumActivity(100, 1));
+        CheckResult checkResult = run("corrupt", plan, "", new HistoryHeader.MinimumActivity(100, 1));
         assertEquals(List.of(), checkResult.found());
         assertEquals(List.of(), checkResult.voidReasons());
-        try (Stream<String> lines = Files.lines(HOME.resolve("rotten.jsonl"))) {
+        try (Stream<String> lines = Files.lines(HOME.resolve("corrupt.jsonl"))) {
             assertEquals(
                     1,
                     lines.filter(line ->

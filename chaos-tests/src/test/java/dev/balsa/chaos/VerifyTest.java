@@ -40,7 +40,7 @@ class VerifyTest {
                     out::toString);
             assertTrue(out.toString().contains("PASSED: "), out::toString);
             assertFalse(out.toString().contains("no faults are injected"), out::toString);
-            assertTrue(out.toString().contains("kept        nonlinear-register: "), out::toString);
+            assertTrue(out.toString().contains("passed      nonlinear-register: "), out::toString);
             assertTrue(Files.exists(output.resolve("report.html")) && Files.exists(output.resolve("results.json")));
             assertNothingIsLeft(cluster);
 

@@ -22,7 +22,7 @@ import java.util.concurrent.atomic.LongAdder;
  * group and the overhead of idle groups. The client and three brokers share the machine.
  */
 public final class ConsumerGroupBenchmark {
-    private static final String TOPIC = "figures";
+    private static final String TOPIC = "benchmark";
     private static final int COMMITTERS = 200;
     private static final int JIT_WARM_UP_SECONDS = 30;
     private static final int WARM_UP_SECONDS = 5;

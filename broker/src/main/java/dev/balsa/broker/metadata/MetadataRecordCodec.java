@@ -44,7 +44,7 @@ public final class MetadataRecordCodec {
             throw new MetadataFormatException("the metadata log contains a record of version " + message.getVersion()
                     + ", but this broker supports up to " + VERSION + "; run a newer version");
         }
-        return switch (message.getFactCase()) {
+        return switch (message.getTypeCase()) {
             case BROKER_REGISTERED -> broker(message.getBrokerRegistered());
             case TOPIC_CREATED -> topic(message.getTopicCreated());
             case TOPIC_CONFIGURED -> configured(message.getTopicConfigured());
@@ -66,7 +66,7 @@ public final class MetadataRecordCodec {
                 featureLevel(message.getFeatureLevelRaised().getLevel());
             case DIRECTORIES_FENCED ->
                 new DirectoriesFenced(replicas(message.getDirectoriesFenced().getDirectoriesList()));
-            case FACT_NOT_SET ->
+            case TYPE_NOT_SET ->
                 throw new MetadataFormatException(
                         "the metadata log contains an unknown record type; run a newer version");
         };

@@ -50,10 +50,10 @@ class StateSnapshotsTest {
             throws IOException {
         MetadataImage grown = image;
         for (int round = 0; round < rounds; round++) {
-            List<MetadataRecord> facts = random.next(grown);
+            List<MetadataRecord> records = random.next(grown);
             MetadataDelta delta = new ImageBuilder(grown)
                     .version(grown.version() + 1)
-                    .applyAll(facts)
+                    .applyAll(records)
                     .delta();
             TestState.save(store, delta);
             grown = delta.image();
@@ -79,44 +79,44 @@ class StateSnapshotsTest {
         return new SnapshotMetadata(new EntryId(index, 1), 0, Configuration.EMPTY, new byte[0]);
     }
 
-    private static List<SnapshotChunk> pieces(GroupSnapshots snapshots, long index, int maxBytes) throws IOException {
-        List<SnapshotChunk> pieces = new ArrayList<>();
+    private static List<SnapshotChunk> chunks(GroupSnapshots snapshots, long index, int maxBytes) throws IOException {
+        List<SnapshotChunk> chunks = new ArrayList<>();
         try (SnapshotReader reader = snapshots.open(at(index))) {
             long position = 0;
             while (!reader.isAtEnd()) {
                 byte[] bytes = reader.read(maxBytes);
                 assertTrue(bytes.length <= maxBytes, "more than was asked for");
-                pieces.add(new SnapshotChunk(at(index), position, bytes, reader.isAtEnd()));
+                chunks.add(new SnapshotChunk(at(index), position, bytes, reader.isAtEnd()));
                 position += bytes.length;
             }
         }
-        return pieces;
+        return chunks;
     }
 
-    /** One that was away goes from its old image to the sender's, with the tasks that the facts in between would have given it. */
+    /** A lagging replica moves to the sender's image and gets the tasks that the skipped records would have produced. */
     @ParameterizedTest
     @ValueSource(longs = {71, 72, 73, 74})
     void aReplicaThatWasAwayGetsTheImageAndItsTasks(long seed) throws IOException {
         Random random = new Random(seed);
-        RandomMetadataRecords facts = new RandomMetadataRecords(random);
-        StoredImage away = TestState.image(new MemoryStateStore(), SELF);
+        RandomMetadataRecords records = new RandomMetadataRecords(random);
+        StoredImage lagging = TestState.image(new MemoryStateStore(), SELF);
         try (RocksStateStore rocks = RocksStateStore.open(new NioFileIo(), directory)) {
             StoredImage sender = TestState.image(rocks, SELF);
-            // The same facts to both, and then some to one only.
+            // Apply the same records to both, then more to the sender only.
             MetadataImage image = MetadataImage.EMPTY;
             for (int round = 0; round < 20; round++) {
-                List<MetadataRecord> common = facts.next(image);
+                List<MetadataRecord> common = records.next(image);
                 MetadataDelta delta = new ImageBuilder(image)
                         .version(image.version() + 1)
                         .applyAll(common)
                         .delta();
                 TestState.save(sender, delta);
-                TestState.save(away, delta);
+                TestState.save(lagging, delta);
                 image = delta.image();
             }
-            TreeMap<GroupId, ReplicaTask> expected = new TreeMap<>(away.tasks());
+            TreeMap<GroupId, ReplicaTask> expected = new TreeMap<>(lagging.tasks());
             Set<GroupId> before = placedHere(image);
-            image = grow(sender, image, facts, 40);
+            image = grow(sender, image, records, 40);
             Set<GroupId> after = placedHere(image);
             after.stream()
                     .filter(group -> !before.contains(group))
@@ -125,14 +125,14 @@ class StateSnapshotsTest {
                     .filter(group -> !after.contains(group))
                     .forEach(group -> expected.put(group, ReplicaTask.DELETE));
 
-            for (SnapshotChunk piece : pieces(snapshots(sender), image.version(), 1 + random.nextInt(200))) {
-                assertFalse(away.load().equals(image), "seed " + seed + ": shows before it is installed");
-                snapshots(away).stage(piece);
+            for (SnapshotChunk chunk : chunks(snapshots(sender), image.version(), 1 + random.nextInt(200))) {
+                assertFalse(lagging.load().equals(image), "seed " + seed + ": shows before it is installed");
+                snapshots(lagging).stage(chunk);
             }
-            snapshots(away).install(at(image.version()));
+            snapshots(lagging).install(at(image.version()));
 
-            assertEquals(image, away.load(), "seed " + seed);
-            assertEquals(expected, away.tasks(), "seed " + seed);
+            assertEquals(image, lagging.load(), "seed " + seed);
+            assertEquals(expected, lagging.tasks(), "seed " + seed);
         }
     }
 
@@ -140,11 +140,11 @@ class StateSnapshotsTest {
     void whatIsWrittenWhileItIsReadDoesNotShow() throws IOException {
         try (RocksStateStore rocks = RocksStateStore.open(new NioFileIo(), directory)) {
             StoredImage sender = TestState.image(rocks, SELF);
-            RandomMetadataRecords facts = new RandomMetadataRecords(new Random(81));
-            MetadataImage image = grow(sender, MetadataImage.EMPTY, facts, 20);
+            RandomMetadataRecords records = new RandomMetadataRecords(new Random(81));
+            MetadataImage image = grow(sender, MetadataImage.EMPTY, records, 20);
             StoredImage receiver = TestState.image(new MemoryStateStore(), SELF);
             try (SnapshotReader reader = snapshots(sender).open(at(image.version()))) {
-                grow(sender, image, facts, 20);
+                grow(sender, image, records, 20);
                 byte[] all = reader.read(1 << 20);
                 assertTrue(reader.isAtEnd());
                 snapshots(receiver).stage(new SnapshotChunk(at(image.version()), 0, all, true));
@@ -157,15 +157,15 @@ class StateSnapshotsTest {
     @Test
     void aCrashAtAnyWriteLeavesTheOldStateOrTheNewOne() throws IOException {
         StoredImage sender = TestState.image(new MemoryStateStore(), SELF);
-        RandomMetadataRecords facts = new RandomMetadataRecords(new Random(91));
-        MetadataImage image = grow(sender, MetadataImage.EMPTY, facts, 30);
-        List<SnapshotChunk> pieces = pieces(snapshots(sender), image.version(), 300);
+        RandomMetadataRecords records = new RandomMetadataRecords(new Random(91));
+        MetadataImage image = grow(sender, MetadataImage.EMPTY, records, 30);
+        List<SnapshotChunk> chunks = chunks(snapshots(sender), image.version(), 300);
         SnapshotMetadata anchor = at(image.version());
 
         MemoryStateStore store = new MemoryStateStore();
         GroupSnapshots receiver = snapshots(TestState.image(store, SELF));
-        for (SnapshotChunk piece : pieces) {
-            receiver.stage(piece);
+        for (SnapshotChunk chunk : chunks) {
+            receiver.stage(chunk);
         }
         MemoryStateStore staged = store.crashed(Integer.MAX_VALUE);
         assertEquals(MetadataImage.EMPTY, TestState.image(staged, SELF).load());
@@ -180,15 +180,15 @@ class StateSnapshotsTest {
     @Test
     void anotherTransferBeginsAnew() throws IOException {
         StoredImage sender = TestState.image(new MemoryStateStore(), SELF);
-        RandomMetadataRecords facts = new RandomMetadataRecords(new Random(92));
-        MetadataImage image = grow(sender, MetadataImage.EMPTY, facts, 30);
-        List<SnapshotChunk> abandoned = pieces(snapshots(sender), image.version(), 50);
-        image = grow(sender, image, facts, 5);
+        RandomMetadataRecords records = new RandomMetadataRecords(new Random(92));
+        MetadataImage image = grow(sender, MetadataImage.EMPTY, records, 30);
+        List<SnapshotChunk> abandoned = chunks(snapshots(sender), image.version(), 50);
+        image = grow(sender, image, records, 5);
         StoredImage receiver = TestState.image(new MemoryStateStore(), SELF);
         snapshots(receiver).stage(abandoned.getFirst());
         snapshots(receiver).stage(abandoned.get(1));
-        for (SnapshotChunk piece : pieces(snapshots(sender), image.version(), 400)) {
-            snapshots(receiver).stage(piece);
+        for (SnapshotChunk chunk : chunks(snapshots(sender), image.version(), 400)) {
+            snapshots(receiver).stage(chunk);
         }
         snapshots(receiver).install(at(image.version()));
         assertEquals(image, receiver.load());
@@ -203,12 +203,12 @@ class StateSnapshotsTest {
 
         StoredImage receiver = TestState.image(new MemoryStateStore(), SELF);
         assertThrows(IOException.class, () -> snapshots(receiver).install(at(index)), "nothing was received");
-        List<SnapshotChunk> pieces = pieces(snapshots(sender), index, 100);
-        snapshots(receiver).stage(pieces.getFirst());
+        List<SnapshotChunk> chunks = chunks(snapshots(sender), index, 100);
+        snapshots(receiver).stage(chunks.getFirst());
         assertThrows(IOException.class, () -> snapshots(receiver).install(at(index)), "not all was received");
-        SnapshotChunk last = pieces.getLast();
+        SnapshotChunk last = chunks.getLast();
         snapshots(receiver).stage(last);
-        assertThrows(IOException.class, () -> snapshots(receiver).install(at(index)), "a piece is missing");
+        assertThrows(IOException.class, () -> snapshots(receiver).install(at(index)), "a chunk is missing");
         snapshots(receiver).stage(new SnapshotChunk(at(index), 0, new byte[] {RowCodec.VERSION, 0, 0, 0, 9}, true));
         assertThrows(IOException.class, () -> snapshots(receiver).install(at(index)), "cut off");
         snapshots(receiver).stage(new SnapshotChunk(at(index), 0, new byte[] {RowCodec.VERSION + 1}, true));
@@ -235,7 +235,7 @@ class StateSnapshotsTest {
         MetadataImage image = grow(sender, MetadataImage.EMPTY, new RandomMetadataRecords(new Random(95)), 30);
         SnapshotFiles files = TestState.snapshots();
         GroupSnapshots receiver = snapshots(new StoredImage(new MemoryStateStore(), files, SELF));
-        for (SnapshotChunk chunk : pieces(snapshots(sender), image.version(), 100)) {
+        for (SnapshotChunk chunk : chunks(snapshots(sender), image.version(), 100)) {
             receiver.stage(chunk);
         }
         receiver.install(at(image.version()));

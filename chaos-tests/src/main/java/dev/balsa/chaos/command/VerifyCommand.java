@@ -118,9 +118,9 @@ final class VerifyCommand implements Callable<Integer> {
     private static String line(Verdict verdict) {
         return switch (verdict) {
             case Verdict.Absent(var anomaly, long checked) ->
-                "kept        " + anomaly.text() + ": " + anomaly.property() + " (" + checked + " checked)";
+                "passed      " + anomaly.text() + ": " + anomaly.property() + " (" + checked + " checked)";
             case Verdict.Found found ->
-                "BROKEN      " + found.anomaly().text() + ": " + found.anomaly().property() + " (" + found.count()
+                "VIOLATED    " + found.anomaly().text() + ": " + found.anomaly().property() + " (" + found.count()
                         + " of " + found.checked() + ")";
             case Verdict.NotChecked(var anomaly, String reason) -> "not checked " + anomaly.text() + ": " + reason;
         };

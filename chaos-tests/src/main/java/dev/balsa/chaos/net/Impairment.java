@@ -55,7 +55,7 @@ public record Impairment(int delayMs, int jitterMs, int duplicatePercent, int re
         return new Impairment(delayMs, jitterMs, duplicatePercent, reorderPercent);
     }
 
-    /** Formats this impairment as an input line for {@code bad-cable.c}. */
+    /** Formats this impairment as an input line for {@code link-relay.c}. */
     String command() {
         return delayMs * 1_000L + " " + jitterMs * 1_000L + " " + duplicatePercent + " " + reorderPercent + "\n";
     }

@@ -29,7 +29,7 @@ public final class NetworkLab implements BrokerNetwork {
     private final int number;
     private final int brokers;
     private final PacketRules rules;
-    private final Map<Integer, BadCable> cables = new LinkedHashMap<>();
+    private final Map<Integer, ImpairedLink> links = new LinkedHashMap<>();
 
     private NetworkLab(int number, int brokers) {
         this.name = "balsa" + number;
@@ -51,7 +51,7 @@ public final class NetworkLab implements BrokerNetwork {
         NetworkLab lab = new NetworkLab(number, brokers);
         lab.remove();
         try {
-            lab.build(BadCable.compile(scratch));
+            lab.build(ImpairedLink.compile(scratch));
         } catch (IOException e) {
             lab.remove();
             throw e;
@@ -59,7 +59,7 @@ public final class NetworkLab implements BrokerNetwork {
         return lab;
     }
 
-    private void build(Path badCable) throws IOException {
+    private void build(Path relay) throws IOException {
         // Fix the MAC address. Otherwise it changes when a device is attached or detached, stalling all client
         // connections.
         String address = String.format(Locale.ROOT, "02:ba:15:a0:%02x:%02x", number, CLIENTS);
@@ -69,12 +69,12 @@ public final class NetworkLab implements BrokerNetwork {
         for (int broker = 1; broker <= brokers; broker++) {
             String namespace = namespace(broker);
             Shell.run("ip", "netns", "add", namespace);
-            Shell.run("ip", "link", "add", cable(broker), "type", "veth", "peer", "name", "eth0", "netns", namespace);
-            Shell.run("ip", "link", "set", cable(broker), "master", name, "up");
+            Shell.run("ip", "link", "add", device(broker), "type", "veth", "peer", "name", "eth0", "netns", namespace);
+            Shell.run("ip", "link", "set", device(broker), "master", name, "up");
             Shell.run("ip", "-n", namespace, "address", "add", prefix + broker + "/24", "dev", "eth0");
             Shell.run("ip", "-n", namespace, "link", "set", "eth0", "up");
             Shell.run("ip", "-n", namespace, "link", "set", "lo", "up");
-            cables.put(broker, new BadCable(badCable, name, cable(broker)));
+            links.put(broker, new ImpairedLink(relay, name, device(broker)));
         }
         Shell.runWith(rules.script(), "nft", "-f", "-");
     }
@@ -161,11 +161,11 @@ public final class NetworkLab implements BrokerNetwork {
     public Undo impair(List<Integer> ids, Impairment impairment) throws IOException {
         List<Undo> undo = new ArrayList<>();
         for (int id : ids) {
-            BadCable cable = cables.get(id);
-            if (cable == null) {
+            ImpairedLink link = links.get(id);
+            if (link == null) {
                 throw new IllegalArgumentException("there is no broker " + id);
             }
-            undo.add(cable.impair(impairment));
+            undo.add(link.impair(impairment));
         }
         return () -> {
             for (Undo one : undo) {
@@ -182,8 +182,8 @@ public final class NetworkLab implements BrokerNetwork {
 
     @Override
     public void close() throws IOException {
-        for (BadCable cable : cables.values()) {
-            cable.close();
+        for (ImpairedLink link : links.values()) {
+            link.close();
         }
         remove();
     }
@@ -223,7 +223,7 @@ public final class NetworkLab implements BrokerNetwork {
         return name + "-" + broker;
     }
 
-    private String cable(int broker) {
+    private String device(int broker) {
         return name + "-" + broker;
     }
 }

@@ -15,7 +15,7 @@ import java.util.Map;
 
 /** Renders a check result as deterministic JSON. */
 public final class ResultsJson {
-    private static final int VERSION = 1;
+    private static final int VERSION = 2;
 
     private ResultsJson() {}
 
@@ -43,9 +43,9 @@ public final class ResultsJson {
         json.name("replay").value(checkResult.header().replay());
         json.name("plan");
         strings(json, checkResult.header().plan());
-        json.name("figures");
+        json.name("statistics");
         statistics(json, checkResult.statistics());
-        json.name("promises").beginArray();
+        json.name("properties").beginArray();
         for (Verdict verdict : checkResult.verdicts()) {
             verdict(json, verdict);
         }
@@ -65,7 +65,7 @@ public final class ResultsJson {
         json.name("operations").value(statistics.operations());
         json.name("recordsSent").value(statistics.recordsSent());
         json.name("recordsAcknowledged").value(statistics.recordsAcknowledged());
-        json.name("recordsRefused").value(statistics.recordsRejected());
+        json.name("recordsRejected").value(statistics.recordsRejected());
         json.name("recordsUnknown").value(statistics.recordsUnknown());
         json.name("recordsReturned").value(statistics.recordsReturned());
         json.name("faults").value(statistics.faultCount());
@@ -83,24 +83,24 @@ public final class ResultsJson {
     private static void verdict(JsonWriter json, Verdict verdict) throws IOException {
         json.beginObject();
         json.name("anomaly").value(verdict.anomaly().text());
-        json.name("promise").value(verdict.anomaly().property());
+        json.name("property").value(verdict.anomaly().property());
         switch (verdict) {
             case Verdict.Absent absent -> {
-                json.name("verdict").value("kept");
-                json.name("judged").value(absent.checked());
+                json.name("verdict").value("passed");
+                json.name("checked").value(absent.checked());
             }
             case Verdict.NotChecked notChecked -> {
-                json.name("verdict").value("not-judged");
-                json.name("why").value(notChecked.reason());
+                json.name("verdict").value("not-checked");
+                json.name("reason").value(notChecked.reason());
             }
             case Verdict.Found found -> {
-                json.name("verdict").value("broken");
-                json.name("judged").value(found.checked());
+                json.name("verdict").value("violated");
+                json.name("checked").value(found.checked());
                 json.name("count").value(found.count());
                 json.name("examples").beginArray();
                 for (Finding finding : found.examples()) {
                     json.beginObject();
-                    json.name("what").value(finding.description());
+                    json.name("description").value(finding.description());
                     json.name("lines").beginArray();
                     for (long line : finding.lines()) {
                         json.value(line);

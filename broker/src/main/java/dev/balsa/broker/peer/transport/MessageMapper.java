@@ -69,8 +69,8 @@ final class MessageMapper {
             case RaftMessage.ObserverHello hello -> wire.setObserverHello(wire(hello));
             case RaftMessage.TimeoutNow timeoutNow -> wire.setTimeoutNow(wire(timeoutNow));
             case RaftMessage.LeaderHint hint -> wire.setLeaderHint(wire(hint));
-            case RaftMessage.InstallSnapshot install -> wire.setRestart(SnapshotMapper.wire(install));
-            case RaftMessage.SnapshotProgress progress -> wire.setRestartProgress(SnapshotMapper.wire(progress));
+            case RaftMessage.InstallSnapshot install -> wire.setInstallSnapshot(SnapshotMapper.wire(install));
+            case RaftMessage.SnapshotProgress progress -> wire.setInstallSnapshotResponse(SnapshotMapper.wire(progress));
         }
         return wire.build();
     }
@@ -105,8 +105,8 @@ final class MessageMapper {
             case OBSERVER_HELLO -> message(wire.getObserverHello());
             case TIMEOUT_NOW -> message(wire.getTimeoutNow());
             case LEADER_HINT -> message(wire.getLeaderHint());
-            case RESTART -> SnapshotMapper.message(wire.getRestart());
-            case RESTART_PROGRESS -> SnapshotMapper.message(wire.getRestartProgress());
+            case INSTALL_SNAPSHOT -> SnapshotMapper.message(wire.getInstallSnapshot());
+            case INSTALL_SNAPSHOT_RESPONSE -> SnapshotMapper.message(wire.getInstallSnapshotResponse());
             case MESSAGE_NOT_SET ->
                 throw new MalformedFrameException("a message for group " + wire.getGroupId() + " has an unknown type");
         };

@@ -2,8 +2,8 @@ package dev.balsa.broker.peer.transport;
 
 import com.google.protobuf.UnsafeByteOperations;
 import dev.balsa.log.entry.AppendState;
-import dev.balsa.proto.internal.v1.Restart;
-import dev.balsa.proto.internal.v1.RestartProgress;
+import dev.balsa.proto.internal.v1.InstallSnapshot;
+import dev.balsa.proto.internal.v1.InstallSnapshotResponse;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.SnapshotChunk;
 import dev.balsa.raft.log.SnapshotMetadata;
@@ -11,7 +11,7 @@ import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.message.RaftMessage;
 
 /**
- * Converts InstallSnapshot messages ({@code Restart} in the protobuf schema) and validates inbound snapshot metadata.
+ * Converts InstallSnapshot messages and validates inbound snapshot metadata.
  */
 final class SnapshotMapper {
     private static final int OVERHEAD_BYTES = 64;
@@ -27,14 +27,14 @@ final class SnapshotMapper {
                 + install.chunk().bytes().length;
     }
 
-    static Restart wire(RaftMessage.InstallSnapshot install) {
+    static InstallSnapshot wire(RaftMessage.InstallSnapshot install) {
         SnapshotChunk chunk = install.chunk();
         SnapshotMetadata snapshot = chunk.metadata();
-        return Restart.newBuilder()
+        return InstallSnapshot.newBuilder()
                 .setTerm(install.term())
                 .setSession(install.session())
-                .setAnchorIndex(snapshot.id().index())
-                .setAnchorTerm(snapshot.id().term())
+                .setLastIncludedIndex(snapshot.id().index())
+                .setLastIncludedTerm(snapshot.id().term())
                 .setConfigurationIndex(snapshot.configurationIndex())
                 .setConfiguration(
                         UnsafeByteOperations.unsafeWrap(snapshot.configuration().encode()))
@@ -46,10 +46,10 @@ final class SnapshotMapper {
                 .build();
     }
 
-    static RaftMessage message(Restart wire) throws MalformedFrameException {
+    static RaftMessage message(InstallSnapshot wire) throws MalformedFrameException {
         try {
             SnapshotMetadata snapshot = new SnapshotMetadata(
-                    new EntryId(wire.getAnchorIndex(), wire.getAnchorTerm()),
+                    new EntryId(wire.getLastIncludedIndex(), wire.getLastIncludedTerm()),
                     wire.getConfigurationIndex(),
                     Configuration.decode(wire.getConfiguration().asReadOnlyByteBuffer()),
                     wire.getDetail().toByteArray());
@@ -59,19 +59,19 @@ final class SnapshotMapper {
                     snapshot, wire.getPosition(), wire.getChunk().toByteArray(), wire.getLast());
             return new RaftMessage.InstallSnapshot(wire.getTerm(), wire.getSession(), chunk);
         } catch (IllegalArgumentException e) {
-            throw new MalformedFrameException("the snapshot at index " + wire.getAnchorIndex() + " is malformed", e);
+            throw new MalformedFrameException("the snapshot at index " + wire.getLastIncludedIndex() + " is malformed", e);
         }
     }
 
-    static RestartProgress wire(RaftMessage.SnapshotProgress progress) {
-        return RestartProgress.newBuilder()
+    static InstallSnapshotResponse wire(RaftMessage.SnapshotProgress progress) {
+        return InstallSnapshotResponse.newBuilder()
                 .setTerm(progress.term())
                 .setSession(progress.session())
                 .setPosition(progress.position())
                 .build();
     }
 
-    static RaftMessage message(RestartProgress wire) {
+    static RaftMessage message(InstallSnapshotResponse wire) {
         return new RaftMessage.SnapshotProgress(wire.getTerm(), wire.getSession(), wire.getPosition());
     }
 }

@@ -93,7 +93,7 @@ final class GroupRecordCodec {
             throw new GroupFormatException("cannot parse a group record: " + e.getMessage());
         }
         String group = message.getGroup();
-        return switch (message.getFactCase()) {
+        return switch (message.getTypeCase()) {
             case MEMBER_STORED ->
                 new MemberStored(
                         group,
@@ -129,7 +129,7 @@ final class GroupRecordCodec {
                                 GroupValueCodec.read(message.getOffsetsRemoved().getPartitionsList())));
             case GROUP_REMOVED -> new GroupRemoved(group);
             case METADATA_SEEN -> new MetadataSeen(message.getMetadataSeen().getVersion());
-            case FACT_NOT_SET ->
+            case TYPE_NOT_SET ->
                 throw new GroupFormatException("the group log contains an unknown record type; run a newer version");
         };
     }

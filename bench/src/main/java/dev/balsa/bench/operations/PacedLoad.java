@@ -1,4 +1,4 @@
-package dev.balsa.bench.figures;
+package dev.balsa.bench.operations;
 
 import dev.balsa.client.producer.BalsaProducer;
 import dev.balsa.client.producer.ProducerRecord;

@@ -11,11 +11,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A broker's network link. While impaired, it is routed through a relay process ({@code bad-cable.c}); otherwise it is
+ * A broker's network link. While impaired, it is routed through a relay process ({@code link-relay.c}); otherwise it is
  * attached directly to the bridge. The relay always exits with this process. Thread-safe.
  */
-final class BadCable implements AutoCloseable {
-    private static final String SOURCE = "bad-cable.c";
+final class ImpairedLink implements AutoCloseable {
+    private static final String SOURCE = "link-relay.c";
     private static final String READY = "ready\n";
 
     private final Path program;
@@ -29,7 +29,7 @@ final class BadCable implements AutoCloseable {
      * @param program the relay executable from {@link #compile}
      * @param wire the link's device on the bridge side
      */
-    BadCable(Path program, String bridge, String wire) {
+    ImpairedLink(Path program, String bridge, String wire) {
         this.program = program;
         this.bridge = bridge;
         this.wire = wire;
@@ -38,8 +38,8 @@ final class BadCable implements AutoCloseable {
     /** Compiles the relay and returns its path. Requires a C compiler. */
     static Path compile(Path directory) throws IOException {
         Path source = directory.resolve(SOURCE);
-        Path program = directory.resolve("bad-cable").toAbsolutePath();
-        try (InputStream text = BadCable.class.getResourceAsStream(SOURCE)) {
+        Path program = directory.resolve("link-relay").toAbsolutePath();
+        try (InputStream text = ImpairedLink.class.getResourceAsStream(SOURCE)) {
             if (text == null) {
                 throw new IOException(SOURCE + " is missing from the class path");
             }
@@ -90,7 +90,7 @@ final class BadCable implements AutoCloseable {
                 .start();
         String response = new String(started.getInputStream().readNBytes(READY.length()), StandardCharsets.US_ASCII);
         if (!response.equals(READY)) {
-            throw new IOException("The bad-cable relay failed to start: " + response
+            throw new IOException("The link relay failed to start: " + response
                     + new String(started.getInputStream().readAllBytes(), StandardCharsets.US_ASCII));
         }
         return started;

@@ -1,5 +1,5 @@
 /*
- * Usage: bad-cable WIRE TAP
+ * Usage: link-relay WIRE TAP
  *
  * Relays frames between the network device WIRE and a new device TAP, delaying, duplicating and reordering them.
  * Replaces netem on kernels that lack it.
@@ -51,7 +51,7 @@ static int duplicate_percent, reorder_percent;
 static uint64_t seed;
 
 static void die(const char *what) {
-  fprintf(stderr, "bad-cable: %s: %s\n", what, strerror(errno));
+  fprintf(stderr, "link-relay: %s: %s\n", what, strerror(errno));
   exit(1);
 }
 
@@ -205,7 +205,7 @@ static void read_commands(void) {
 
 int main(int arguments, char **names) {
   if (arguments != 3) {
-    fprintf(stderr, "bad-cable WIRE TAP\n");
+    fprintf(stderr, "link-relay WIRE TAP\n");
     return 2;
   }
   seed = now_ns() | 1;

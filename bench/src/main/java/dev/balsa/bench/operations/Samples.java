@@ -1,4 +1,4 @@
-package dev.balsa.bench.figures;
+package dev.balsa.bench.operations;
 
 import java.util.ArrayList;
 import java.util.Collections;

@@ -1,4 +1,4 @@
-package dev.balsa.bench.figures;
+package dev.balsa.bench.operations;
 
 import dev.balsa.bench.Await;
 import dev.balsa.bench.WorkDirectory;
@@ -28,11 +28,11 @@ import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code bench/figures [rounds] [FILE]}: measures startup, failover and idle memory of three brokers. The reference
+ * {@code bench/operations [rounds] [FILE]}: measures startup, failover and idle memory of three brokers. The reference
  * values for other systems come from the same method and machine type.
  */
 public final class ClusterBenchmark {
-    private static final String TOPIC = "figures";
+    private static final String TOPIC = "benchmark";
     private static final int PARTITIONS = 6;
     private static final Duration OBSERVATION_WINDOW = Duration.ofSeconds(6);
     private static final Duration IDLE = Duration.ofSeconds(10);
@@ -61,7 +61,7 @@ public final class ClusterBenchmark {
     public static void main(String[] arguments) throws Exception {
         int rounds = arguments.length > 0 ? Integer.parseInt(arguments[0]) : 5;
         String table;
-        try (WorkDirectory work = WorkDirectory.temporary("balsa-figures")) {
+        try (WorkDirectory work = WorkDirectory.temporary("balsa-operations")) {
             List<String> lines = new ArrayList<>(new ClusterBenchmark(work.path(), rounds).measure());
             lines.addAll(new OperationsBenchmark(work.path(), rounds).rows());
             table = String.join(System.lineSeparator(), lines);

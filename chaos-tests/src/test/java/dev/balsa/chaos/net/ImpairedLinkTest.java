@@ -32,8 +32,8 @@ import org.junit.jupiter.api.Timeout;
  */
 @Tag("long")
 @Timeout(60)
-class BadCableTest {
-    private static final Path HOME = Path.of("target/chaos/bad-cable").toAbsolutePath();
+class ImpairedLinkTest {
+    private static final Path HOME = Path.of("target/chaos/link-relay").toAbsolutePath();
     private static final int NUMBER = 32;
     private static final int PORT = 9_000;
     /** Few enough to fit in a socket buffer when duplicated in both directions. */
@@ -197,6 +197,6 @@ class BadCableTest {
         assertFalse(Shell.run("ip", "-brief", "link", "show").contains("balsa" + NUMBER));
         assertFalse(ProcessHandle.current()
                 .children()
-                .anyMatch(child -> child.info().command().orElse("").endsWith("bad-cable")));
+                .anyMatch(child -> child.info().command().orElse("").endsWith("link-relay")));
     }
 }

@@ -1,4 +1,4 @@
-package dev.balsa.bench.figures;
+package dev.balsa.bench.operations;
 
 import dev.balsa.bench.Await;
 import dev.balsa.chaos.cluster.ProcessCluster;
