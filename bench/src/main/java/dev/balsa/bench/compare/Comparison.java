@@ -94,10 +94,10 @@ public final class Comparison {
         Comparison comparison = new Comparison(plan, work);
         comparison.run();
         String slowSync = System.getenv("SLOW_SYNC_US");
-        String title = plan.name() + " run"
-                + (slowSync == null ? "" : ", every sync of both systems slowed down by " + slowSync + " us");
+        String title = "Profile `" + plan.name() + "`"
+                + (slowSync == null ? "" : ", with " + slowSync + " us added to every fsync");
         MarkdownReport report = new MarkdownReport(comparison.results, title);
-        String text = String.join(System.lineSeparator(), report.lines());
+        String text = String.join(System.lineSeparator(), report.linesWithTargets());
         System.out.println(text);
         Files.writeString(work.resolve("report.md"), text);
         if (given.contains("--docs")) {

@@ -19,28 +19,30 @@ final class MarkdownReport {
         this.title = title;
     }
 
-    List<String> lines() {
-        List<String> lines = new ArrayList<>();
-        lines.add("### " + title);
-        lines.add("");
-        lines.add(String.format(
-                Locale.ROOT,
-                "Machine during the run: %d processors, load average %.1f before a run (median), a 4 KiB write with fsync %.2f ms,"
-                        + " a gRPC echo %.2f ms (after pauses of 50 ms %.2f and %.2f ms), memory copy %.1f GB/s, CRC32C %.1f GB/s,"
-                        + " three writers that fsync each MiB %.0f MB/s together.",
-                Runtime.getRuntime().availableProcessors(),
-                results.load().orElse(0),
-                results.probe(Probes::syncMs).orElse(0),
-                results.probe(Probes::echoMs).orElse(0),
-                results.probe(Probes::idleSyncMs).orElse(0),
-                results.probe(Probes::idleEchoMs).orElse(0),
-                results.probe(Probes::copyGbPerSecond).orElse(0),
-                results.probe(Probes::checksumGbPerSecond).orElse(0),
-                results.probe(Probes::diskMbPerSecond).orElse(0)));
+    /** Returns the measurements, followed by the project's performance targets. */
+    List<String> linesWithTargets() {
+        List<String> lines = lines();
         lines.add("");
         lines.add("| ratio | measured | target | stretch goal | met |");
         lines.add("|---|---|---|---|---|");
         Ratio.all(results).forEach(ratio -> lines.add(ratio.row()));
+        return lines;
+    }
+
+    private List<String> lines() {
+        List<String> lines = new ArrayList<>();
+        lines.add(String.format(
+                Locale.ROOT,
+                "%s. Machine: %d cores, load average %.1f, 4 KiB fsync %.2f ms, gRPC round trip %.2f ms, memory copy %.1f GB/s,"
+                        + " CRC32C %.1f GB/s, synced writes %.0f MB/s.",
+                title,
+                Runtime.getRuntime().availableProcessors(),
+                results.load().orElse(0),
+                results.probe(Probes::syncMs).orElse(0),
+                results.probe(Probes::echoMs).orElse(0),
+                results.probe(Probes::copyGbPerSecond).orElse(0),
+                results.probe(Probes::checksumGbPerSecond).orElse(0),
+                results.probe(Probes::diskMbPerSecond).orElse(0)));
         for (Scenario scenario : Scenario.values()) {
             if (scenario.contenders().stream()
                     .allMatch(contender -> results.runs(scenario, contender).isEmpty())) {
@@ -50,8 +52,8 @@ final class MarkdownReport {
             lines.add("**" + scenario.label() + "**");
             lines.add("");
             lines.add(
-                    "| | records/s | MB/s | ack p50 ms | p99 ms | end to end p50 ms | brokers' CPU s/GB | client's CPU s/GB | brokers write MB/s | steal % |");
-            lines.add("|---|---|---|---|---|---|---|---|---|---|");
+                    "| System | Records/s | MB/s | Ack p50 (ms) | Ack p99 (ms) | End-to-end p50 (ms) | Broker CPU (s/GB) | Client CPU (s/GB) | Disk writes (MB/s) | Steal (%) |");
+            lines.add("|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|");
             scenario.contenders().forEach(contender -> lines.add(row(scenario, contender)));
         }
         return lines;
