@@ -26,6 +26,8 @@ final class BackgroundWork {
      */
     private static final long SPARE_BYTES_PER_SECOND = 25L << 20;
 
+    private static final long FILE_CHECK_NANOS = TimeUnit.SECONDS.toNanos(5);
+
     private final Journal journal;
     private final SegmentWriter segmentWriter;
     private final Checkpointer checkpointer;
@@ -36,6 +38,7 @@ final class BackgroundWork {
     private final Runnable wakeJournal;
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     private long nextSpareStepNanos;
+    private long nextFileCheckNanos;
     private boolean hasPrepared;
     private boolean diskFull;
 
@@ -58,6 +61,7 @@ final class BackgroundWork {
         this.failure = failure;
         this.wakeJournal = wakeJournal;
         this.nextSpareStepNanos = startedNanos;
+        this.nextFileCheckNanos = startedNanos + FILE_CHECK_NANOS;
     }
 
     /** Queues a task for the background thread. Thread-safe; the caller must wake the thread. */
@@ -84,6 +88,7 @@ final class BackgroundWork {
     /** Runs the steps independently, so that one that hits a full disk does not block those that free space. */
     private long work(long nowNanos) throws IOException {
         diskFull = false;
+        checkForDeletedFiles(nowNanos);
         // First, because the other steps depend on the free space that it finds.
         long wait = attempt(() -> reserve.step(nowNanos));
         wait = Math.min(wait, attempt(() -> removal.step() ? 0 : Long.MAX_VALUE));
@@ -100,6 +105,15 @@ final class BackgroundWork {
             return Math.min(Math.max(wait, SegmentWriter.ROUND_NANOS), SPACE_RETRY_NANOS);
         }
         return wait;
+    }
+
+    /** Needs no timer of its own, because the free space check runs more often. */
+    private void checkForDeletedFiles(long nowNanos) throws IOException {
+        if (nowNanos - nextFileCheckNanos >= 0) {
+            nextFileCheckNanos = nowNanos + FILE_CHECK_NANOS;
+            journal.requireFiles();
+            scrubber.findDeletedSegments();
+        }
     }
 
     private interface Step {

@@ -34,6 +34,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.UUID;
+import java.util.concurrent.Future;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -440,14 +441,73 @@ class JournaledLogStoreTest {
         CrashFs intact = disk.afterKill();
 
         disk = intact.afterKill();
-        for (String name : disk.list(DIRECTORY.resolve("journal"))) {
-            disk.delete(DIRECTORY.resolve("journal").resolve(name));
-        }
+        deleteJournalFiles();
         assertTrue(openFailureMessage().contains("the journal was removed"));
 
         disk = intact.afterKill();
         disk.rename(DIRECTORY.resolve("topics/t-0"), DIRECTORY.resolve("elsewhere"));
         assertTrue(openFailureMessage().contains("is missing"));
+    }
+
+    @Test
+    void healthProbeFailsIfTheOpenJournalWasDeleted() throws IOException {
+        JournaledLogStore store = open(SMALL);
+        Future<Void> intact = store.probeSync();
+        store.stepJournal();
+        assertTrue(intact.isDone());
+
+        deleteJournalFiles();
+        Future<Void> deleted = store.probeSync();
+        store.stepJournal();
+        assertFalse(deleted.isDone());
+        assertEquals(StoreHealth.FAILED, store.health());
+        assertTrue(store.failure().contains("was deleted"), store.failure());
+    }
+
+    @Test
+    void idleStoreNoticesThatItsJournalWasDeleted() throws IOException {
+        JournaledLogStore store = open(SMALL);
+        stepBackgroundFor(store, 10);
+        assertEquals(StoreHealth.OPEN, store.health());
+
+        deleteJournalFiles();
+        stepBackgroundFor(store, 6);
+        assertEquals(StoreHealth.FAILED, store.health());
+    }
+
+    @Test
+    void deletedSegmentIsReportedLongBeforeTheNextScrub() throws IOException {
+        JournaledLogStore store = open(SMALL);
+        PartitionLog log = create(store, descriptor(1, "t", 0));
+        LogWriter writer = store.openWriter(listener);
+        for (int i = 1; i < 100; i++) {
+            writer.append(log, write(data(i, 3_000)));
+            log.onCommitted(i);
+            store.stepJournal();
+            nowNanos += SegmentWriter.ROUND_NANOS;
+            store.stepBackground();
+        }
+        stepBackgroundFor(store, 20);
+        assertEquals(1, store.stats().scrubPasses());
+        assertEquals(List.of(), store.corruptLogs());
+
+        disk.delete(DIRECTORY.resolve("topics/t-0/00000000000000000000.log"));
+        stepBackgroundFor(store, 6);
+        assertEquals(List.of(log), store.corruptLogs());
+    }
+
+    private void deleteJournalFiles() throws IOException {
+        for (String name : disk.list(DIRECTORY.resolve("journal"))) {
+            disk.delete(DIRECTORY.resolve("journal").resolve(name));
+        }
+    }
+
+    private void stepBackgroundFor(JournaledLogStore store, int seconds) {
+        for (int step = 0; step < 10 * seconds; step++) {
+            nowNanos += 100_000_000;
+            store.stepJournal();
+            store.stepBackground();
+        }
     }
 
     @Test

@@ -3,7 +3,6 @@ package dev.balsa.chaos.check;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.history.HistoryFormatException;
 import dev.balsa.chaos.history.HistoryLine;
-import dev.balsa.chaos.history.Request;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Map;

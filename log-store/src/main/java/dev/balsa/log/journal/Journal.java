@@ -100,6 +100,11 @@ public final class Journal implements AutoCloseable {
         return nextLsn;
     }
 
+    /** Fails if a file with needed frames is no longer in the directory. Any thread. */
+    public void requireFiles() throws IOException {
+        files.requireLiveFiles();
+    }
+
     /** Fsyncs the current file without writing a frame. */
     public void force() throws IOException {
         writer.force();

@@ -215,6 +215,22 @@ final class JournalFiles {
         return live.size() + spares.size() + recycled.size() + beingPrepared;
     }
 
+    /**
+     * Fails if a live file was deleted. Its open handle would keep accepting writes and fsyncs, which a restart loses.
+     */
+    void requireLiveFiles() throws IOException {
+        for (Live file : liveFiles()) {
+            // A file that was released meanwhile may have been renamed.
+            if (!io.exists(file.file().path()) && liveFiles().contains(file)) {
+                throw new IOException(file.file().path() + " was deleted or moved while the broker was running");
+            }
+        }
+    }
+
+    private synchronized List<Live> liveFiles() {
+        return List.copyOf(live);
+    }
+
     /** Files with frames that are needed, the current one included. */
     synchronized int liveCount() {
         return live.size();

@@ -47,6 +47,17 @@ public final class Scrubber {
         suspects.add(group);
     }
 
+    /** Gives priority to logs that have lost a segment file, which the next pass would find up to an hour later. */
+    public void findDeletedSegments() throws IOException {
+        for (ReplicaLog group : groups.get()) {
+            if (!group.isDropped()
+                    && group.pendingReset() == null
+                    && group.segments().hasUnreportedMissingFile()) {
+                suspects.add(group);
+            }
+        }
+    }
+
     /** Bytes scrubbed since the store was opened. Thread-safe. */
     public long readBytes() {
         return readBytes.get();

@@ -302,6 +302,17 @@ public final class SegmentedLog implements AutoCloseable {
         return step.bytes();
     }
 
+    /** Whether a segment file is gone that {@link #corruption} does not list yet. */
+    public boolean hasUnreportedMissingFile() throws IOException {
+        for (int i = 0; i < view.size(); i++) {
+            Path path = view.segment(i).path();
+            if (!corruption.affects(path) && !directory.io.exists(path)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /** Restarts {@link #scrub} at the first segment. */
     public void restartScrub() {
         scrub.rewind();

@@ -209,6 +209,7 @@ public final class GroupCommit {
         try {
             CompletableFuture<Void> probe = syncProbe.getAndSet(null);
             if (probe != null) {
+                journal.requireFiles();
                 journal.force();
                 probe.complete(null);
             }

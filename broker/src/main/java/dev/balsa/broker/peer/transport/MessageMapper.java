@@ -70,7 +70,8 @@ final class MessageMapper {
             case RaftMessage.TimeoutNow timeoutNow -> wire.setTimeoutNow(wire(timeoutNow));
             case RaftMessage.LeaderHint hint -> wire.setLeaderHint(wire(hint));
             case RaftMessage.InstallSnapshot install -> wire.setInstallSnapshot(SnapshotMapper.wire(install));
-            case RaftMessage.SnapshotProgress progress -> wire.setInstallSnapshotResponse(SnapshotMapper.wire(progress));
+            case RaftMessage.SnapshotProgress progress ->
+                wire.setInstallSnapshotResponse(SnapshotMapper.wire(progress));
         }
         return wire.build();
     }

@@ -59,7 +59,8 @@ final class SnapshotMapper {
                     snapshot, wire.getPosition(), wire.getChunk().toByteArray(), wire.getLast());
             return new RaftMessage.InstallSnapshot(wire.getTerm(), wire.getSession(), chunk);
         } catch (IllegalArgumentException e) {
-            throw new MalformedFrameException("the snapshot at index " + wire.getLastIncludedIndex() + " is malformed", e);
+            throw new MalformedFrameException(
+                    "the snapshot at index " + wire.getLastIncludedIndex() + " is malformed", e);
         }
     }
 
