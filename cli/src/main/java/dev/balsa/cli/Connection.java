@@ -32,6 +32,13 @@ public final class Connection {
         return options;
     }
 
+    /** Like {@link #options()}, but stops retrying after 15 s instead of a minute, since "all brokers are down" is a valid result. */
+    public Map<String, String> healthCheckOptions() throws IOException {
+        Map<String, String> options = options();
+        options.putIfAbsent("default.api.timeout.ms", "15000");
+        return options;
+    }
+
     private String bootstrap() throws IOException {
         if (bootstrap != null) {
             return bootstrap;

@@ -24,7 +24,7 @@ final class HealthCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
+        try (BalsaAdmin admin = new BalsaAdmin(connection.healthCheckOptions())) {
             ClusterDescription cluster = admin.describeCluster();
             if (cluster.isHealthy()) {
                 terminal.line("healthy: " + cluster.brokers().size() + " brokers alive, " + cluster.partitions()

@@ -31,7 +31,7 @@ final class StatusCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
+        try (BalsaAdmin admin = new BalsaAdmin(connection.healthCheckOptions())) {
             ClusterDescription cluster = admin.describeCluster();
             if (format.isJson()) {
                 terminal.json(document(cluster));
