@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.Optional;
+import java.lang.foreign.SymbolLookup;
 import dev.balsa.log.crash.CrashFs;
 import java.io.Closeable;
 import java.io.IOException;
@@ -27,7 +29,27 @@ class FileIoContractTest {
     static Path temporary;
 
     static Stream<FileIo> implementations() {
-        return Stream.of(new NioFileIo(), new CrashFs(1));
+        SymbolLookup noFunctions = _ -> Optional.empty();
+        return Stream.of(
+                new NioFileIo(),
+                new CrashFs(1),
+                // Platforms without direct I/O: another operating system, and a libc that lacks the page cache calls.
+                new NioFileIo(new PageCache("Mac OS X", noFunctions), null),
+                new NioFileIo(new PageCache("Linux", noFunctions), null));
+    }
+
+    @ParameterizedTest
+    @MethodSource("implementations")
+    void page_cache_hints_preserve_content(FileIo io) throws IOException {
+        try (FileHandle file = io.create(fresh(io).resolve("file"))) {
+            file.write(ByteBuffer.allocate(2 * FileIo.BLOCK_BYTES).put(1, (byte) 7), 0);
+            file.startWriteback();
+            file.force();
+            file.dropPageCache();
+            ByteBuffer read = ByteBuffer.allocate(2);
+            file.read(read, 0);
+            assertEquals(7, read.get(1));
+        }
     }
 
     @ParameterizedTest
