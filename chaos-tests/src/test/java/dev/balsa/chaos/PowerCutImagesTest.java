@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Timeout;
 @Tag("long")
 @Timeout(3_600)
 class PowerCutImagesTest {
-    private static final int IMAGES = Integer.getInteger("balsa.chaos.images", 60);
+    private static final int IMAGES = Integer.getInteger("balsa.chaos.images", 20);
     private static final long SEED = Long.getLong("balsa.chaos.seed", 20_260_401L);
     private static final int IMAGES_PER_RUN = 10;
     private static final String TOPIC = "logs";

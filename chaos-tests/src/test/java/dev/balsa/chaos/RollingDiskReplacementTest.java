@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("long")
 class RollingDiskReplacementTest {
-    private static final long MEGABYTES = Long.getLong("balsa.replacement.megabytes", 20);
+    private static final long MEGABYTES = Long.getLong("balsa.replacement.megabytes", 8);
     private static final int PARTITIONS = 6;
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)

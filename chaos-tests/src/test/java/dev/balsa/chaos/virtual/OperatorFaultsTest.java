@@ -55,7 +55,7 @@ class OperatorFaultsTest {
         assertTrue(
                 steps > 0 && steps <= OperatorPlan.BOOTSTRAP_STEPS,
                 "BOOTSTRAP_STEPS must cover " + steps + " operations");
-        IntStream.rangeClosed(1, (int) steps).forEach(step -> {
+        IntStream.rangeClosed(1, (int) steps).parallel().forEach(step -> {
             PlannedFault crash = new PlannedFault(1, 0, 0, new Fault.BootstrapCrash(step), new Target.Broker(broker));
             assertDoesNotThrow(() -> VirtualRun.bootstrap(step, with(crash)), "seed and step " + step);
         });

@@ -58,6 +58,8 @@ enum JvmCommandLine {
             command.add("-Dbalsa.home=" + home);
             command.add("-Djava.library.path=" + Path.of(home, "cache"));
         } else {
+            // Test clusters are too short-lived for the C2 compiler to repay the CPU time that it takes from them.
+            command.add("-XX:TieredStopAtLevel=1");
             command.addAll(List.of("-Xms96m", "-Xmx1g", "--enable-native-access=ALL-UNNAMED"));
             command.add("--sun-misc-unsafe-memory-access=allow");
         }
