@@ -1,0 +1,131 @@
+// Translates the commands of the conformance suite into calls of the TypeScript client.
+import { createInterface } from 'node:readline';
+import { Admin, BalsaError, Consumer, Producer } from 'balsa-client';
+import type { ClientOptions, RebalanceListener, TopicPartition } from 'balsa-client';
+
+/** A command or a part of one. ../../README.md lists the fields. */
+type Json = Record<string, any>;
+
+const admins = new Map<string, Admin>();
+const producers = new Map<string, { client: Producer; results: Promise<Json>[] }>();
+const consumers = new Map<string, { client: Consumer; listener: RebalanceListener; events: Json[] }>();
+
+const decode = (text: string | null) => (text === null ? null : Buffer.from(text, 'base64'));
+const encode = (bytes: Buffer | null) => bytes?.toString('base64') ?? null;
+const target = ({ topic, partition }: Json): TopicPartition => ({ topic, partition });
+const connection = (command: Json): ClientOptions => ({
+  bootstrapServers: command.bootstrap,
+  singleAddress: command.single_address,
+});
+
+function failure(error: unknown): Json {
+  return error instanceof BalsaError
+    ? { error: { reason: error.reason, message: error.message, definitely_not_written: error.definitelyNotWritten } }
+    : { error: { reason: 'CLIENT_ERROR', message: String(error), definitely_not_written: false } };
+}
+
+function createConsumer(command: Json): void {
+  const client = new Consumer({
+    ...connection(command),
+    groupId: command.group,
+    autoCommit: false,
+    autoOffsetReset: command.auto_offset_reset,
+    sessionTimeoutMs: command.session_timeout_ms,
+    heartbeatIntervalMs: command.heartbeat_interval_ms,
+  });
+  const events: Json[] = [];
+  const log = (type: string, partitions: TopicPartition[]) =>
+    void events.push({ type, partitions: partitions.map(({ topic, partition }) => [topic, partition]) });
+  const listener: RebalanceListener = {
+    onAssigned: (partitions) => log('assigned', partitions),
+    onLost: (partitions) => log('lost', partitions),
+    async onRevoked(partitions) {
+      log('revoked', partitions);
+      if (command.commit_on_revoke) await client.commit();
+    },
+  };
+  consumers.set(command.id, { client, listener, events });
+}
+
+async function execute(command: Json): Promise<unknown> {
+  const { id, topic } = command;
+  const [admin, producer, consumer] = [admins.get(id)!, producers.get(id)!, consumers.get(id)!];
+  switch (command.op) {
+    case 'admin':
+      return void admins.set(id, new Admin(connection(command)));
+    case 'create_topic':
+      return void (await admin.createTopic(topic, { partitions: command.partitions, configs: command.configs }));
+    case 'delete_topic':
+      return admin.deleteTopic(topic);
+    case 'add_partitions':
+      return admin.addPartitions(topic, command.partitions);
+    case 'list_topics':
+      return admin.listTopics();
+    case 'describe_topic':
+      return { partitions: (await admin.describeTopic(topic)).partitions.length };
+    case 'end_offset':
+      return admin.listOffset(target(command), 'latest');
+    case 'group_offsets':
+      return (await admin.groupOffsets(command.group)).map(({ topic, partition, offset }) => [
+        topic,
+        partition,
+        offset,
+      ]);
+    case 'producer': {
+      const options = {
+        ...connection(command),
+        lingerMs: command.linger_ms,
+        deliveryTimeoutMs: command.delivery_timeout_ms,
+      };
+      return void producers.set(id, { client: new Producer(options), results: [] });
+    }
+    case 'send':
+      for (const { topic, partition, key, value, headers, timestamp } of command.records) {
+        const sent = producer.client.send({
+          topic,
+          partition,
+          timestamp,
+          key: decode(key),
+          value: decode(value),
+          headers: headers?.map(([key, value]: [string, string | null]) => ({ key, value: decode(value) })),
+        });
+        producer.results.push(sent.then(({ partition, offset }) => ({ partition, offset }), failure));
+      }
+      return null;
+    case 'flush':
+      await producer.client.flush();
+      return Promise.all(producer.results.splice(0));
+    case 'consumer':
+      return createConsumer(command);
+    case 'subscribe':
+      return consumer.client.subscribe(command.topics, consumer.listener);
+    case 'assign':
+      return consumer.client.assign(
+        command.partitions.map(([topic, partition]: [string, number]) => ({ topic, partition })),
+      );
+    case 'seek':
+      return consumer.client.seek(target(command), BigInt(command.offset));
+    case 'poll': {
+      const records = (await consumer.client.poll(command.timeout_ms)).map((record) => ({
+        ...record,
+        key: encode(record.key),
+        value: encode(record.value),
+        headers: record.headers.map(({ key, value }) => [key, encode(value)]),
+      }));
+      return { records, events: consumer.events.splice(0) };
+    }
+    case 'commit':
+      return consumer.client.commit();
+    case 'close':
+      for (const clients of [admins, producers, consumers]) clients.delete(id);
+      return (admin ?? producer?.client ?? consumer.client).close();
+    default:
+      throw new Error(`Unknown op ${command.op}`);
+  }
+}
+
+for await (const line of createInterface({ input: process.stdin })) {
+  const reply = await execute(JSON.parse(line)).then((result) => ({ ok: result ?? null }), failure);
+  console.log(JSON.stringify(reply, (_, value) => (typeof value === 'bigint' ? Number(value) : value)));
+}
+process.exit();

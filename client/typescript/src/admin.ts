@@ -1,0 +1,215 @@
+import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
+import { Cluster } from './cluster.js';
+import { amend, BalsaError, hasReason } from './errors.js';
+import { FetchService } from './gen/balsa/v1/fetch_pb.js';
+import { GroupService, GroupState } from './gen/balsa/v1/group_pb.js';
+import type { TopicMetadata } from './gen/balsa/v1/metadata_pb.js';
+import { OffsetService } from './gen/balsa/v1/offset_pb.js';
+import { PartitionService } from './gen/balsa/v1/partition_pb.js';
+import { TopicService } from './gen/balsa/v1/topic_pb.js';
+import { integer, MAX_INT32, oneOf, type ClientOptions } from './options.js';
+import { targetOf, type PartitionOffset, type TopicPartition } from './records.js';
+import { fromPartitionError } from './wire-errors.js';
+
+export interface NewTopic {
+  /** Default: 1. */
+  partitions?: number;
+  /** Default: 3, or the number of brokers if that is lower. */
+  replicationFactor?: number;
+  /** Topic options, such as `retention.ms`. */
+  configs?: Record<string, string>;
+}
+
+export interface TopicDescription {
+  name: string;
+  /** A topic that is created again under the same name has another id. */
+  id: string;
+  /** `leader` is a broker id, or -1 if there is none. */
+  partitions: { partition: number; leader: number; replicas: number[] }[];
+  /** All topic options, including defaults. */
+  configs: Record<string, string>;
+}
+
+export interface GroupDescription {
+  state: 'empty' | 'reconciling' | 'stable';
+  members: { memberId: string; clientId: string; partitions: TopicPartition[] }[];
+}
+
+export interface PartitionLag extends TopicPartition {
+  /** Undefined if the group has not committed an offset; the lag then counts from the start of the log. */
+  committedOffset: bigint | undefined;
+  highWatermark: bigint;
+  lag: bigint;
+}
+
+/**
+ * Manages topics and groups. Operations are retried until `apiTimeoutMs`. One that is unsafe to repeat fails as soon as
+ * its outcome is unknown, with `definitelyNotWritten` false.
+ */
+export class Admin {
+  readonly #cluster: Cluster;
+
+  constructor(options: ClientOptions) {
+    this.#cluster = new Cluster(options);
+  }
+
+  /** Resolves when the partitions have leaders. Rejects with `TOPIC_EXISTS` if the name is taken. */
+  async createTopic(
+    name: string,
+    { partitions, replicationFactor, configs }: NewTopic = {},
+  ): Promise<TopicDescription> {
+    if (partitions !== undefined) integer('partitions', partitions, 1, MAX_INT32);
+    if (replicationFactor !== undefined) integer('replicationFactor', replicationFactor, 1, MAX_INT32);
+    return describe(
+      await this.#change(TopicService.method.createTopic, { name, partitions, replicationFactor, configs }),
+    );
+  }
+
+  async describeTopic(name: string): Promise<TopicDescription> {
+    return describe(await this.#cluster.request(TopicService.method.getTopic, { name }));
+  }
+
+  /** Returns the sorted names of all topics except internal ones. */
+  async listTopics(): Promise<string[]> {
+    const pages = await allPages((pageToken) => this.#cluster.request(TopicService.method.listTopics, { pageToken }));
+    return pages.flatMap((page) => page.topics.map((topic) => topic.name));
+  }
+
+  /** Atomically sets topic options. Null resets an option to its default. */
+  async alterTopic(name: string, configs: Record<string, string | null>): Promise<void> {
+    const entries = Object.entries(configs);
+    await this.#cluster.request(TopicService.method.alterTopic, {
+      name,
+      setConfigs: Object.fromEntries(entries.filter((entry): entry is [string, string] => entry[1] !== null)),
+      deleteConfigs: entries.filter(([, value]) => value === null).map(([key]) => key),
+    });
+  }
+
+  /** Grows a topic to `total` partitions, which changes the partition of most keys. */
+  async addPartitions(name: string, total: number): Promise<void> {
+    await this.#change(TopicService.method.addPartitions, { name, partitions: integer('total', total, 1, MAX_INT32) });
+  }
+
+  async deleteTopic(name: string): Promise<void> {
+    await this.#change(TopicService.method.deleteTopic, { name });
+  }
+
+  /** Permanently deletes the records before an offset, and returns the new log start offset. */
+  async deleteRecords(partition: TopicPartition, beforeOffset: bigint): Promise<bigint> {
+    if (beforeOffset < 0n) throw new RangeError(`beforeOffset must be at least 0, not ${beforeOffset}`);
+    const request = { target: targetOf(partition), beforeOffset };
+    return (await this.#cluster.request(PartitionService.method.deleteRecords, request)).logStartOffset;
+  }
+
+  /** Returns the log start offset, the high watermark, or the first offset at or after a time (-1 if there is none). */
+  async listOffset(partition: TopicPartition, at: 'earliest' | 'latest' | Date): Promise<bigint> {
+    const query =
+      at instanceof Date
+        ? { case: 'timestampMs' as const, value: BigInt(at.getTime()) }
+        : { case: oneOf('at', at, ['earliest', 'latest']), value: true };
+    const deadline = this.#cluster.deadline();
+    const target = targetOf(partition);
+    return this.#cluster.retry(deadline, async () => {
+      const request = { partitions: [{ target, query }] };
+      const outcome = (await this.#cluster.call(FetchService.method.listOffsets, request, { deadline })).offsets[0]
+        ?.outcome;
+      if (outcome?.case === 'offset') return outcome.value;
+      if (outcome?.case !== 'error') throw amend('The response has no offset');
+      const error = fromPartitionError(outcome.value);
+      if (!hasReason(error, 'UNKNOWN_TOPIC', 'UNKNOWN_PARTITION')) throw error;
+      throw amend(error, {
+        retriable: target.partition < (await this.#cluster.confirm(target.topic, deadline)).partitions,
+      });
+    });
+  }
+
+  /** Returns the sorted names of all groups. It fails rather than omit those of an unreachable coordinator. */
+  async listGroups(): Promise<string[]> {
+    const deadline = this.#cluster.deadline();
+    const pages = await allPages((pageToken) =>
+      this.#cluster.retry(deadline, async () => {
+        const page = await this.#cluster.call(GroupService.method.listGroups, { pageToken }, { deadline });
+        if (page.unreachablePartitions.length > 0)
+          throw new BalsaError('NO_LEADER', 'A group coordinator is unreachable');
+        return page;
+      }),
+    );
+    return pages.flatMap((page) => page.groups.map((listing) => listing.group));
+  }
+
+  async describeGroup(group: string): Promise<GroupDescription> {
+    const { state, members } = await this.#cluster.request(GroupService.method.describeGroup, { group });
+    return {
+      state: state === GroupState.EMPTY ? 'empty' : state === GroupState.STABLE ? 'stable' : 'reconciling',
+      members: members.map(({ memberId, clientId, assigned }) => ({
+        memberId,
+        clientId,
+        partitions: assigned.flatMap(({ topic, partitions }) => partitions.map((partition) => ({ topic, partition }))),
+      })),
+    };
+  }
+
+  /** Returns the committed offsets of a group; none if it does not exist. */
+  async groupOffsets(group: string): Promise<PartitionOffset[]> {
+    const { offsets } = await this.#cluster.request(OffsetService.method.fetchOffsets, { group });
+    return offsets.flatMap(({ target, offset }) => (offset === undefined ? [] : { ...targetOf(target!), offset }));
+  }
+
+  /** Returns the lag in records of each partition that the group owns or has committed. */
+  async groupLag(group: string): Promise<PartitionLag[]> {
+    const deadline = this.#cluster.deadline();
+    return this.#cluster.retry(deadline, async () => {
+      const { partitions } = await this.#cluster.call(GroupService.method.getGroupLag, { group }, { deadline });
+      return partitions.map(({ target, committedOffset, highWatermark, lagRecords, error }) => {
+        if (error) throw fromPartitionError(error);
+        return { ...targetOf(target!), committedOffset, highWatermark, lag: lagRecords };
+      });
+    });
+  }
+
+  /** Deletes a group and its offsets. Rejects with `GROUP_NOT_EMPTY` if it has members. */
+  async deleteGroup(group: string): Promise<void> {
+    await this.#change(GroupService.method.deleteGroup, { group });
+  }
+
+  /** Closes the connections. Operations in flight fail with `CLOSED`. */
+  async close(): Promise<void> {
+    this.#cluster.close();
+  }
+
+  #change<I extends DescMessage, O extends DescMessage>(
+    method: DescMethodUnary<I, O>,
+    request: MessageInitShape<I>,
+  ): Promise<MessageShape<O>> {
+    const deadline = this.#cluster.deadline();
+    return this.#cluster.retry(deadline, () =>
+      this.#cluster.call(method, request, { deadline, waitMs: MAX_INT32 }).catch((error: unknown) => {
+        throw error instanceof BalsaError && !error.definitelyNotWritten ? amend(error, { retriable: false }) : error;
+      }),
+    );
+  }
+}
+
+type Configs = Record<string, string>;
+
+function describe(response: { topic?: TopicMetadata; configs: Configs; defaultConfigs: Configs }): TopicDescription {
+  const { name, topicId, partitions } = response.topic!;
+  return {
+    name,
+    id: topicId,
+    partitions: partitions.map(({ partition, leader, replicas }) => ({
+      partition,
+      leader: leader?.leaderId ?? -1,
+      replicas,
+    })),
+    configs: { ...response.defaultConfigs, ...response.configs },
+  };
+}
+
+async function allPages<Page extends { nextPageToken: string }>(
+  read: (token: string) => Promise<Page>,
+): Promise<Page[]> {
+  const pages = [await read('')];
+  for (let token; (token = pages.at(-1)!.nextPageToken); ) pages.push(await read(token));
+  return pages;
+}

@@ -1,0 +1,189 @@
+import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
+import { amend, BalsaError, hasReason } from './errors.js';
+import type { LeaderHint } from './gen/balsa/v1/common_pb.js';
+import { MetadataService, type GetMetadataResponse, type TopicMetadata } from './gen/balsa/v1/metadata_pb.js';
+import { TopicService } from './gen/balsa/v1/topic_pb.js';
+import { duration, integer, MAX_INT32, type ClientOptions } from './options.js';
+import type { TopicPartition } from './records.js';
+import { now } from './sync.js';
+import { Transport, type CallOptions } from './transport.js';
+import { fromPartitionError } from './wire-errors.js';
+
+const METADATA_MAX_AGE_MS = 30_000;
+const METADATA_MIN_AGE_MS = 250;
+
+export interface Topic {
+  readonly id: string;
+  readonly partitions: number;
+}
+
+interface CachedTopic extends Topic {
+  readonly leaders: (LeaderHint | undefined)[];
+  /** The id of the deleted topic that had this name, which a lagging broker may still report. */
+  readonly previousId: string | undefined;
+  refreshedAt: number;
+  stale: boolean;
+}
+
+/** A client's view of one cluster: its id, topics and leaders, and the retry policy for requests. */
+export class Cluster {
+  readonly requestTimeoutMs: number;
+  readonly warn: (warning: BalsaError) => void;
+  readonly #apiTimeoutMs: number;
+  readonly #transport: Transport;
+  readonly #topics = new Map<string, CachedTopic>();
+  #id: string | undefined;
+
+  constructor(options: ClientOptions) {
+    this.requestTimeoutMs = integer('requestTimeoutMs', options.requestTimeoutMs ?? 10_000, 1, MAX_INT32);
+    this.#apiTimeoutMs = duration('apiTimeoutMs', options.apiTimeoutMs ?? 60_000);
+    this.warn = options.onWarning ?? ((warning) => process.emitWarning(warning));
+    this.#transport = new Transport(options, this.requestTimeoutMs);
+  }
+
+  /** The deadline of an operation that starts now. */
+  deadline(): number {
+    return now() + this.#apiTimeoutMs;
+  }
+
+  /** Sends a request once. It carries the id of the first cluster seen, so that another cluster rejects it. */
+  async call<I extends DescMessage, O extends DescMessage>(
+    method: DescMethodUnary<I, O>,
+    request: MessageInitShape<I>,
+    options: CallOptions = {},
+  ): Promise<MessageShape<O>> {
+    // Naming a topic keeps the response small; an empty list would describe them all.
+    const clusterId = this.#id ?? (await this.metadata(['__groups'], options)).clusterId;
+    return this.#transport.call(method, { ...request, clusterId }, options);
+  }
+
+  /** Sends a request that is safe to repeat, with retries. */
+  request<I extends DescMessage, O extends DescMessage>(
+    method: DescMethodUnary<I, O>,
+    request: MessageInitShape<I>,
+    deadline = this.deadline(),
+  ): Promise<MessageShape<O>> {
+    return this.retry(deadline, () => this.call(method, request, { deadline }));
+  }
+
+  /** Repeats an attempt until it succeeds, fails permanently or reaches the deadline. */
+  async retry<T>(deadline: number, attempt: () => Promise<T>): Promise<T> {
+    let definitelyNotWritten = true;
+    for (let failures = 1; ; failures++) {
+      try {
+        return await attempt();
+      } catch (error) {
+        if (!(error instanceof BalsaError)) throw error;
+        definitelyNotWritten &&= error.definitelyNotWritten;
+        if (!error.retriable) throw amend(error, { definitelyNotWritten });
+        await this.backoff(failures, error, deadline).catch((closed: unknown) => {
+          throw amend(closed, { definitelyNotWritten });
+        });
+        if (now() >= deadline) {
+          const message = `Timed out after ${failures} attempts. The last error was ${error.reason}: ${error.message}`;
+          throw new BalsaError('TIMEOUT', message, { definitelyNotWritten, cause: error });
+        }
+      }
+    }
+  }
+
+  /** Waits exponentially longer, up to about 1 s, with jitter. Rejects when the client is closed. */
+  backoff(failures: number, error: BalsaError, deadline = Infinity): Promise<void> {
+    const delayMs = Math.max(Math.min(10 * 2 ** failures, 1_000), error.retryAfterMs) * (1 + Math.random() / 4);
+    return this.#transport.sleep(Math.min(delayMs, deadline - now()));
+  }
+
+  /** Fetches and caches a broker's metadata for some topics, or for all. */
+  async metadata(topics: string[], options: CallOptions, create = false): Promise<GetMetadataResponse> {
+    const request = { topics, allowAutoTopicCreation: create };
+    const response = await this.#transport.call(MetadataService.method.getMetadata, request, options);
+    if (response.clusterId === '') throw new BalsaError('NO_LEADER', 'The broker has not joined a cluster yet');
+    this.#id ??= response.clusterId;
+    if (response.clusterId !== this.#id) {
+      const message = `Expected cluster ${this.#id}, but a broker belongs to ${response.clusterId}. Create a new client.`;
+      throw new BalsaError('WRONG_CLUSTER', message);
+    }
+    this.#transport.setBrokers(response.brokers.map((broker) => broker.endpoint).filter(Boolean));
+    for (const topic of response.topics) this.#cache(topic);
+    return response;
+  }
+
+  /** Returns a topic from the cache if it has the partition, and otherwise looks it up. */
+  async topic(name: string, deadline: number, { partition = 0, create = false } = {}): Promise<Topic> {
+    let topic: Topic | undefined = this.#cached(name);
+    if (topic && partition < topic.partitions) return topic;
+    topic = await this.retry(deadline, async () => {
+      const error = (await this.metadata([name], { deadline }, create)).creationErrors[name];
+      if (error) throw fromPartitionError(error);
+      const known = this.#topics.get(name);
+      return known && partition < known.partitions ? known : this.confirm(name, deadline);
+    });
+    if (partition < topic.partitions) return topic;
+    throw new BalsaError(
+      'UNKNOWN_PARTITION',
+      `Topic ${name} has ${topic.partitions} partitions, so no partition ${partition}`,
+    );
+  }
+
+  /** Asks the controller, since a broker's own metadata may lack a new topic or partition. */
+  async confirm(name: string, deadline: number): Promise<Topic> {
+    try {
+      const { topic } = await this.call(TopicService.method.getTopic, { name }, { deadline });
+      return this.#cache(topic!);
+    } catch (error) {
+      if (hasReason(error, 'UNKNOWN_TOPIC')) this.#topics.delete(name);
+      throw amend(error, { definitelyNotWritten: true });
+    }
+  }
+
+  /** Returns the endpoint of the partition's last known leader, or an empty string. */
+  leader({ topic, partition }: TopicPartition): string {
+    return this.#cached(topic)?.leaders[partition]?.endpoint ?? '';
+  }
+
+  /** Records that a request for the partition failed. Without a usable hint, the metadata is refreshed soon. */
+  redirect({ topic, partition }: TopicPartition, hint?: LeaderHint): void {
+    const cached = this.#topics.get(topic);
+    if (!cached) return;
+    if (hint?.endpoint && partition < cached.partitions)
+      cached.leaders[partition] = newer(cached.leaders[partition], hint);
+    else cached.stale = true;
+  }
+
+  /** Notices from a forwarded response that the leader has changed. */
+  observeEpoch(target: TopicPartition, leaderEpoch: number): void {
+    const leader = this.#topics.get(target.topic)?.leaders[target.partition];
+    if (!leader?.endpoint || leader.leaderEpoch < leaderEpoch) this.redirect(target);
+  }
+
+  close(): void {
+    this.#transport.close();
+  }
+
+  #cached(name: string): CachedTopic | undefined {
+    const topic = this.#topics.get(name);
+    if (topic && now() - topic.refreshedAt > (topic.stale ? METADATA_MIN_AGE_MS : METADATA_MAX_AGE_MS)) {
+      topic.refreshedAt = now();
+      topic.stale = false;
+      // The requests that use the topic report any lasting failure.
+      this.metadata([name], {}).catch(() => (topic.stale = true));
+    }
+    return topic;
+  }
+
+  #cache({ name, topicId, partitions }: TopicMetadata): CachedTopic {
+    const old = this.#topics.get(name);
+    if (old?.previousId === topicId) return old;
+    const same = old?.id === topicId;
+    const leaders = same ? old.leaders : [];
+    for (const { partition, leader } of partitions) leaders[partition] = newer(leaders[partition], leader);
+    const previousId = same ? old.previousId : old?.id;
+    const topic = { id: topicId, partitions: leaders.length, leaders, previousId, refreshedAt: now(), stale: false };
+    this.#topics.set(name, topic);
+    return topic;
+  }
+}
+
+function newer(known: LeaderHint | undefined, hint: LeaderHint | undefined): LeaderHint | undefined {
+  return hint?.endpoint && hint.leaderEpoch >= (known?.leaderEpoch ?? 0) ? hint : known;
+}

@@ -1,0 +1,445 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { setImmediate } from 'node:timers/promises';
+import { Cluster } from './cluster.js';
+import { Coordinator } from './coordinator.js';
+import { amend, BalsaError, closedError } from './errors.js';
+import { Fetcher, throwPending } from './fetcher.js';
+import { OffsetService } from './gen/balsa/v1/offset_pb.js';
+import { Membership, type MemberSettings } from './membership.js';
+import { duration, integer, MAX_INT32, oneOf, type ClientOptions } from './options.js';
+import { PartitionState, type OffsetReset } from './partition-state.js';
+import { nameOf, targetOf, type ConsumerRecord, type PartitionOffset, type TopicPartition } from './records.js';
+import { Condition, now, SerialQueue } from './sync.js';
+import { fromPartitionError } from './wire-errors.js';
+
+export interface ConsumerOptions extends ClientOptions {
+  /** Required to subscribe and to commit. */
+  groupId?: string;
+  /**
+   * Where to start without a committed offset, and where to continue if the position is out of range; `none` throws.
+   * A partition created after `subscribe` starts at its beginning even with `latest`. Default: `latest`.
+   */
+  autoOffsetReset?: 'earliest' | 'latest' | 'none';
+  /** Commits processed records periodically, on revocation and on `close`. Default: true with a `groupId`. */
+  autoCommit?: boolean;
+  /** Default: 5,000. */
+  autoCommitIntervalMs?: number;
+  /** The most records that one `poll` returns. Default: 500. */
+  maxPollRecords?: number;
+  /** The consumer leaves its group if the application asks for no records for this long. Default: 300,000. */
+  maxPollIntervalMs?: number;
+  /** How long a broker holds a fetch without records, 1 to 30,000. Default: 500. */
+  fetchMaxWaitMs?: number;
+  /** The coordinator removes the member after this long without a heartbeat. Default: 45,000. */
+  sessionTimeoutMs?: number;
+  /** Default: 3,000, or a third of the session timeout if that is less. */
+  heartbeatIntervalMs?: number;
+  /** Makes the member static (KIP-345): it keeps its partitions over a restart within the session timeout. */
+  groupInstanceId?: string;
+  /** Default: the choice of the other members, or `range`. */
+  assignor?: 'range' | 'roundrobin' | 'sticky' | 'uniform';
+  /** Names the member in `balsa group describe`. */
+  clientId?: string;
+}
+
+/**
+ * Callbacks run between records and receive only the partitions that changed. They may commit, seek and pause. If one
+ * throws, the rebalance completes and the call that ran it rejects with that exception.
+ */
+export interface RebalanceListener {
+  onAssigned?(partitions: TopicPartition[]): void | Promise<void>;
+  /** The consumer still owns the partitions, so this is the place to commit. */
+  onRevoked?(partitions: TopicPartition[]): void | Promise<void>;
+  /** Other members may already own the partitions, and commits for them fail. */
+  onLost?(partitions: TopicPartition[]): void | Promise<void>;
+}
+
+interface Subscription {
+  readonly listener: RebalanceListener;
+  /** The partition counts at the time of `subscribe`, by topic id. */
+  readonly existing: ReadonlyMap<string, number>;
+  member: Membership;
+}
+
+/** Prefetched records need no I/O, so a busy loop over them would otherwise starve the heartbeats. */
+const MAX_EVENT_LOOP_HOLD_MS = 50;
+
+/** Reads partitions that a group or the application assigns. One task at a time may iterate or poll. */
+export class Consumer implements AsyncIterable<ConsumerRecord> {
+  readonly #cluster: Cluster;
+  readonly #coordinator: Coordinator | undefined;
+  readonly #fetcher: Fetcher;
+  readonly #memberSettings: Omit<MemberSettings, 'subscription'>;
+  readonly #autoOffsetReset: OffsetReset;
+  readonly #autoCommit: boolean;
+  readonly #autoCommitIntervalMs: number;
+  readonly #maxPollRecords: number;
+  readonly #changed = new Condition();
+  /** Changes of the assignment. No records are returned while one runs. */
+  readonly #transitions = new SerialQueue();
+  readonly #commits = new SerialQueue();
+  readonly #inListener = new AsyncLocalStorage<true>();
+  #subscription: Subscription | undefined;
+  /** The record that a `for await` loop has received but not finished. Automatic commits exclude it. */
+  #unfinished: PartitionOffset | undefined;
+  #commitSequence = 0n;
+  #autoCommitAt = 0;
+  #polling = false;
+  #polledAt = 0;
+  #yieldedAt = 0;
+  #closing: Promise<void> | undefined;
+
+  /** Validates the options. `subscribe` or `assign` opens the connections. */
+  constructor(options: ConsumerOptions) {
+    const sessionTimeoutMs = integer('sessionTimeoutMs', options.sessionTimeoutMs ?? 45_000, 2, MAX_INT32);
+    const heartbeatIntervalMs = options.heartbeatIntervalMs ?? Math.min(3_000, Math.ceil(sessionTimeoutMs / 3));
+    this.#memberSettings = {
+      instanceId: options.groupInstanceId ?? '',
+      clientId: options.clientId ?? 'balsa-typescript',
+      assignor: options.assignor ?? '',
+      sessionTimeoutMs,
+      heartbeatIntervalMs: integer('heartbeatIntervalMs', heartbeatIntervalMs, 1, sessionTimeoutMs - 1),
+      rebalanceTimeoutMs: integer('maxPollIntervalMs', options.maxPollIntervalMs ?? 300_000, 1, MAX_INT32),
+    };
+    this.#autoOffsetReset = oneOf('autoOffsetReset', options.autoOffsetReset ?? 'latest', [
+      'earliest',
+      'latest',
+      'none',
+    ]);
+    this.#autoCommit = options.autoCommit ?? options.groupId !== undefined;
+    this.#autoCommitIntervalMs = integer('autoCommitIntervalMs', options.autoCommitIntervalMs ?? 5_000, 1);
+    this.#maxPollRecords = integer('maxPollRecords', options.maxPollRecords ?? 500, 1);
+    this.#cluster = new Cluster(options);
+    this.#coordinator = options.groupId === undefined ? undefined : new Coordinator(this.#cluster, options.groupId);
+    if (this.#autoCommit) this.#requireGroup('autoCommit');
+    this.#fetcher = new Fetcher(this.#cluster, this.#coordinator, {
+      autoOffsetReset: this.#autoOffsetReset,
+      maxWaitMs: integer('fetchMaxWaitMs', options.fetchMaxWaitMs ?? 500, 1, 30_000),
+      subscribed: () => this.#subscription !== undefined,
+      changed: () => this.#changed.notifyAll(),
+    });
+  }
+
+  /**
+   * Joins the group for some topics, or for those whose whole name matches an RE2 pattern. The topics need not exist
+   * yet. It first releases the partitions of an earlier `subscribe` or `assign`.
+   */
+  async subscribe(topics: readonly string[] | { pattern: string }, listener: RebalanceListener = {}): Promise<void> {
+    this.#requireGroup('subscribe');
+    const subscription = Array.isArray(topics)
+      ? { topics: [...topics], topicPattern: '' }
+      : { topics: [], topicPattern: (topics as { pattern: string }).pattern };
+    if (subscription.topics.length === 0 && !subscription.topicPattern) {
+      throw new TypeError('subscribe needs an array of topics or { pattern }');
+    }
+    await this.#transition(async () => {
+      const deadline = this.#cluster.deadline();
+      const metadata = await this.#cluster.retry(deadline, () =>
+        this.#cluster.metadata(subscription.topics, { deadline }),
+      );
+      await this.#release('the subscription changed');
+      const existing = new Map(metadata.topics.map((topic) => [topic.topicId, topic.partitions.length]));
+      this.#subscription = { listener, existing, member: this.#join({ ...this.#memberSettings, subscription }, 0n) };
+    });
+  }
+
+  /** Reads exactly these partitions, without joining a group. Those that stay assigned keep their positions. */
+  async assign(partitions: readonly TopicPartition[]): Promise<void> {
+    const targets = partitions.map(({ topic, partition }) => ({
+      topic,
+      partition: integer('partition', partition, 0),
+    }));
+    await this.#transition(async () => {
+      const deadline = this.#cluster.deadline();
+      const states = [];
+      for (const target of targets) {
+        const { id } = await this.#cluster.topic(target.topic, deadline, target);
+        states.push(new PartitionState(target, id, this.#autoOffsetReset));
+      }
+      if (this.#subscription) await this.#release('the application assigned partitions');
+      const { added, removed } = this.#difference(states);
+      await this.#revoke(removed);
+      for (const state of added) this.#fetcher.add(state);
+    });
+  }
+
+  /** Releases all partitions and leaves the group. */
+  async unsubscribe(): Promise<void> {
+    await this.#transition(() => this.#release('the application unsubscribed'));
+  }
+
+  assignment(): TopicPartition[] {
+    return [...this.#fetcher.states.values()].map(targetOf);
+  }
+
+  /**
+   * Yields records until the consumer is closed. An automatic commit includes a record only after the loop has asked
+   * for the next one, so after an exception or `break`, `close` leaves that record to the partition's next owner.
+   */
+  async *[Symbol.asyncIterator](): AsyncGenerator<ConsumerRecord, void, undefined> {
+    for (;;) {
+      const [record] = await this.#poll(Infinity, 1, true);
+      if (!record) return;
+      yield record;
+    }
+  }
+
+  /**
+   * Resolves as soon as there are records; with none at the timeout or on `close`. Automatic commits treat the records
+   * as processed from the next `poll` or `close` on. A rejection loses no records, and the consumer remains usable.
+   */
+  async poll(timeoutMs: number): Promise<ConsumerRecord[]> {
+    if (this.#closing) throw closedError();
+    return this.#poll(now() + duration('timeoutMs', timeoutMs), this.#maxPollRecords, false);
+  }
+
+  /**
+   * Commits the positions after all records returned so far, or the given offsets, each being that of the next record
+   * to read. Commits take effect in the order of the calls. If one partition is rejected, the others are committed.
+   */
+  async commit(
+    offsets: readonly PartitionOffset[] = this.#positions([...this.#fetcher.states.values()]),
+  ): Promise<void> {
+    const coordinator = this.#requireGroup('commit');
+    const member = this.#subscription?.member;
+    if (offsets.length === 0) return;
+    const unfinished = this.#unfinished;
+    if (
+      unfinished &&
+      offsets.some((entry) => nameOf(entry) === nameOf(unfinished) && entry.offset > unfinished.offset)
+    ) {
+      this.#unfinished = undefined;
+    }
+    if (member?.ended) throw amend(member.ended, { retriable: false });
+    const request = {
+      offsets: offsets.map((entry) => ({
+        target: targetOf(entry),
+        topicId: this.#fetcher.states.get(nameOf(entry))?.topicId,
+        offset: checkOffset(entry.offset),
+      })),
+      ...(member && {
+        memberId: member.memberId,
+        memberEpoch: member.assignment.epoch,
+        instanceId: member.settings.instanceId,
+        commitSequence: ++this.#commitSequence,
+      }),
+    };
+    const deadline = this.#cluster.deadline();
+    const response = await this.#commits.run(() =>
+      coordinator.request(OffsetService.method.commitOffsets, request, deadline),
+    );
+    const error = response.offsets.find((result) => result.error)?.error;
+    if (error) throw fromPartitionError(error);
+  }
+
+  /** Sets the next record to read in an assigned partition. `earliest` and `latest` are resolved on first use. */
+  seek(partition: TopicPartition, offset: bigint | 'earliest' | 'latest'): void {
+    const position = typeof offset === 'string' ? oneOf('offset', offset, ['earliest', 'latest']) : checkOffset(offset);
+    this.#state(partition).seek(position);
+    if (this.#unfinished && nameOf(this.#unfinished) === nameOf(partition)) this.#unfinished = undefined;
+    this.#changed.notifyAll();
+  }
+
+  /** Returns the offset of the next record to read in an assigned partition. */
+  async position(partition: TopicPartition): Promise<bigint> {
+    for (const deadline = this.#cluster.deadline(); ; await this.#changed.wait(deadline)) {
+      const state = this.#state(partition);
+      if (typeof state.position === 'bigint') return state.position;
+      this.#fetcher.sendRequests();
+      throwPending(state);
+      if (now() >= deadline)
+        throw new BalsaError('TIMEOUT', `The position in ${nameOf(state)} is unknown after apiTimeoutMs`);
+    }
+  }
+
+  /** Stops returning records of assigned partitions, until `resume` or their revocation. */
+  pause(partitions: readonly TopicPartition[]): void {
+    this.#setPaused(partitions, true);
+  }
+
+  resume(partitions: readonly TopicPartition[]): void {
+    this.#setPaused(partitions, false);
+  }
+
+  /** Ends the iteration, revokes the partitions, leaves the group and closes the connections. */
+  async close(): Promise<void> {
+    this.#checkOutsideListener();
+    this.#closing ??= this.#transitions
+      .run(() => this.#release('closed by the application', this.#memberSettings.instanceId !== ''))
+      .finally(() => {
+        this.#cluster.close();
+        this.#changed.notifyAll();
+      });
+    this.#changed.notifyAll();
+    await this.#closing;
+  }
+
+  async #poll(deadline: number, maxRecords: number, iterating: boolean): Promise<ConsumerRecord[]> {
+    this.#checkOutsideListener();
+    if (this.#polling) throw new Error('Another task is already polling or iterating over this consumer');
+    if (!this.#closing && !this.#subscription && this.#fetcher.states.size === 0 && this.#transitions.idle) {
+      throw new Error('Call subscribe or assign before reading records');
+    }
+    this.#polling = true;
+    this.#unfinished = undefined;
+    try {
+      if (now() - this.#yieldedAt > MAX_EVENT_LOOP_HOLD_MS || now() >= deadline) {
+        await setImmediate();
+        this.#yieldedAt = now();
+      }
+      while (!this.#closing) {
+        if (!this.#transitions.idle) {
+          await this.#transitions.drained();
+        } else if (this.#subscription?.member.needsRebalance) {
+          await this.#transitions.run(() => this.#rebalance());
+        } else {
+          this.#autoCommitIfDue();
+          const records = this.#subscription?.member.inSession === false ? [] : this.#fetcher.take(maxRecords);
+          if (iterating) this.#unfinished = records[0];
+          if (records.length > 0 || now() >= deadline) return records;
+          await this.#changed.wait(this.#autoCommit ? Math.min(deadline, this.#autoCommitAt) : deadline);
+        }
+      }
+      return [];
+    } finally {
+      this.#polling = false;
+      this.#polledAt = now();
+    }
+  }
+
+  async #transition(change: () => Promise<void>): Promise<void> {
+    this.#checkOutsideListener();
+    if (this.#closing) throw closedError();
+    await this.#transitions.run(change).finally(() => this.#changed.notifyAll());
+  }
+
+  #join(settings: MemberSettings, previousEpoch: bigint): Membership {
+    this.#polledAt = now();
+    return new Membership(this.#cluster, this.#requireGroup('subscribe'), settings, previousEpoch, {
+      idleMs: () => (this.#polling ? 0 : now() - this.#polledAt),
+      changed: () => this.#changed.notifyAll(),
+    });
+  }
+
+  async #rebalance(): Promise<void> {
+    const subscription = this.#subscription!;
+    const { member, existing } = subscription;
+    const { assignment, ended } = member;
+    if (ended) {
+      await this.#revoke([...this.#fetcher.states.values()]);
+      if (!ended.retriable) throw ended;
+      this.#cluster.warn(ended);
+      subscription.member = this.#join(member.settings, member.lastEpoch);
+      return;
+    }
+    const states = assignment.topics.flatMap(({ topic, topicId, partitions }) =>
+      partitions.map((partition) => {
+        // All records of a new partition were written after the subscription, so `latest` must not skip them.
+        const isNew = this.#autoOffsetReset === 'latest' && partition >= (existing.get(topicId) ?? 0);
+        return new PartitionState({ topic, partition }, topicId, isNew ? 'earliest' : this.#autoOffsetReset);
+      }),
+    );
+    const { added, removed } = this.#difference(states);
+    try {
+      await this.#revoke(removed);
+    } finally {
+      member.acknowledge(assignment);
+      for (const state of added) this.#fetcher.add(state);
+      await this.#notify('onAssigned', added);
+    }
+  }
+
+  #difference(wanted: PartitionState[]): { added: PartitionState[]; removed: PartitionState[] } {
+    const byName = new Map(wanted.map((state) => [nameOf(state), state]));
+    const missingIn = (others: Map<string, PartitionState>) => (state: PartitionState) =>
+      others.get(nameOf(state))?.topicId !== state.topicId;
+    const { states } = this.#fetcher;
+    return {
+      added: [...byName.values()].filter(missingIn(states)),
+      removed: [...states.values()].filter(missingIn(byName)),
+    };
+  }
+
+  /** A callback that throws may have failed to save its work, so it prevents the automatic commit. */
+  async #revoke(states: PartitionState[]): Promise<void> {
+    if (this.#subscription?.member.ended) {
+      for (const state of states) this.#fetcher.remove(state);
+      return this.#notify('onLost', states);
+    }
+    try {
+      await this.#notify('onRevoked', states);
+      if (this.#autoCommit) await this.#commitProcessed(states);
+      await this.#commits.drained();
+    } finally {
+      for (const state of states) this.#fetcher.remove(state);
+    }
+  }
+
+  async #release(cause: string, keepPartitions = false): Promise<void> {
+    try {
+      await this.#revoke([...this.#fetcher.states.values()]);
+    } finally {
+      await this.#subscription?.member.leave(cause, keepPartitions);
+      this.#subscription = undefined;
+    }
+  }
+
+  async #notify(event: keyof RebalanceListener, states: PartitionState[]): Promise<void> {
+    const listener = this.#subscription?.listener;
+    if (!listener?.[event] || states.length === 0) return;
+    try {
+      await this.#inListener.run(true, () => listener[event]?.(states.map(targetOf)));
+    } finally {
+      this.#inListener.disable();
+    }
+  }
+
+  #checkOutsideListener(): void {
+    if (this.#inListener.getStore())
+      throw new Error('A rebalance callback cannot poll, close or change the subscription');
+  }
+
+  #autoCommitIfDue(): void {
+    if (!this.#autoCommit || now() < this.#autoCommitAt) return;
+    this.#autoCommitAt = now() + this.#autoCommitIntervalMs;
+    if (this.#commits.idle) void this.#commitProcessed([...this.#fetcher.states.values()]);
+  }
+
+  async #commitProcessed(states: PartitionState[]): Promise<void> {
+    const unfinished = this.#unfinished;
+    const offsets = this.#positions(states).map((entry) =>
+      unfinished && nameOf(unfinished) === nameOf(entry) ? unfinished : entry,
+    );
+    await this.commit(offsets).catch((thrown: unknown) => {
+      const error = amend(thrown);
+      this.#cluster.warn(new BalsaError(error.reason, `An automatic commit failed: ${error.message}`, error));
+    });
+  }
+
+  #positions(states: PartitionState[]): PartitionOffset[] {
+    return states.flatMap(({ topic, partition, position }) =>
+      typeof position === 'bigint' ? { topic, partition, offset: position } : [],
+    );
+  }
+
+  #setPaused(partitions: readonly TopicPartition[], paused: boolean): void {
+    for (const state of partitions.map((partition) => this.#state(partition))) state.paused = paused;
+    this.#changed.notifyAll();
+  }
+
+  #state(partition: TopicPartition): PartitionState {
+    const state = this.#fetcher.states.get(nameOf(partition));
+    if (!state) throw new BalsaError('PARTITION_NOT_OWNED', `${nameOf(partition)} is not assigned to this consumer`);
+    return state;
+  }
+
+  #requireGroup(feature: string): Coordinator {
+    if (!this.#coordinator) throw new TypeError(`${feature} needs the option groupId`);
+    return this.#coordinator;
+  }
+}
+
+function checkOffset(offset: bigint): bigint {
+  if (typeof offset === 'bigint' && offset >= 0n && offset < 1n << 63n) return offset;
+  throw new RangeError(`offset must be a bigint from 0 to 2^63 - 1, not ${offset}`);
+}

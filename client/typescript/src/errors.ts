@@ -1,0 +1,78 @@
+import type { Reason } from './gen/balsa/v1/reasons_pb.js';
+
+/** A reason from docs/reference/errors.md, or one that the client detects. Later brokers may add reasons. */
+export type ErrorReason =
+  | Exclude<keyof typeof Reason, 'UNSPECIFIED'>
+  /** No broker is reachable, or a connection failed. */
+  | 'NETWORK'
+  /** A request or the delivery of a record timed out. `cause` holds the last error, if any. */
+  | 'TIMEOUT'
+  /** The producer's buffer stayed full for `maxBlockMs`. */
+  | 'BUFFER_FULL'
+  /** A partition has no position, and `autoOffsetReset` is `none`. */
+  | 'NO_OFFSET'
+  /** The client is closed. */
+  | 'CLOSED'
+  | (string & {});
+
+const RETRIABLE: ReadonlySet<ErrorReason> = new Set([
+  'COMMIT_TIMEOUT',
+  'DISK_FULL',
+  'LEADERSHIP_LOST',
+  'NETWORK',
+  'NO_LEADER',
+  'NOT_COORDINATOR',
+  'NOT_LEADER',
+  'QUORUM_LOST',
+  'SHUTTING_DOWN',
+  'STALE_LEADER_EPOCH',
+  'THROTTLED',
+  'TIMEOUT',
+]);
+
+interface ErrorDetails {
+  definitelyNotWritten?: boolean;
+  retriable?: boolean;
+  retryAfterMs?: number;
+  metadata?: Readonly<Record<string, string>>;
+  cause?: unknown;
+}
+
+/** A failure of a broker, the network or the client. Invalid arguments raise `TypeError` or `RangeError` instead. */
+export class BalsaError extends Error {
+  override readonly name = 'BalsaError';
+  /** The stable error code. Match on it, not on the message. */
+  readonly reason: ErrorReason;
+  /** True if no attempt of the operation took effect or ever will. False if the outcome is unknown. */
+  readonly definitelyNotWritten: boolean;
+  /** True if the same operation may succeed later. The client has already retried until its timeout. */
+  readonly retriable: boolean;
+  /** The backoff that the broker suggests, or 0. */
+  readonly retryAfterMs: number;
+  /** Details from the broker, such as `log_start_offset` for `OFFSET_OUT_OF_RANGE`. */
+  readonly metadata: Readonly<Record<string, string>>;
+
+  constructor(reason: ErrorReason, message: string, details: ErrorDetails = {}) {
+    super(message, details.cause === undefined ? {} : { cause: details.cause });
+    this.reason = reason;
+    this.definitelyNotWritten = details.definitelyNotWritten ?? true;
+    this.retriable = details.retriable ?? RETRIABLE.has(reason);
+    this.retryAfterMs = details.retryAfterMs ?? 0;
+    this.metadata = details.metadata ?? {};
+  }
+}
+
+export function hasReason(error: unknown, ...reasons: ErrorReason[]): boolean {
+  return error instanceof BalsaError && reasons.includes(error.reason);
+}
+
+/** Returns the error as a `BalsaError` with some details replaced. An unexpected exception becomes `INTERNAL`. */
+export function amend(error: unknown, details: ErrorDetails = {}): BalsaError {
+  return error instanceof BalsaError
+    ? new BalsaError(error.reason, error.message, { ...error, cause: error.cause, ...details })
+    : new BalsaError('INTERNAL', String(error), { definitelyNotWritten: false, cause: error, ...details });
+}
+
+export function closedError(): BalsaError {
+  return new BalsaError('CLOSED', 'The client is closed');
+}

@@ -1,0 +1,259 @@
+import type { Cluster } from './cluster.js';
+import type { Coordinator } from './coordinator.js';
+import { amend, BalsaError, hasReason } from './errors.js';
+import type { PartitionError } from './gen/balsa/v1/common_pb.js';
+import { FetchService } from './gen/balsa/v1/fetch_pb.js';
+import { OffsetService } from './gen/balsa/v1/offset_pb.js';
+import type { OffsetReset, PartitionState } from './partition-state.js';
+import { nameOf, targetOf, type ConsumerRecord } from './records.js';
+import { fromPartitionError } from './wire-errors.js';
+
+const FAILURES_BEFORE_WARNING = 10;
+const MAX_PARTITIONS_PER_REQUEST = 1_000;
+
+export interface FetcherSettings {
+  readonly autoOffsetReset: OffsetReset;
+  readonly maxWaitMs: number;
+  /** True while the partitions come from a group, whose coordinator revokes those of a deleted topic. */
+  subscribed(): boolean;
+  /** Called when there may be new records, positions or errors. */
+  changed(): void;
+}
+
+/** Applies a partition's part of a response, unless the partition was sought or revoked since the request. */
+type Apply = (state: PartitionState, action: () => void) => void;
+
+/** Finds the positions of the assigned partitions and prefetches at most one response per leader. */
+export class Fetcher {
+  readonly #cluster: Cluster;
+  readonly #coordinator: Coordinator | undefined;
+  readonly #settings: FetcherSettings;
+  /** By `nameOf`. A partition moves to the end when it gets records, so that all get their turn in full responses. */
+  readonly states = new Map<string, PartitionState>();
+  readonly #fetching = new Set<string>();
+  /** The partitions that may have records or an error. */
+  readonly #ready = new Set<PartitionState>();
+
+  constructor(cluster: Cluster, coordinator: Coordinator | undefined, settings: FetcherSettings) {
+    this.#cluster = cluster;
+    this.#coordinator = coordinator;
+    this.#settings = settings;
+  }
+
+  add(state: PartitionState): void {
+    this.states.set(nameOf(state), state);
+  }
+
+  remove(state: PartitionState): void {
+    state.seek('none');
+    this.states.delete(nameOf(state));
+    this.#ready.delete(state);
+  }
+
+  /** Returns prefetched records, or throws a partition's error. It never does both, so an error loses no records. */
+  take(maxRecords: number): ConsumerRecord[] {
+    const readyBefore = this.#ready.size;
+    const records = this.#drain(maxRecords);
+    if (records.length === 0 || this.#ready.size < readyBefore) this.sendRequests();
+    // Sending may have found a partition without an offset.
+    return records.length > 0 ? records : this.#drain(maxRecords);
+  }
+
+  /** Starts the requests that are due, without waiting for them. */
+  sendRequests(): void {
+    const uncommitted: PartitionState[] = [];
+    const resets = new Map<string, PartitionState[]>();
+    const fetches = new Map<string, PartitionState[]>();
+    const buffered = new Set<string>();
+    for (const state of this.states.values()) {
+      if (state.position === 'committed' && !this.#coordinator) state.position = state.fallback;
+      if (state.busy || state.error) continue;
+      const leader = this.#cluster.leader(state);
+      if (state.position === 'committed') uncommitted.push(state);
+      else if (state.position === 'none') this.#report(state, noOffset(state));
+      else if (typeof state.position === 'string') append(resets, leader, state);
+      else if (state.paused) continue;
+      else if (state.hasRecords) buffered.add(leader);
+      else append(fetches, leader, state);
+    }
+    if (uncommitted.length > 0) void this.#run(uncommitted, (states, apply) => this.#readCommitted(states, apply));
+    for (const [leader, due] of resets)
+      void this.#run(due, (states, apply) => this.#listOffsets(leader, states, apply));
+    for (const [leader, due] of fetches) {
+      if (buffered.has(leader) || this.#fetching.has(leader)) continue;
+      void this.#run(due, (states, apply) => this.#fetch(leader, states, apply));
+    }
+  }
+
+  #drain(maxRecords: number): ConsumerRecord[] {
+    const records: ConsumerRecord[] = [];
+    for (const state of this.#ready) {
+      if (state.paused) continue;
+      if (records.length === maxRecords || (state.error && records.length > 0)) break;
+      throwPending(state);
+      for (let record; records.length < maxRecords && (record = state.take()); ) records.push(record);
+      if (!state.hasRecords) this.#ready.delete(state);
+    }
+    return records;
+  }
+
+  async #run(due: PartitionState[], request: (states: PartitionState[], apply: Apply) => Promise<void>): Promise<void> {
+    const states = due.slice(0, MAX_PARTITIONS_PER_REQUEST);
+    const versions = new Map(states.map((state) => [state, state.version]));
+    const apply: Apply = (state, action) => {
+      if (!versions.has(state)) return;
+      state.busy = false;
+      if (versions.get(state) === state.version) action();
+      versions.delete(state);
+    };
+    for (const state of states) state.busy = true;
+    let failure: unknown;
+    try {
+      await request(states, apply);
+    } catch (error) {
+      failure = error;
+    }
+    if (versions.size > 0) {
+      const error = amend(failure ?? 'The response omits a partition');
+      for (const state of states) apply(state, () => this.#fail(state, error));
+    }
+    this.#settings.changed();
+  }
+
+  async #readCommitted(states: PartitionState[], apply: Apply): Promise<void> {
+    const { offsets } = await this.#coordinator!.call(OffsetService.method.fetchOffsets, {
+      partitions: states.map(targetOf),
+    });
+    zip(states, offsets, apply, (state, { offset, topicId }) => {
+      if (offset !== undefined && topicId !== state.topicId) {
+        return this.#fail(
+          state,
+          new BalsaError('UNKNOWN_TOPIC', `The offset of ${nameOf(state)} belongs to another topic id`),
+        );
+      }
+      state.position = offset ?? state.fallback;
+    });
+  }
+
+  async #listOffsets(endpoint: string, states: PartitionState[], apply: Apply): Promise<void> {
+    const partitions = states.map((state) => ({
+      target: targetOf(state),
+      topicId: state.topicId,
+      query:
+        state.position === 'earliest'
+          ? ({ case: 'earliest', value: true } as const)
+          : ({ case: 'latest', value: true } as const),
+    }));
+    const { offsets } = await this.#cluster.call(FetchService.method.listOffsets, { partitions }, { endpoint });
+    zip(states, offsets, apply, (state, { outcome }) => {
+      if (outcome.case === 'offset') state.position = outcome.value;
+      else this.#reject(state, outcome.value);
+    });
+  }
+
+  async #fetch(endpoint: string, states: PartitionState[], apply: Apply): Promise<void> {
+    const { maxWaitMs } = this.#settings;
+    const partitions = states.map((state) => ({
+      target: targetOf(state),
+      topicId: state.topicId,
+      offset: state.position as bigint,
+    }));
+    this.#fetching.add(endpoint);
+    const response = await this.#cluster
+      .call(FetchService.method.fetch, { partitions, maxWaitMs }, { endpoint, waitMs: maxWaitMs })
+      .finally(() => this.#fetching.delete(endpoint));
+    zip(states, response.partitions, apply, (state, { outcome }) => {
+      if (outcome.case !== 'data') return this.#reject(state, outcome.value);
+      this.#cluster.observeEpoch(state, outcome.value.leaderEpoch);
+      state.failures = 0;
+      state.fill(outcome.value.records?.records ?? []);
+      if (state.hasRecords) this.#ready.add(state);
+      if (state.hasRecords || states.length === MAX_PARTITIONS_PER_REQUEST) {
+        this.states.delete(nameOf(state));
+        this.add(state);
+      }
+    });
+  }
+
+  #reject(state: PartitionState, rejection: PartitionError | undefined): void {
+    const error = rejection ? fromPartitionError(rejection) : amend(`The response has no result for ${nameOf(state)}`);
+    const { autoOffsetReset } = this.#settings;
+    if (error.reason === 'OFFSET_OUT_OF_RANGE' && autoOffsetReset !== 'none') {
+      const message = `Resetting ${nameOf(state)} from offset ${state.position} to ${autoOffsetReset}: ${error.message}`;
+      this.#cluster.warn(new BalsaError(error.reason, message, error));
+      state.seek(autoOffsetReset);
+    } else {
+      this.#fail(state, error, rejection);
+    }
+  }
+
+  /** Reports a permanent error, and keeps the partition out of requests for a backoff. */
+  #fail(state: PartitionState, error: BalsaError, rejection?: PartitionError): void {
+    this.#cluster.redirect(state, rejection?.leader);
+    state.busy = true;
+    const recover = async () => {
+      if (hasReason(error, 'UNKNOWN_TOPIC', 'UNKNOWN_PARTITION')) await this.#checkTopic(state);
+      else if (!error.retriable) this.#report(state, error);
+      if (++state.failures === FAILURES_BEFORE_WARNING && !state.error) this.#cluster.warn(error);
+      await this.#cluster.backoff(state.failures, error);
+      state.busy = false;
+      this.#settings.changed();
+    };
+    recover().catch((failure: unknown) => this.#report(state, amend(failure)));
+  }
+
+  /** Distinguishes a lagging broker from a deleted or recreated topic. */
+  async #checkTopic(state: PartitionState): Promise<void> {
+    if (this.#settings.subscribed()) return;
+    try {
+      const { id, partitions } = await this.#cluster.confirm(state.topic, this.#cluster.deadline());
+      if (state.partition >= partitions) throw new BalsaError('UNKNOWN_PARTITION', `${nameOf(state)} no longer exists`);
+      if (id === state.topicId) return;
+      const message = `Topic ${state.topic} was deleted and created again, so the position in ${nameOf(state)} is reset`;
+      this.#cluster.warn(new BalsaError('UNKNOWN_TOPIC', message));
+      state.topicId = id;
+      if (state.fallback === 'latest') state.fallback = 'earliest';
+      state.seek('committed');
+    } catch (thrown) {
+      const error = amend(thrown);
+      if (!error.retriable) this.#report(state, error);
+    }
+  }
+
+  #report(state: PartitionState, error: BalsaError): void {
+    if (this.states.get(nameOf(state)) !== state) return;
+    state.error = error;
+    this.#ready.add(state);
+    this.#settings.changed();
+  }
+}
+
+/** Throws a partition's pending error, once. */
+export function throwPending(state: PartitionState): void {
+  const { error } = state;
+  state.error = undefined;
+  if (error) throw error;
+}
+
+function noOffset(state: PartitionState): BalsaError {
+  return new BalsaError('NO_OFFSET', `${nameOf(state)} has no committed offset. Call seek, or change autoOffsetReset.`);
+}
+
+/** Responses list the partitions in the order of the request. */
+function zip<T>(
+  states: PartitionState[],
+  results: T[],
+  apply: Apply,
+  action: (state: PartitionState, result: T) => void,
+): void {
+  states.forEach((state, index) => {
+    const result = results[index];
+    if (result) apply(state, () => action(state, result));
+  });
+}
+
+function append<K, V>(groups: Map<K, V[]>, key: K, value: V): void {
+  const group = groups.get(key);
+  if (group) group.push(value);
+  else groups.set(key, [value]);
+}

@@ -1,0 +1,36 @@
+import type { ChannelCredentials } from '@grpc/grpc-js';
+import type { BalsaError } from './errors.js';
+
+/** Options of all clients. Times are in milliseconds. */
+export interface ClientOptions {
+  /** `host:port` of one or more brokers, as an array or separated by commas. */
+  bootstrapServers: string | readonly string[];
+  /** Never connect to the addresses that brokers advertise. Set it behind a proxy or port forward. Default: false. */
+  singleAddress?: boolean;
+  /** For a proxy that terminates TLS. Default: plaintext. */
+  credentials?: ChannelCredentials;
+  /** The time limit of one attempt of a request. Default: 10,000. */
+  requestTimeoutMs?: number;
+  /** The time limit of an admin operation, commit or lookup, including retries. Default: 60,000. */
+  apiTimeoutMs?: number;
+  /** Receives failures that no call reports, such as offset resets. Must not throw. Default: `process.emitWarning`. */
+  onWarning?: (warning: BalsaError) => void;
+}
+
+export const MAX_INT32 = 0x7fff_ffff;
+
+export function integer(name: string, value: number, min: number, max = Number.MAX_SAFE_INTEGER): number {
+  if (Number.isInteger(value) && value >= min && value <= max) return value;
+  throw new RangeError(`${name} must be an integer from ${min} to ${max}, not ${value}`);
+}
+
+/** Validates a timeout, which may be `Infinity`. */
+export function duration(name: string, value: number): number {
+  if (typeof value === 'number' && value >= 0) return value;
+  throw new RangeError(`${name} must be a number of milliseconds, at least 0, not ${value}`);
+}
+
+export function oneOf<const T extends string>(name: string, value: T, allowed: readonly T[]): T {
+  if (allowed.includes(value)) return value;
+  throw new RangeError(`${name} must be one of ${allowed.join(', ')}, not ${value}`);
+}

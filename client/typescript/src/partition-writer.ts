@@ -1,0 +1,189 @@
+import type { Cluster } from './cluster.js';
+import { amend, BalsaError, hasReason } from './errors.js';
+import { AckLevel, TimestampType, type Record as WireRecord } from './gen/balsa/v1/common_pb.js';
+import { ProduceService, type Appended } from './gen/balsa/v1/produce_pb.js';
+import { MAX_INT32 } from './options.js';
+import { nameOf, type RecordMetadata, type TopicPartition } from './records.js';
+import { now, SerialQueue, type Condition, type Semaphore } from './sync.js';
+import { fromPartitionError } from './wire-errors.js';
+
+const MAX_EPOCH = 0x7fff;
+
+export interface PendingRecord {
+  readonly record: WireRecord;
+  readonly bytes: number;
+  /** Called exactly once. Does not throw. */
+  complete(outcome: RecordMetadata | BalsaError): void;
+}
+
+/** The settings and resources that the writers of one producer share. */
+export interface WriterContext {
+  readonly cluster: Cluster;
+  readonly acks: AckLevel;
+  readonly batchBytes: number;
+  readonly lingerMs: number;
+  readonly deliveryTimeoutMs: number;
+  readonly requests: Semaphore;
+  /** Notified when a lingering batch may have become ready. */
+  readonly ready: Condition;
+  /** True while batches must not linger. */
+  urgent(): boolean;
+  /** Returns the producer's id; a new one if the current one is `exhausted`. */
+  producerId(exhausted: bigint | undefined): Promise<bigint>;
+}
+
+interface Batch {
+  readonly records: PendingRecord[];
+  readonly createdAt: number;
+  bytes: number;
+}
+
+/** Batches the records of one partition and writes one batch at a time, which keeps their order across retries. */
+export class PartitionWriter {
+  readonly #target: TopicPartition;
+  readonly #context: WriterContext;
+  readonly #batches = new SerialQueue();
+  #open: Batch | undefined;
+  #producerId: bigint | undefined;
+  #epoch = 0;
+  #sequence = 0;
+
+  constructor(target: TopicPartition, context: WriterContext) {
+    this.#target = target;
+    this.#context = context;
+  }
+
+  append(pending: PendingRecord): void {
+    if (this.#open && this.#open.bytes + pending.bytes > this.#context.batchBytes) this.#seal();
+    const batch = this.#open ?? this.#startBatch();
+    batch.records.push(pending);
+    batch.bytes += pending.bytes;
+    if (batch.bytes >= this.#context.batchBytes) this.#seal();
+  }
+
+  /** Resolves when all records appended so far have completed. */
+  drained(): Promise<void> {
+    return this.#batches.drained();
+  }
+
+  #seal(): void {
+    this.#open = undefined;
+    this.#context.ready.notifyAll();
+  }
+
+  #startBatch(): Batch {
+    const batch: Batch = { records: [], createdAt: now(), bytes: 0 };
+    const { lingerMs, deliveryTimeoutMs, ready, urgent } = this.#context;
+    void this.#batches.run(async () => {
+      const sendAt = batch.createdAt + lingerMs;
+      while (this.#open === batch && now() < sendAt && !urgent()) await ready.wait(sendAt);
+      if (this.#open === batch) this.#open = undefined;
+      await this.#deliver(batch.records, batch.createdAt + deliveryTimeoutMs);
+    });
+    return (this.#open = batch);
+  }
+
+  async #deliver(records: PendingRecord[], deadline: number): Promise<void> {
+    let appended: Appended;
+    try {
+      appended = await this.#write(records, deadline);
+    } catch (thrown) {
+      const error = amend(thrown);
+      if (!error.definitelyNotWritten) {
+        // The next write fences this one, so it lands before the later records or never.
+        this.#bumpEpoch();
+      } else if (records.length > 1 && hasReason(error, 'RECORD_TOO_LARGE', 'INVALID_RECORD', 'INVALID_TIMESTAMP')) {
+        // Splitting fails only the records that are at fault.
+        await this.#deliver(records.slice(0, records.length >> 1), deadline);
+        return this.#deliver(records.slice(records.length >> 1), deadline);
+      }
+      return records.forEach((pending) => pending.complete(error));
+    }
+    this.#sequence += records.length;
+    const { baseOffset, appendTimeMs, timestampType } = appended;
+    records.forEach(({ record, complete }, index) => {
+      const brokerTime = timestampType === TimestampType.LOG_APPEND_TIME || record.timestampMs === 0n;
+      const offset = baseOffset < 0n ? -1n : baseOffset + BigInt(index);
+      complete({ ...this.#target, offset, timestamp: Number(brokerTime ? appendTimeMs : record.timestampMs) });
+    });
+  }
+
+  #write(records: PendingRecord[], deadline: number): Promise<Appended> {
+    const { cluster, acks } = this.#context;
+    const idempotent = acks === AckLevel.QUORUM;
+    let mayBeWritten = false;
+    return cluster.retry(deadline, async () => {
+      if (idempotent) await this.#prepareSequence(records.length);
+      try {
+        return await this.#send(records, deadline);
+      } catch (thrown) {
+        const error = amend(thrown);
+        mayBeWritten ||= !error.definitelyNotWritten;
+        if (mayBeWritten && !idempotent) throw amend(error, { retriable: false });
+        if (hasReason(error, 'UNKNOWN_PRODUCER', 'OUT_OF_ORDER_SEQUENCE') && !mayBeWritten && this.#sequence > 0) {
+          // The partition has forgotten this producer, or the topic was recreated.
+          this.#bumpEpoch();
+          throw amend(error, { retriable: true });
+        }
+        if (hasReason(error, 'UNKNOWN_TOPIC', 'UNKNOWN_PARTITION') && error.definitelyNotWritten) {
+          const { partitions } = await cluster.confirm(this.#target.topic, deadline);
+          throw amend(error, { retriable: this.#target.partition < partitions });
+        }
+        throw error;
+      }
+    });
+  }
+
+  async #prepareSequence(count: number): Promise<void> {
+    if (this.#sequence + count > MAX_INT32) this.#bumpEpoch();
+    if (this.#producerId !== undefined && this.#epoch <= MAX_EPOCH) return;
+    this.#producerId = await this.#context.producerId(this.#producerId);
+    this.#epoch = 0;
+  }
+
+  #bumpEpoch(): void {
+    this.#epoch++;
+    this.#sequence = 0;
+  }
+
+  async #send(records: PendingRecord[], deadline: number): Promise<Appended> {
+    const { cluster, acks, requests } = this.#context;
+    const target = this.#target;
+    if (now() >= deadline || !(await requests.acquire(1, deadline))) {
+      throw new BalsaError(
+        'TIMEOUT',
+        `The records for ${nameOf(target)} waited for earlier batches until deliveryTimeoutMs`,
+      );
+    }
+    try {
+      const producerId = this.#producerId;
+      const write = {
+        target,
+        payload: { case: 'records' as const, value: { records: records.map(({ record }) => record) } },
+        producer:
+          producerId === undefined
+            ? undefined
+            : { producerId, producerEpoch: this.#epoch, baseSequence: this.#sequence },
+      };
+      // The broker times out first, because its error says more than an expired call.
+      const timeoutMs = Math.max(1, Math.floor(0.9 * Math.min(cluster.requestTimeoutMs, deadline - now())));
+      const options = { endpoint: cluster.leader(target), deadline };
+      const { results } = await cluster
+        .call(ProduceService.method.produce, { writes: [write], acks, timeoutMs }, options)
+        .catch((error: unknown) => {
+          cluster.redirect(target);
+          throw error;
+        });
+      const outcome = results[0]?.outcome;
+      if (outcome?.case === 'appended') {
+        cluster.observeEpoch(target, outcome.value.leaderEpoch);
+        return outcome.value;
+      }
+      if (outcome?.case !== 'error') throw new Error('The produce response has no result');
+      cluster.redirect(target, outcome.value.leader);
+      throw fromPartitionError(outcome.value);
+    } finally {
+      requests.release(1);
+    }
+  }
+}

@@ -1,0 +1,104 @@
+import { create } from '@bufbuild/protobuf';
+import { RecordSchema, type Record as WireRecord } from './gen/balsa/v1/common_pb.js';
+import { integer } from './options.js';
+
+/** Strings are encoded as UTF-8. */
+export type Bytes = Uint8Array | string;
+
+export interface TopicPartition {
+  readonly topic: string;
+  readonly partition: number;
+}
+
+export interface PartitionOffset extends TopicPartition {
+  readonly offset: bigint;
+}
+
+/** Headers keep their order, and keys may repeat. */
+export interface Header<Value = Buffer> {
+  readonly key: string;
+  readonly value: Value | null;
+}
+
+export interface ProducerRecord {
+  topic: string;
+  /** Default: by the hash of the key; without a key, the partitions take turns. */
+  partition?: number;
+  /** An empty key is a key. */
+  key?: Bytes | null;
+  /** Null is a tombstone. */
+  value: Bytes | null;
+  headers?: readonly Header<Bytes>[];
+  /** Milliseconds since 1970; 0 selects the broker's time. Default: now. */
+  timestamp?: number;
+}
+
+/** Where a record was written. The offset is -1 with `acks: 'none'`. */
+export interface RecordMetadata extends PartitionOffset {
+  /** Milliseconds since 1970: the record's own, or the leader's on a topic with LogAppendTime. */
+  readonly timestamp: number;
+}
+
+export interface ConsumerRecord extends RecordMetadata {
+  readonly key: Buffer | null;
+  readonly value: Buffer | null;
+  readonly headers: readonly Header[];
+}
+
+/** An upper bound for the framing of a record or header, which also stands for its objects in the buffer. */
+const OVERHEAD_BYTES = 64;
+
+/** Copies the bytes, so that the caller may reuse its buffers while the record is retried. */
+export function toWire({ key, value, headers = [], timestamp = Date.now() }: ProducerRecord): WireRecord {
+  return create(RecordSchema, {
+    hasKey: key !== undefined && key !== null,
+    key: copy('key', key ?? null),
+    nullValue: value === null,
+    value: copy('value', value),
+    headers: headers.map((header) => ({
+      key: header.key,
+      nullValue: header.value === null,
+      value: copy('A header value', header.value),
+    })),
+    timestampMs: BigInt(integer('timestamp', timestamp, 0)),
+  });
+}
+
+export function fromWire({ topic, partition }: TopicPartition, record: WireRecord): ConsumerRecord {
+  return {
+    topic,
+    partition,
+    offset: record.offset,
+    timestamp: Number(record.timestampMs),
+    key: record.hasKey ? view(record.key) : null,
+    value: record.nullValue ? null : view(record.value),
+    headers: record.headers.map(({ key, value, nullValue }) => ({ key, value: nullValue ? null : view(value) })),
+  };
+}
+
+export function sizeOf(record: WireRecord): number {
+  return record.headers.reduce(
+    (sum, header) => sum + OVERHEAD_BYTES + Buffer.byteLength(header.key) + header.value.length,
+    OVERHEAD_BYTES + record.key.length + record.value.length,
+  );
+}
+
+/** Returns a plain copy without other properties. */
+export function targetOf({ topic, partition }: TopicPartition): TopicPartition {
+  return { topic, partition };
+}
+
+/** Returns `topic-partition`, for messages and map keys. */
+export function nameOf({ topic, partition }: TopicPartition): string {
+  return `${topic}-${partition}`;
+}
+
+function copy(name: string, bytes: Bytes | null): Uint8Array | undefined {
+  if (bytes === null) return undefined;
+  if (typeof bytes === 'string' || bytes instanceof Uint8Array) return Buffer.from(bytes);
+  throw new TypeError(`${name} must be a string, a Uint8Array or null`);
+}
+
+function view(bytes: Uint8Array): Buffer {
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+}

@@ -1,0 +1,92 @@
+import { MAX_INT32 } from './options.js';
+
+/** Milliseconds on a monotonic clock. All deadlines use it. */
+export function now(): number {
+  return performance.now();
+}
+
+/** A condition variable. Waiters may wake early, so they check their condition in a loop. */
+export class Condition {
+  readonly #waiters = new Set<() => void>();
+
+  wait(deadline = Infinity): Promise<void> {
+    return new Promise((resolve) => {
+      const wake = () => {
+        clearTimeout(timer);
+        this.#waiters.delete(wake);
+        resolve();
+      };
+      // Node.js replaces a delay above 2^31 - 1 with 1 ms.
+      const timer = setTimeout(wake, Math.min(Math.max(Math.ceil(deadline - now()), 0), MAX_INT32));
+      this.#waiters.add(wake);
+    });
+  }
+
+  notifyAll(): void {
+    for (const wake of this.#waiters) wake();
+  }
+}
+
+/** Runs tasks one at a time, in order. A failed task does not affect later ones. */
+export class SerialQueue {
+  #tail: Promise<void> = Promise.resolve();
+  #size = 0;
+
+  get idle(): boolean {
+    return this.#size === 0;
+  }
+
+  run<T>(task: () => T | Promise<T>): Promise<T> {
+    this.#size++;
+    const result = this.#tail.then(task);
+    const finish = () => void this.#size--;
+    this.#tail = result.then(finish, finish);
+    return result;
+  }
+
+  /** Resolves when the tasks submitted so far have finished. */
+  drained(): Promise<void> {
+    return this.#tail;
+  }
+}
+
+/** A counting semaphore that serves waiters in order, so that small requests cannot starve a large one. */
+export class Semaphore {
+  readonly #queue = new Set<Condition>();
+  #free: number;
+
+  constructor(permits: number) {
+    this.#free = permits;
+  }
+
+  get contended(): boolean {
+    return this.#queue.size > 0;
+  }
+
+  /** Resolves to false at the deadline. Calls `onBlocked` if it has to wait. */
+  async acquire(permits: number, deadline: number, onBlocked?: () => void): Promise<boolean> {
+    const turn = new Condition();
+    this.#queue.add(turn);
+    try {
+      while (this.#head() !== turn || this.#free < permits) {
+        if (now() >= deadline) return false;
+        onBlocked?.();
+        await turn.wait(deadline);
+      }
+      this.#free -= permits;
+      return true;
+    } finally {
+      this.#queue.delete(turn);
+      this.#head()?.notifyAll();
+    }
+  }
+
+  release(permits: number): void {
+    this.#free += permits;
+    this.#head()?.notifyAll();
+  }
+
+  #head(): Condition | undefined {
+    return this.#queue.values().next().value;
+  }
+}

@@ -1,0 +1,144 @@
+import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
+import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
+import { Client, connectivityState, credentials, type ChannelCredentials, type ClientUnaryCall } from '@grpc/grpc-js';
+import { BalsaError, closedError } from './errors.js';
+import { MAX_INT32, type ClientOptions } from './options.js';
+import { Condition, now } from './sync.js';
+import { fromStatus } from './wire-errors.js';
+
+const CHANNEL_OPTIONS = {
+  'grpc.keepalive_time_ms': 20_000,
+  'grpc.keepalive_timeout_ms': 10_000,
+  'grpc.keepalive_permit_without_calls': 1,
+  'grpc.initial_reconnect_backoff_ms': 100,
+  'grpc.max_reconnect_backoff_ms': 1_000,
+  'grpc.max_receive_message_length': 64 << 20,
+  'grpc.enable_retries': 0,
+  'grpc.service_config_disable_resolution': 1,
+  // Brokers limit calls and memory per connection, so clients do not share one.
+  'grpc.use_local_subchannel_pool': 1,
+};
+const CONNECT_POLL_MS = 10;
+/** How long other brokers take the requests of one that timed out but is still connected. */
+const AVOID_MS = 10_000;
+
+export interface CallOptions {
+  /** The preferred broker. If it is not connected, another broker forwards the request. */
+  endpoint?: string;
+  /** The time that the broker may hold the request, in addition to the request timeout. */
+  waitMs?: number;
+  deadline?: number;
+  signal?: AbortSignal;
+}
+
+/** Owns the connections, and sends each request once, to a connected broker. */
+export class Transport {
+  readonly #bootstrap: readonly string[];
+  readonly #singleAddress: boolean;
+  readonly #credentials: ChannelCredentials;
+  readonly #requestTimeoutMs: number;
+  readonly #clients = new Map<string, Client>();
+  readonly #avoidUntil = new Map<string, number>();
+  readonly #calls = new Set<ClientUnaryCall>();
+  readonly #closing = new Condition();
+  #endpoints: readonly string[];
+  #turn = 0;
+  #closed = false;
+
+  constructor(options: ClientOptions, requestTimeoutMs: number) {
+    const servers = options.bootstrapServers;
+    this.#bootstrap = (typeof servers === 'string' ? servers.split(',') : servers).map((server) => server.trim());
+    if (this.#bootstrap.length === 0 || !this.#bootstrap.every((server) => /^[^\s/]+:\d{1,5}$/.test(server))) {
+      throw new RangeError(`bootstrapServers must list brokers as host:port, not "${servers}"`);
+    }
+    this.#endpoints = this.#bootstrap;
+    this.#singleAddress = options.singleAddress ?? false;
+    this.#credentials = options.credentials ?? credentials.createInsecure();
+    this.#requestTimeoutMs = requestTimeoutMs;
+  }
+
+  setBrokers(endpoints: readonly string[]): void {
+    if (!this.#singleAddress) this.#endpoints = [...new Set([...this.#bootstrap, ...endpoints])];
+  }
+
+  async call<I extends DescMessage, O extends DescMessage>(
+    method: DescMethodUnary<I, O>,
+    request: MessageInitShape<I>,
+    { endpoint: preferred, waitMs = 0, deadline = Infinity, signal }: CallOptions,
+  ): Promise<MessageShape<O>> {
+    const body = toBinary(method.input, create(method.input, request));
+    const endpoint = await this.#connect(preferred, Math.min(deadline, now() + this.#requestTimeoutMs), signal);
+    this.#checkOpen(signal);
+    const timeoutMs = Math.min(deadline - now(), this.#requestTimeoutMs + waitMs, MAX_INT32);
+    return new Promise((resolve, reject) => {
+      const call = this.#client(endpoint).makeUnaryRequest(
+        `/${method.parent.typeName}/${method.name}`,
+        (bytes: Uint8Array) => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length),
+        (bytes) => fromBinary(method.output, bytes),
+        body,
+        { deadline: Date.now() + Math.ceil(timeoutMs) },
+        (error, response) => {
+          this.#calls.delete(call);
+          signal?.removeEventListener('abort', cancel);
+          if (!error) return resolve(response!);
+          if (this.#closed || signal?.aborted) {
+            const message = 'The client was closed with a request in flight';
+            return reject(new BalsaError('CLOSED', message, { definitelyNotWritten: false }));
+          }
+          const failure = fromStatus(error, endpoint);
+          if (failure.reason === 'TIMEOUT') this.#avoidUntil.set(endpoint, now() + AVOID_MS);
+          reject(failure);
+        },
+      );
+      const cancel = () => call.cancel();
+      this.#calls.add(call);
+      signal?.addEventListener('abort', cancel);
+    });
+  }
+
+  /** Waits, but rejects as soon as the client is closed. */
+  async sleep(ms: number): Promise<void> {
+    this.#checkOpen();
+    await this.#closing.wait(now() + ms);
+    this.#checkOpen();
+  }
+
+  close(): void {
+    this.#closed = true;
+    this.#closing.notifyAll();
+    for (const call of this.#calls) call.cancel();
+    for (const client of this.#clients.values()) client.close();
+  }
+
+  /** Only an established connection gets a request. A failure to connect is therefore a definite outcome. */
+  async #connect(preferred: string | undefined, deadline: number, signal?: AbortSignal): Promise<string> {
+    // Brokers take turns, so that one with stale metadata or without a quorum cannot fail every retry.
+    const first = this.#turn++ % this.#endpoints.length;
+    for (;;) {
+      this.#checkOpen(signal);
+      const candidates = [...this.#endpoints.slice(first), ...this.#endpoints.slice(0, first)];
+      if (preferred && !this.#singleAddress) candidates.unshift(preferred);
+      const ready = (endpoint: string) =>
+        this.#client(endpoint).getChannel().getConnectivityState(true) === connectivityState.READY;
+      const endpoint =
+        candidates.find((candidate) => (this.#avoidUntil.get(candidate) ?? 0) <= now() && ready(candidate)) ??
+        candidates.find(ready);
+      if (endpoint !== undefined) return endpoint;
+      if (now() >= deadline) {
+        const message = `No broker is reachable at ${this.#endpoints.join(', ')}. Check bootstrapServers and the brokers.`;
+        throw new BalsaError('NETWORK', message);
+      }
+      await this.sleep(CONNECT_POLL_MS);
+    }
+  }
+
+  #client(endpoint: string): Client {
+    let client = this.#clients.get(endpoint);
+    if (!client) this.#clients.set(endpoint, (client = new Client(endpoint, this.#credentials, CHANNEL_OPTIONS)));
+    return client;
+  }
+
+  #checkOpen(signal?: AbortSignal): void {
+    if (this.#closed || signal?.aborted) throw closedError();
+  }
+}

@@ -1,0 +1,35 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { TopicService } from '../src/gen/balsa/v1/topic_pb.js';
+import { Admin } from '../src/index.js';
+import { CONNECTION_LOST, Fixture } from './support.js';
+
+test('topic options, time lookups and groups', async (t) => {
+  const fixture = await Fixture.start(t, { configs: { 'retention.bytes': '1000000000' } });
+  const { admin, topic, first } = fixture;
+  await admin.alterTopic(topic, { 'retention.ms': '-1', 'retention.bytes': null });
+  const { configs } = await admin.describeTopic(topic);
+  assert.deepEqual([configs['retention.ms'], configs['retention.bytes']], ['-1', '-1']);
+
+  const producer = fixture.producer();
+  const start = Date.now();
+  await Promise.all([0, 10, 20].map((delay) => producer.send({ topic, value: '', timestamp: start + delay })));
+  assert.equal(await admin.listOffset(first, new Date(start + 5)), 1n);
+  assert.equal(await admin.listOffset(first, new Date(start + 21)), -1n);
+
+  await fixture.consumer().commit([{ ...first, offset: 1n }]);
+  assert.ok((await admin.listGroups()).includes(topic));
+  await admin.deleteGroup(topic);
+  assert.deepEqual(await admin.groupOffsets(topic), []);
+});
+
+test('a change with an unknown outcome is not repeated', async (t) => {
+  const fixture = await Fixture.start(t);
+  const admin = new Admin(fixture.options);
+  t.after(() => admin.close());
+  await assert.rejects(admin.createTopic(fixture.topic), { reason: 'TOPIC_EXISTS', definitelyNotWritten: true });
+  fixture.intercept(TopicService.method.deleteTopic, (_, forward) =>
+    forward().then(() => Promise.reject(CONNECTION_LOST)),
+  );
+  await assert.rejects(admin.deleteTopic(fixture.topic), { reason: 'NETWORK', definitelyNotWritten: false });
+});
