@@ -39,12 +39,16 @@ class ReferenceDocsTest {
 
     @Test
     void topicOptionsAreCurrent() throws IOException {
-        TopicDefaults defaults =
-                new TopicDefaults(BrokerKeys.SEGMENT_BYTES.parse(BrokerKeys.SEGMENT_BYTES.defaultText()));
+        TopicDefaults defaults = new TopicDefaults(
+                BrokerKeys.SEGMENT_BYTES.parse(BrokerKeys.SEGMENT_BYTES.defaultText()),
+                BrokerKeys.MESSAGE_MAX_BYTES.parse(BrokerKeys.MESSAGE_MAX_BYTES.defaultText()));
         StringBuilder table = new StringBuilder(OPTION_HEADER);
         for (TopicOption option : TopicOption.values()) {
             table.append(row(
-                    code(option.key()), code(defaults.valueOf(option, Map.of())), option.range(), describe(option)));
+                    code(option.key()),
+                    code(option.format(defaults.valueOf(option, Map.of()))),
+                    option.range(),
+                    describe(option)));
         }
         check(CONFIGURATION, "topic", table);
     }
@@ -87,6 +91,11 @@ class ReferenceDocsTest {
             case RETENTION_BYTES -> "Partition size above which the oldest segments are deleted.";
             case SEGMENT_BYTES -> "Size at which a segment is rolled.";
             case SEGMENT_MS -> "Age of its oldest record at which a segment is rolled.";
+            case MAX_MESSAGE_BYTES ->
+                "Largest record batch, after compression; at most half of journal.file.bytes. Defaults to the broker's message.max.bytes.";
+            case MESSAGE_TIMESTAMP_TYPE ->
+                "Whether records keep the producer's timestamp or get the leader's append time.";
+            case MESSAGE_TIMESTAMP_AFTER_MAX_MS -> "How far a CreateTime timestamp may be ahead of the leader's clock.";
         };
     }
 

@@ -69,7 +69,7 @@ public final class ErrorMapper {
             case "INVALID_CONFIG" -> "balsa topic describe, which shows the options and their values";
             case "OFFSET_OUT_OF_RANGE" -> "balsa topic offsets";
             case "UNREACHABLE", "UNAVAILABLE" -> "balsa up, or another --bootstrap";
-            case "RECORD_TOO_LARGE" -> "smaller records, or a higher message.max.bytes on the brokers";
+            case "RECORD_TOO_LARGE" -> "smaller records, or a higher topic option max.message.bytes";
             case "UNIMPLEMENTED", "UNSUPPORTED_VERSION" -> "again after upgrading every broker";
             case "WRONG_CLUSTER" -> "another --bootstrap";
             default -> "balsa cluster health";

@@ -2,6 +2,8 @@ package dev.balsa.broker.api;
 
 import dev.balsa.broker.controller.CommandResult;
 import dev.balsa.broker.controller.ControllerCommand;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionId;
@@ -9,6 +11,7 @@ import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.broker.metadata.TopicOption;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
@@ -31,13 +34,17 @@ public final class AdminApi {
     private final PartitionRouter partitions;
     private final TopicVisibility visibility;
     private final TopicDefaults defaults;
+    private final int maxBatchBytes;
 
+    /** @param maxBatchBytes the largest batch that this broker's journal holds */
     public AdminApi(
             ControllerRouter controller,
             MetadataSource metadata,
             PartitionRouter partitions,
             TopicVisibility visibility,
-            TopicDefaults defaults) {
+            TopicDefaults defaults,
+            int maxBatchBytes) {
+        this.maxBatchBytes = maxBatchBytes;
         this.controller = controller;
         this.metadata = metadata;
         this.partitions = partitions;
@@ -47,7 +54,8 @@ public final class AdminApi {
     /** @param awaitLeaders wait up to 10 s for all partitions to elect leaders; succeeds even if they do not */
     public CompletableFuture<CommandResult.TopicChanged> createTopic(
             RequestContext context, ControllerCommand.CreateTopic command, boolean awaitLeaders) {
-        return changeTopic(context, command, awaitLeaders && !command.validateOnly());
+        return checkJournal(command.configs())
+                .thenCompose(_ -> changeTopic(context, command, awaitLeaders && !command.validateOnly()));
     }
     /**
      * Waits up to 2 s for this broker to learn of a topic and its leaders, and returns whether it did. A front end
@@ -63,7 +71,9 @@ public final class AdminApi {
     }
     /** Sets or resets configuration overrides, and returns the resulting topic. */
     public CompletableFuture<TopicImage> alterTopic(RequestContext context, ControllerCommand.AlterTopic command) {
-        return changeTopic(context, command, false).thenApply(CommandResult.TopicChanged::topic);
+        return checkJournal(command.set())
+                .thenCompose(_ -> changeTopic(context, command, false))
+                .thenApply(CommandResult.TopicChanged::topic);
     }
     /** Completes when the deletion is committed. Brokers remove their replicas afterwards. */
     public CompletableFuture<?> deleteTopic(RequestContext context, String name) {
@@ -131,6 +141,24 @@ public final class AdminApi {
         return partitions.serve(
                 partition,
                 (_, replica, onValue, onFailure) -> replica.deleteRecords(beforeOffset, onValue::accept, onFailure));
+    }
+
+    /** Fails if {@code max.message.bytes} allows batches that could not be stored. */
+    private CompletableFuture<?> checkJournal(Map<String, String> configs) {
+        long requestedBytes;
+        try {
+            requestedBytes = defaults.valueOf(TopicOption.MAX_MESSAGE_BYTES, configs);
+        } catch (IllegalArgumentException e) {
+            // The controller reports invalid values.
+            requestedBytes = 0;
+        }
+        return requestedBytes <= maxBatchBytes
+                ? CompletableFuture.completedFuture(configs)
+                : Futures.failed(Failure.of(
+                        ErrorReason.INVALID_CONFIG,
+                        "max.message.bytes: " + requestedBytes + " exceeds the " + maxBatchBytes
+                                + " bytes that the broker's journal holds; first raise journal.file.bytes on all brokers"
+                                + " to twice that value"));
     }
 
     private CompletableFuture<CommandResult.TopicChanged> changeTopic(

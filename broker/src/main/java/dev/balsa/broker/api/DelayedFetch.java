@@ -21,7 +21,6 @@ import org.jspecify.annotations.Nullable;
  * one thread is active at a time.
  */
 final class DelayedFetch {
-    private static final int DEFAULT_PARTITION_BYTES = 1 << 20;
     /** Memory is reserved after a read, so this bounds the work wasted when the reservation fails. */
     private static final int MAX_READ_BYTES = 4 << 20;
 
@@ -132,8 +131,8 @@ final class DelayedFetch {
 
     private void read(PartitionState partition, PartitionReplica replica, int nextIndex) {
         FetchApi.Partition requested = partition.request;
-        int partitionBytes = requested.maxBytes() == 0 ? DEFAULT_PARTITION_BYTES : requested.maxBytes();
-        int maxBytes = (int) Math.min(Math.min(partitionBytes, MAX_READ_BYTES), request.maxBytes() - fetchedBytes);
+        int maxBytes =
+                (int) Math.min(Math.min(requested.maxBytes(), MAX_READ_BYTES), request.maxBytes() - fetchedBytes);
         replica.read(new ReadRequest(
                 requested.offset(), maxBytes, fetchedBytes == 0, requested.leaderEpoch(), outcome -> {
                     switch (outcome) {

@@ -5,10 +5,12 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.PartitionReplica;
+import dev.balsa.broker.partition.fetch.TimestampMatch;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.TreeMap;
@@ -26,6 +28,7 @@ public final class FetchApi {
     private static final int MAX_WAIT_MS = 30_000;
     private static final int MAX_BYTES = 32 << 20;
     private static final int DEFAULT_BYTES = 3 << 20;
+    private static final int DEFAULT_PARTITION_BYTES = 1 << 20;
     private static final int MAX_SUBSCRIPTIONS = 10_000;
     private static final long SUBSCRIBE_RETRY_MS = 1_000;
     /** Time to read and respond, in addition to the long poll. */
@@ -41,6 +44,10 @@ public final class FetchApi {
             int maxBytes,
             int leaderEpoch,
             @Nullable UUID topicId) {
+        public Partition {
+            maxBytes = maxBytes == 0 ? DEFAULT_PARTITION_BYTES : maxBytes;
+        }
+
         public Partition(PartitionId id, long offset, int maxBytes, int leaderEpoch) {
             this(id, offset, maxBytes, leaderEpoch, null);
         }
@@ -92,6 +99,19 @@ public final class FetchApi {
             long timestampMs,
             @Nullable UUID topicId) {}
     /**
+     * @param offset -1 if no record matches a timestamp
+     * @param match the record, if a {@link OffsetKind#TIMESTAMP} query found one
+     */
+    public record FoundOffset(long offset, Optional<TimestampMatch> match) {
+        static FoundOffset of(long offset) {
+            return new FoundOffset(offset, Optional.empty());
+        }
+
+        static FoundOffset of(Optional<TimestampMatch> match) {
+            return new FoundOffset(match.map(TimestampMatch::offset).orElse(-1L), match);
+        }
+    }
+    /**
      * @param offset the first offset; if empty, the log start offset or, with {@code fromLatest}, the high watermark
      * @param untilEnd complete the stream at the high watermark as of the request
      */
@@ -102,7 +122,8 @@ public final class FetchApi {
          * Sends records, or a keep-alive if there are no batches. The subscriber must release {@code records}.
          *
          * @param fromOffset the first offset to send; the first batch may start before it
-         * @return the offset after the last record sent, from which the subscription continues
+         * @return the offset after the last record sent, from which the subscription continues; {@code fromOffset}
+         *     if there was no memory to send any
          * @throws FailureException to fail the stream
          */
         long send(FetchedRecords records, long fromOffset) throws FailureException;
@@ -192,8 +213,8 @@ public final class FetchApi {
      * @param forwarding handles partitions led by other brokers; if null, they fail with {@code NOT_LEADER}
      * @return one offset per query, in order
      */
-    public CompletableFuture<List<Result<Long>>> listOffsets(
-            RequestContext context, List<OffsetQuery> queries, @Nullable Forwarding<Long> forwarding)
+    public CompletableFuture<List<Result<FoundOffset>>> listOffsets(
+            RequestContext context, List<OffsetQuery> queries, @Nullable Forwarding<FoundOffset> forwarding)
             throws FailureException {
         Failures.checkRange("the number of partitions", queries.size(), 1, 2 * MAX_PARTITIONS);
         long timeoutNanos = context.timeoutNanos();
@@ -205,14 +226,20 @@ public final class FetchApi {
                         return;
                     }
                     switch (query.kind()) {
-                        case EARLIEST -> replica.bounds(bounds -> onValue.accept(bounds.logStartOffset()), onFailure);
+                        case EARLIEST ->
+                            replica.bounds(
+                                    bounds -> onValue.accept(FoundOffset.of(bounds.logStartOffset())), onFailure);
                         // A stale high watermark would let a consumer stop before an acknowledged record.
                         case LATEST ->
                             replica.awaitBarrier(
                                     clock.nanos() + timeoutNanos,
-                                    () -> replica.bounds(bounds -> onValue.accept(bounds.highWatermark()), onFailure),
+                                    () -> replica.bounds(
+                                            bounds -> onValue.accept(FoundOffset.of(bounds.highWatermark())),
+                                            onFailure),
                                     onFailure);
-                        case TIMESTAMP -> replica.offsetForTimestamp(query.timestampMs(), onValue::accept, onFailure);
+                        case TIMESTAMP ->
+                            replica.offsetForTimestamp(
+                                    query.timestampMs(), match -> onValue.accept(FoundOffset.of(match)), onFailure);
                         case UNSPECIFIED ->
                             onFailure.accept(
                                     Failures.invalid("the query is empty; set earliest, latest or timestamp_ms"));

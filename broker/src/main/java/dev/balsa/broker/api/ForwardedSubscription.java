@@ -98,6 +98,9 @@ final class ForwardedSubscription {
             } else {
                 boolean isEmpty = records.batches().isEmpty();
                 long nextOffset = subscriber.send(records, offset);
+                if (!isEmpty && nextOffset == offset) {
+                    throw FetchApi.responseMemoryExhausted().toException();
+                }
                 offset = isEmpty ? offset : nextOffset;
             }
         } catch (FailureException e) {

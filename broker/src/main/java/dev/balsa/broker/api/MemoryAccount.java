@@ -45,6 +45,23 @@ public final class MemoryAccount implements AutoCloseable {
         return reserved;
     }
 
+    /**
+     * Raises the reservation for fetched records to a total, if it is lower. The total counts as one acquisition, so that
+     * a connection without other responses can use all free memory.
+     */
+    public synchronized boolean growResponseTo(long totalBytes) {
+        long heldBytes = responseBytes;
+        if (totalBytes <= heldBytes || reserveResponse(totalBytes - heldBytes)) {
+            return true;
+        }
+        releaseResponses();
+        boolean reserved = reserveResponse(totalBytes);
+        if (!reserved) {
+            reserveResponse(heldBytes);
+        }
+        return reserved;
+    }
+
     synchronized void releaseResponses() {
         memory.responses().release(shares.responses(), responseBytes);
         responseBytes = 0;

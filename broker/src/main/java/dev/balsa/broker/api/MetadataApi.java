@@ -1,5 +1,7 @@
 package dev.balsa.broker.api;
 
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataImage;
@@ -9,11 +11,16 @@ import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.raft.GroupId;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.IntPredicate;
 import java.util.stream.Stream;
 
 /** This broker's view of brokers, topics and leaders. It is served from memory and may be stale. */
 public final class MetadataApi {
+    private static final int MAX_AUTO_CREATED_TOPICS = 20_000;
+
     public record Broker(BrokerRegistration registration, boolean alive) {}
     /**
      * @param controllerId the active controller, or -1 if unknown
@@ -24,11 +31,28 @@ public final class MetadataApi {
     private final MetadataSource metadata;
     private final KnownLeaders leaders;
     private final IntPredicate isAlive;
+    private final TopicAutoCreation autoCreation;
 
-    public MetadataApi(MetadataSource metadata, KnownLeaders leaders, IntPredicate isAlive) {
+    public MetadataApi(
+            MetadataSource metadata, KnownLeaders leaders, IntPredicate isAlive, TopicAutoCreation autoCreation) {
+        this.autoCreation = autoCreation;
         this.metadata = metadata;
         this.leaders = leaders;
         this.isAlive = isAlive;
+    }
+    /**
+     * Creates the unknown ones of a producer's topics, if automatic creation is enabled.
+     *
+     * @return by name, the errors that asking again will not resolve
+     */
+    public CompletableFuture<Map<String, Failure>> autoCreate(RequestContext context, List<String> topicNames)
+            throws FailureException {
+        Failures.checkRange("the number of topics to create", topicNames.size(), 0, MAX_AUTO_CREATED_TOPICS);
+        return autoCreation.ensure(topicNames).thenApply(failures -> {
+            Map<String, Failure> permanent = new TreeMap<>(failures);
+            permanent.values().removeIf(failure -> failure.reason().isRetriable());
+            return permanent;
+        });
     }
     /** @param topicNames the topics to include, skipping unknown ones; empty for all except internal topics */
     public View describe(RequestContext context, List<String> topicNames) {

@@ -6,6 +6,7 @@ import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.fetch.OffsetBounds;
 import dev.balsa.broker.partition.fetch.ReadOutcome;
 import dev.balsa.broker.partition.fetch.ReadRequest;
+import dev.balsa.broker.partition.fetch.TimestampMatch;
 import dev.balsa.common.record.InvalidBatchException;
 import dev.balsa.common.record.RecordBatch;
 import dev.balsa.raft.runtime.MonotonicClock;
@@ -79,7 +80,8 @@ public final class PartitionPositions {
         if (query.timestampMs().isPresent()) {
             replica.offsetForTimestamp(
                     query.timestampMs().getAsLong(),
-                    offset -> onValue.accept(new Position(start, end, 0, offset < 0 ? end : offset)),
+                    match -> onValue.accept(new Position(
+                            start, end, 0, match.map(TimestampMatch::offset).orElse(end))),
                     onFailure);
         } else if (ageOffset >= end) {
             onValue.accept(new Position(start, end, 0, 0));
@@ -95,13 +97,13 @@ public final class PartitionPositions {
     }
 
     private long ageMs(List<ByteBuffer> batches) {
+        if (batches.isEmpty()) {
+            return 0;
+        }
         try {
-            return batches.isEmpty()
-                    ? 0
-                    : Math.max(
-                            0,
-                            wallClock.millis()
-                                    - RecordBatch.of(batches.getFirst()).baseTimestampMs());
+            RecordBatch batch = RecordBatch.of(batches.getFirst());
+            long timestampMs = batch.hasLogAppendTime() ? batch.maxTimestampMs() : batch.baseTimestampMs();
+            return timestampMs < 0 ? 0 : Math.max(0, wallClock.millis() - timestampMs);
         } catch (InvalidBatchException e) {
             throw new IllegalStateException("cannot parse a committed batch", e);
         }

@@ -129,6 +129,10 @@ final class PartitionSubscription implements CommitWaiter.Listener {
             try {
                 lastSentNanos = clock.nanos();
                 long nextOffset = subscriber.send(new FetchedRecords(found), offset);
+                if (!empty && nextOffset == offset) {
+                    awaitMemory();
+                    return;
+                }
                 offset = empty ? offset : nextOffset;
             } catch (FailureException e) {
                 fail(e.failure());

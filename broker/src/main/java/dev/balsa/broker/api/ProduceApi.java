@@ -1,26 +1,25 @@
 package dev.balsa.broker.api;
 
+import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
-import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.produce.Acks;
-import dev.balsa.broker.partition.produce.CheckedBatch;
 import dev.balsa.broker.partition.produce.ProduceOutcome;
-import dev.balsa.broker.partition.produce.ProduceWrite;
 import dev.balsa.broker.partition.produce.WritePipeline;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Appends record batches to partitions. Batches are validated on the calling thread. */
+/** Appends record batches to partitions. See {@link WriteValidation} for the threads that validate them. */
 public final class ProduceApi {
     private static final int MAX_WRITES = 4_096;
+    private static final long MIN_TIMEOUT_NANOS = 1_000_000;
     /** Supplies a batch once its partition is known to be led by this broker. */
     public interface Payload {
         /**
@@ -36,14 +35,7 @@ public final class ProduceApi {
      * @param resume in a {@link ProduceSession}, acknowledges the partition's earlier failure so that writes are
      *     accepted again
      */
-    public record Write(PartitionId partition, Payload payload, int leaderEpoch, boolean resume) {
-        CheckedBatch validate(PartitionReplica replica, ProducerIds producerIds) throws FailureException {
-            int maxBatchBytes = replica.settings().maxBatchBytes();
-            CheckedBatch batch = CheckedBatch.of(payload.batch(maxBatchBytes), maxBatchBytes);
-            producerIds.check(batch);
-            return batch;
-        }
-    }
+    public record Write(PartitionId partition, Payload payload, int leaderEpoch, boolean resume) {}
     /**
      * @param writes 1 to 4,096; writes to the same partition are appended in order
      * @param timeoutMs 0 for the default
@@ -65,10 +57,20 @@ public final class ProduceApi {
 
     private final PartitionRouter router;
     private final ProducerIds producerIds;
+    private final WriteValidation validation;
+    private final TopicAutoCreation topics;
     private final ByteBudget budget;
     private final MonotonicClock clock;
 
-    public ProduceApi(PartitionRouter router, ProducerIds producerIds, ByteBudget budget, MonotonicClock clock) {
+    public ProduceApi(
+            PartitionRouter router,
+            ProducerIds producerIds,
+            WriteValidation validation,
+            TopicAutoCreation topics,
+            ByteBudget budget,
+            MonotonicClock clock) {
+        this.validation = validation;
+        this.topics = topics;
         this.router = router;
         this.producerIds = producerIds;
         this.budget = budget;
@@ -81,7 +83,7 @@ public final class ProduceApi {
         return id;
     }
     /**
-     * Appends the batches. Cancelling the request does not abort them.
+     * Appends the batches, after creating unknown topics if that is enabled. Cancelling the request does not abort them.
      *
      * @param forwarding handles partitions led by other brokers; if null, they fail with {@code NOT_LEADER}
      * @return one result per write, in order
@@ -97,41 +99,60 @@ public final class ProduceApi {
         if (!budget.tryAcquire(share, request.sizeBytes())) {
             throw overBudget().toException();
         }
-        Map<PartitionId, WritePipeline> queues = new HashMap<>();
         try {
-            return router.<Write, ProduceOutcome.Appended>fanOut(
-                            request.writes(),
-                            Write::partition,
-                            forwarding,
-                            timeoutNanos,
-                            (write, replica, onValue, onFailure) -> {
-                                WritePipeline queue =
-                                        queues.computeIfAbsent(write.partition(), _ -> new WritePipeline());
-                                Consumer<ProduceOutcome> done =
-                                        outcome -> result(outcome, router).match(onValue, onFailure);
-                                try {
-                                    replica.produce(new ProduceWrite(
-                                            write.validate(replica, producerIds),
-                                            request.acks(),
-                                            write.leaderEpoch(),
-                                            deadlineNanos,
-                                            queue,
-                                            false,
-                                            done));
-                                } catch (FailureException e) {
-                                    queue.fail();
-                                    onFailure.accept(e.failure());
-                                }
-                            })
+            List<String> names = request.writes().stream()
+                    .map(write -> write.partition().topic())
+                    .toList();
+            return topics.ensure(names)
+                    .thenCompose(failures -> write(request, forwarding, deadlineNanos)
+                            .thenApply(results -> explain(results, names, failures)))
                     .whenComplete((_, _) -> budget.release(share, request.sizeBytes()));
         } catch (RuntimeException e) {
             budget.release(share, request.sizeBytes());
             throw e;
         }
     }
+
+    private CompletableFuture<List<Result<ProduceOutcome.Appended>>> write(
+            Request request, @Nullable Forwarding<ProduceOutcome.Appended> forwarding, long deadlineNanos) {
+        Map<PartitionId, WritePipeline> pipelines = new HashMap<>();
+        TaskSequence sequence = validation.newSequence();
+        return router.fanOut(
+                request.writes(),
+                Write::partition,
+                forwarding,
+                Math.max(MIN_TIMEOUT_NANOS, deadlineNanos - clock.nanos()),
+                (write, replica, onValue, onFailure) -> validation
+                        .prepare(
+                                // A request has no way to acknowledge the failure of one of its own writes.
+                                new Write(write.partition(), write.payload(), write.leaderEpoch(), false),
+                                replica,
+                                request.acks(),
+                                deadlineNanos)
+                        .start(
+                                sequence,
+                                pipelines.computeIfAbsent(write.partition(), _ -> new WritePipeline()),
+                                outcome -> result(outcome, router).match(onValue, onFailure)));
+    }
+
+    /** Replaces {@code UNKNOWN_TOPIC} with the reason why the topic was not created. */
+    private static <T> List<Result<T>> explain(
+            List<Result<T>> results, List<String> topics, Map<String, Failure> failures) {
+        List<Result<T>> explained = new ArrayList<>(results);
+        for (int i = 0; i < results.size(); i++) {
+            Failure cause = failures.get(topics.get(i));
+            if (cause != null
+                    && results.get(i) instanceof Result.Failed<T>(Failure failure)
+                    && failure.reason() == ErrorReason.UNKNOWN_TOPIC) {
+                explained.set(i, new Result.Failed<>(cause));
+            }
+        }
+        return explained;
+    }
+
     /** Opens a pipelined session and asks the client for its first request. */
     public ProduceSession openSession(RequestContext context, ResponseStream stream, ProduceSession.Client client) {
-        return new ProduceSession(router, producerIds, budget, clock, context, stream, client);
+        return new ProduceSession(router, validation, budget, clock, context, stream, client);
     }
 
     static Result<ProduceOutcome.Appended> result(ProduceOutcome outcome, PartitionRouter router) {

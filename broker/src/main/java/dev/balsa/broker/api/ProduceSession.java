@@ -5,17 +5,13 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.produce.Acks;
-import dev.balsa.broker.partition.produce.CheckedBatch;
 import dev.balsa.broker.partition.produce.ProduceOutcome;
-import dev.balsa.broker.partition.produce.ProduceWrite;
-import dev.balsa.broker.partition.produce.WritePipeline;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * <p>The session applies backpressure: it asks for the next request only while its in-flight bytes are below a
  * limit and the client reads its responses. Unread responses retain no batches.
  *
- * <p>Requests are validated on the submitting thread. All mutable state is confined to a serial executor.
+ * <p>Requests are validated on the submitting thread, except for compressed batches. All mutable state is confined to a serial executor.
  */
 public final class ProduceSession {
     private static final Logger LOG = LoggerFactory.getLogger(ProduceSession.class);
@@ -70,13 +66,10 @@ public final class ProduceSession {
     }
 
     private record Response(InFlight request, WriteResult result) {}
-    /** A routed and validated write, ready to be queued after the earlier writes to its partition. */
-    private interface PreparedWrite {
-        void start(WritePipeline queue, Consumer<ProduceOutcome> done);
-    }
 
     private final PartitionRouter router;
-    private final ProducerIds producerIds;
+    private final WriteValidation validation;
+    private final TaskSequence sequence;
     private final ByteBudget budget;
     private final MonotonicClock clock;
     private final RequestContext context;
@@ -95,14 +88,15 @@ public final class ProduceSession {
 
     ProduceSession(
             PartitionRouter router,
-            ProducerIds producerIds,
+            WriteValidation validation,
             ByteBudget budget,
             MonotonicClock clock,
             RequestContext context,
             ResponseStream stream,
             Client client) {
         this.router = router;
-        this.producerIds = producerIds;
+        this.validation = validation;
+        this.sequence = validation.newSequence();
         this.budget = budget;
         this.clock = clock;
         this.context = context;
@@ -123,7 +117,8 @@ public final class ProduceSession {
         long deadlineNanos = clock.nanos() + request.timeoutNanos(context);
         boolean charged = budget.tryAcquire(context.memory().produceShare(), request.sizeBytes());
         InFlight inFlight = new InFlight(correlationId, request, deadlineNanos, charged);
-        List<PreparedWrite> prepared = new ArrayList<>(request.writes().size());
+        List<WriteValidation.Prepared> prepared =
+                new ArrayList<>(request.writes().size());
         try {
             for (ProduceApi.Write write : request.writes()) {
                 prepared.add(prepare(inFlight, write));
@@ -153,30 +148,19 @@ public final class ProduceSession {
         });
     }
 
-    private PreparedWrite prepare(InFlight request, ProduceApi.Write write) {
+    private WriteValidation.Prepared prepare(InFlight request, ProduceApi.Write write) {
         PartitionReplica replica;
         try {
             replica = router.localLeader(write.partition());
         } catch (FailureException e) {
-            return (queue, done) -> {
-                queue.fail();
-                done.accept(new ProduceOutcome.Rejected(e.failure()));
-            };
+            return WriteValidation.misrouted(e.failure());
         }
-        try {
-            if (!request.charged) {
-                throw ProduceApi.overBudget().toException();
-            }
-            CheckedBatch batch = write.validate(replica, producerIds);
-            return (queue, done) -> replica.produce(new ProduceWrite(
-                    batch, request.acks, write.leaderEpoch(), request.deadlineNanos, queue, write.resume(), done));
-        } catch (FailureException e) {
-            // The rejection goes through the replica's queue, so that it does not fail earlier writes.
-            return (queue, done) -> replica.reject(queue, e.failure(), request.deadlineNanos, done);
-        }
+        return request.charged
+                ? validation.prepare(write, replica, request.acks, request.deadlineNanos)
+                : WriteValidation.rejected(replica, ProduceApi.overBudget(), request.deadlineNanos);
     }
 
-    private void admit(InFlight request, List<ProduceApi.Write> writes, List<PreparedWrite> prepared) {
+    private void admit(InFlight request, List<ProduceApi.Write> writes, List<WriteValidation.Prepared> prepared) {
         requested = false;
         if (closed) {
             release(request);
@@ -198,6 +182,7 @@ public final class ProduceSession {
             ResponseOrder.Slot<Response> slot = order.open();
             prepared.get(i)
                     .start(
+                            sequence,
                             order.queue(),
                             outcome -> serial.execute(() -> {
                                 completeWrites(request, 1);

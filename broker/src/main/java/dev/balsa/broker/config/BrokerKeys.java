@@ -76,17 +76,24 @@ public final class BrokerKeys {
             ConfigType.number(0, 7),
             "0",
             "Default replication factor for a new topic. 0 means 3, or the number of brokers if that is lower.");
+    public static final ConfigKey<Boolean> AUTO_CREATE_TOPICS_ENABLE = new ConfigKey<>(
+            "auto.create.topics.enable",
+            ConfigType.flag(),
+            "false",
+            "Lets producers create unknown topics, with the default partitions and replication factor. balsa up sets it"
+                    + " to true.");
     public static final ConfigKey<Integer> MESSAGE_MAX_BYTES = new ConfigKey<>(
             "message.max.bytes",
             ConfigType.bytes(1_024, 8 << 20),
             "1MiB",
-            "Largest record batch a producer may send, after compression.");
+            "Largest record batch a producer may send, after compression, unless the topic sets max.message.bytes.");
 
     public static final ConfigKey<Integer> JOURNAL_FILE_BYTES = new ConfigKey<>(
             "journal.file.bytes",
             ConfigType.bytes(1 << 20, 1 << 30),
             "32MiB",
-            "Size of each journal file. Files are preallocated with zeros.");
+            "Size of each journal file. Files are preallocated with zeros. No batch can exceed half of it, so"
+                    + " use the same on all brokers.");
     public static final ConfigKey<Integer> JOURNAL_FILES = new ConfigKey<>(
             "journal.files",
             ConfigType.number(3, 1_024),
@@ -206,6 +213,7 @@ public final class BrokerKeys {
             RACK,
             NUM_PARTITIONS,
             DEFAULT_REPLICATION_FACTOR,
+            AUTO_CREATE_TOPICS_ENABLE,
             MESSAGE_MAX_BYTES,
             JOURNAL_FILE_BYTES,
             JOURNAL_FILES,

@@ -119,7 +119,7 @@ final class CommandEvaluator {
 
     private Decision createTopic(MetadataImage image, CreateTopic requested) throws FailureException {
         TopicName.checkForUsers(requested.name());
-        SortedMap<String, String> configs = TopicOptions.check(requested.configs());
+        SortedMap<String, String> configs = TopicOptions.check(requested.configs(), image.featureLevel());
         int partitions = requested.partitions() == 0 ? settings.defaultPartitions() : requested.partitions();
         checkPartitionCount(image, partitions, partitions);
         if (image.topic(requested.name()) != null) {
@@ -174,7 +174,8 @@ final class CommandEvaluator {
 
     private static Decision alterTopic(MetadataImage image, AlterTopic requested) throws FailureException {
         TopicImage topic = requireUserTopic(image, requested.name());
-        SortedMap<String, String> configs = TopicOptions.alter(topic.configs(), requested.set(), requested.reset());
+        SortedMap<String, String> configs =
+                TopicOptions.alter(topic.configs(), requested.set(), requested.reset(), image.featureLevel());
         List<MetadataRecord> records =
                 configs.equals(topic.configs()) ? List.of() : List.of(new TopicConfigured(topic.id(), configs));
         CommandResult result = new CommandResult.TopicChanged(topicAfter(image, records, topic.name()), List.of());

@@ -60,13 +60,19 @@ final class FeatureControl {
         for (MetadataRecord record : records) {
             if (record instanceof FeatureLevelRaised raised) {
                 level = Math.max(level, raised.level());
-            } else if (record.featureLevel() > level) {
-                throw Failure.of(
-                                ErrorReason.UNSUPPORTED_VERSION,
-                                "this request needs feature level " + record.featureLevel() + ", but the cluster is at "
-                                        + level + "; upgrade every broker and run `balsa cluster features --upgrade`")
-                        .toException();
+            } else {
+                checkLevel("this request", record.featureLevel(), level);
             }
+        }
+    }
+
+    static void checkLevel(String subject, int needed, int current) throws FailureException {
+        if (needed > current) {
+            throw Failure.of(
+                            ErrorReason.UNSUPPORTED_VERSION,
+                            subject + " needs feature level " + needed + ", but the cluster is at " + current
+                                    + "; upgrade every broker and run `balsa cluster features --upgrade`")
+                    .toException();
         }
     }
 

@@ -4,12 +4,13 @@ import com.google.protobuf.ByteString;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.partition.produce.CheckedBatch;
+import dev.balsa.broker.partition.produce.BatchValidator;
 import dev.balsa.common.net.ByteStrings;
 import dev.balsa.common.record.BatchRecord;
 import dev.balsa.common.record.ProducerStamp;
 import dev.balsa.common.record.RecordBatchBuilder;
 import dev.balsa.proto.v1.PartitionWrite;
+import dev.balsa.proto.v1.ProducerSequence;
 import dev.balsa.proto.v1.Record;
 import dev.balsa.proto.v1.RecordHeader;
 import dev.balsa.proto.v1.RecordList;
@@ -31,14 +32,36 @@ final class BatchEncoder {
     /** @throws FailureException if the payload is missing, invalid or too large */
     ByteBuffer batch(PartitionWrite write, int maxBatchBytes) throws FailureException {
         return switch (write.getPayloadCase()) {
-            case ENCODED_BATCH -> ByteStrings.view(write.getEncodedBatch());
-            case RECORDS -> encode(write.getRecords(), maxBatchBytes);
+            case ENCODED_BATCH -> {
+                if (write.hasProducer()) {
+                    throw invalid(
+                            ErrorReason.INVALID_REQUEST,
+                            "a write sets producer and encoded_batch, which has its own producer fields");
+                }
+                yield ByteStrings.view(write.getEncodedBatch());
+            }
+            case RECORDS -> encode(write.getRecords(), stamp(write), maxBatchBytes);
             case PAYLOAD_NOT_SET ->
                 throw invalid(ErrorReason.INVALID_REQUEST, "a write carries neither records nor an encoded batch");
         };
     }
 
-    private ByteBuffer encode(RecordList list, int maxBatchBytes) throws FailureException {
+    private static ProducerStamp stamp(PartitionWrite write) throws FailureException {
+        if (!write.hasProducer()) {
+            return ProducerStamp.NONE;
+        }
+        ProducerSequence producer = write.getProducer();
+        int epoch = producer.getProducerEpoch();
+        if (producer.getProducerId() < 0 || epoch < 0 || epoch > Short.MAX_VALUE || producer.getBaseSequence() < 0) {
+            throw invalid(
+                    ErrorReason.INVALID_REQUEST,
+                    "producer_id, producer_epoch and base_sequence must not be negative, nor the epoch above "
+                            + Short.MAX_VALUE);
+        }
+        return new ProducerStamp(producer.getProducerId(), (short) epoch, producer.getBaseSequence(), false);
+    }
+
+    private ByteBuffer encode(RecordList list, ProducerStamp stamp, int maxBatchBytes) throws FailureException {
         if (list.getRecordsCount() == 0) {
             throw invalid(ErrorReason.INVALID_REQUEST, "a write carries an empty list of records");
         }
@@ -47,7 +70,7 @@ final class BatchEncoder {
         for (Record each : list.getRecordsList()) {
             append(builder, each, nowMs, maxBatchBytes);
         }
-        return builder.build(ProducerStamp.NONE);
+        return builder.build(stamp);
     }
 
     private static void append(RecordBatchBuilder builder, Record each, long nowMs, int maxBatchBytes)
@@ -70,7 +93,7 @@ final class BatchEncoder {
         List<BatchRecord.Header> headers = headers(each);
         long sizeBytes = builder.sizeBytesWith(timestampMs, key, value, headers);
         if (sizeBytes > maxBatchBytes) {
-            throw CheckedBatch.tooLarge(sizeBytes, maxBatchBytes).toException();
+            throw BatchValidator.tooLarge(sizeBytes, maxBatchBytes).toException();
         }
         builder.append(timestampMs, key, value, headers);
     }

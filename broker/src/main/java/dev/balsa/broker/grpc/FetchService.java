@@ -1,5 +1,6 @@
 package dev.balsa.broker.grpc;
 
+import com.google.protobuf.UnsafeByteOperations;
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.FetchApi;
 import dev.balsa.broker.api.FetchedRecords;
@@ -9,6 +10,7 @@ import dev.balsa.broker.api.Result;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.partition.fetch.TimestampMatch;
 import dev.balsa.broker.peer.BrokerChannels;
 import dev.balsa.broker.peer.FetchClient;
 import dev.balsa.broker.protocol.CommonMessages;
@@ -24,11 +26,13 @@ import dev.balsa.proto.v1.ListOffsetsRequest;
 import dev.balsa.proto.v1.ListOffsetsResponse;
 import dev.balsa.proto.v1.ListedOffset;
 import dev.balsa.proto.v1.RecordFormat;
+import dev.balsa.proto.v1.RecordList;
 import dev.balsa.proto.v1.SubscribeRequest;
 import dev.balsa.proto.v1.SubscribeResponse;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -63,7 +67,7 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
             FetchApi.Request fetch = request(request);
             Consumer<List<Result<FetchedRecords>>> send = results -> {
                 if (!call.isCancelled()) {
-                    FetchResponse response = response(request, results, encoded, fetch.maxBytes());
+                    FetchResponse response = response(call, request, fetch, results, encoded);
                     call.setStalled(true);
                     observer.onNext(response);
                     observer.onCompleted();
@@ -93,10 +97,19 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
                     request.getUntilEnd());
             FetchApi.Subscriber subscriber = (records, fromOffset) -> {
                 try {
-                    Chunk chunk = chunk(
-                            records, fromOffset, encoded || records.batches().isEmpty(), MAX_SUBSCRIBE_BYTES, true);
-                    observer.onNext(
-                            SubscribeResponse.newBuilder().setData(chunk.data()).build());
+                    boolean isKeepAlive = records.batches().isEmpty();
+                    Chunk chunk = encoded || isKeepAlive
+                            ? encoded(records)
+                            : decoded(
+                                    records,
+                                    fromOffset,
+                                    MAX_SUBSCRIBE_BYTES,
+                                    new RecordDecoder(call.memory(), MAX_SUBSCRIBE_BYTES));
+                    if (isKeepAlive || chunk.nextOffset() > fromOffset) {
+                        observer.onNext(SubscribeResponse.newBuilder()
+                                .setData(chunk.data())
+                                .build());
+                    }
                     return chunk.nextOffset();
                 } finally {
                     records.release();
@@ -122,7 +135,7 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
                         for (int i = 0; i < results.size(); i++) {
                             ListedOffset.Builder offset = ListedOffset.newBuilder()
                                     .setTarget(request.getPartitions(i).getTarget());
-                            results.get(i).match(offset::setOffset, GrpcErrors.into(offset::setError));
+                            results.get(i).match(found -> setFound(offset, found), GrpcErrors.into(offset::setError));
                             response.addOffsets(offset);
                         }
                         return response.build();
@@ -130,7 +143,7 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
         });
     }
 
-    private Forwarding<Long> forwarding(ListOffsetsRequest request) {
+    private Forwarding<FetchApi.FoundOffset> forwarding(ListOffsetsRequest request) {
         return (leaderId, indexes, timeoutNanos) -> {
             ListOffsetsRequest.Builder forwarded =
                     request.toBuilder().clearPartitions().setNoForward(true);
@@ -142,8 +155,21 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
         };
     }
 
-    private static Result<Long> result(ListedOffset offset) {
-        return offset.hasOffset() ? new Result.Ok<>(offset.getOffset()) : GrpcErrors.toResult(offset.getError());
+    private static void setFound(ListedOffset.Builder message, FetchApi.FoundOffset found) {
+        message.setOffset(found.offset());
+        found.match()
+                .ifPresent(match -> message.setTimestampMs(match.timestampMs()).setLeaderEpoch(match.leaderEpoch()));
+    }
+
+    private static Result<FetchApi.FoundOffset> result(ListedOffset message) {
+        if (!message.hasOffset()) {
+            return GrpcErrors.toResult(message.getError());
+        }
+        Optional<TimestampMatch> match = message.hasTimestampMs()
+                ? Optional.of(
+                        new TimestampMatch(message.getOffset(), message.getTimestampMs(), message.getLeaderEpoch()))
+                : Optional.empty();
+        return new Result.Ok<>(new FetchApi.FoundOffset(message.getOffset(), match));
     }
 
     private static FetchApi.OffsetQuery query(ListOffsetsPartition query) throws FailureException {
@@ -192,22 +218,26 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
     }
 
     private static FetchResponse response(
-            FetchRequest request, List<Result<FetchedRecords>> results, boolean encoded, long maxBytes) {
+            GrpcCall call,
+            FetchRequest request,
+            FetchApi.Request fetch,
+            List<Result<FetchedRecords>> results,
+            boolean encoded) {
         FetchResponse.Builder response = FetchResponse.newBuilder();
-        long decodedBytes = 0;
+        RecordDecoder decoder = new RecordDecoder(call.memory(), fetch.maxBytes());
         for (int i = 0; i < results.size(); i++) {
-            FetchPartition requested = request.getPartitions(i);
-            FetchedPartition.Builder partition = FetchedPartition.newBuilder().setTarget(requested.getTarget());
+            FetchApi.Partition requested = fetch.partitions().get(i);
+            FetchedPartition.Builder partition = FetchedPartition.newBuilder()
+                    .setTarget(request.getPartitions(i).getTarget());
             try {
-                FetchedData data = chunk(
-                                results.get(i).orThrow(),
-                                requested.getOffset(),
-                                encoded,
-                                maxBytes - decodedBytes,
-                                decodedBytes == 0)
-                        .data();
-                decodedBytes += data.getRecords().getSerializedSize();
-                partition.setData(data);
+                FetchedRecords records = results.get(i).orThrow();
+                Chunk chunk = encoded
+                        ? encoded(records)
+                        : decoded(records, requested.offset(), requested.maxBytes(), decoder);
+                if (!encoded && decoder.isEmpty() && !records.batches().isEmpty()) {
+                    throw FetchApi.responseMemoryExhausted().toException();
+                }
+                partition.setData(chunk.data());
             } catch (FailureException e) {
                 partition.setError(GrpcErrors.toPartitionError(e.failure()));
             }
@@ -217,19 +247,26 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
     }
 
     private record Chunk(FetchedData data, long nextOffset) {}
-    /** @param maxBytes limits decoded records only; encoded batches were limited when they were read */
-    private static Chunk chunk(
-            FetchedRecords records, long fromOffset, boolean encoded, long maxBytes, boolean atLeastOne)
+
+    private static Chunk encoded(FetchedRecords records) {
+        FetchedData.Builder data = bounds(records);
+        records.batches().forEach(batch -> data.addEncodedBatches(UnsafeByteOperations.unsafeWrap(batch)));
+        return new Chunk(data.build(), records.nextOffset());
+    }
+
+    private static Chunk decoded(FetchedRecords records, long fromOffset, int maxBytes, RecordDecoder decoder)
             throws FailureException {
-        FetchedData.Builder data = FetchedData.newBuilder()
+        RecordList list = decoder.decode(records.batches(), fromOffset, maxBytes);
+        int count = list.getRecordsCount();
+        return new Chunk(
+                bounds(records).setRecords(list).build(),
+                count == 0 ? fromOffset : list.getRecords(count - 1).getOffset() + 1);
+    }
+
+    private static FetchedData.Builder bounds(FetchedRecords records) {
+        return FetchedData.newBuilder()
                 .setHighWatermark(records.highWatermark())
                 .setLogStartOffset(records.logStartOffset())
                 .setLeaderEpoch(records.leaderEpoch());
-        if (encoded) {
-            records.batches().forEach(batch -> data.addEncodedBatches(RecordDecoder.bytes(batch)));
-            return new Chunk(data.build(), records.nextOffset());
-        }
-        RecordDecoder.Decoded decoded = RecordDecoder.decode(records.batches(), fromOffset, maxBytes, atLeastOne);
-        return new Chunk(data.setRecords(decoded.records()).build(), decoded.nextOffset());
     }
 }

@@ -2,10 +2,13 @@ package dev.balsa.broker.grpc;
 
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.MetadataApi;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.protocol.GrpcErrors;
 import dev.balsa.proto.v1.GetMetadataRequest;
 import dev.balsa.proto.v1.GetMetadataResponse;
 import dev.balsa.proto.v1.MetadataServiceGrpc;
 import io.grpc.stub.StreamObserver;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /** Adapts {@link MetadataApi} to gRPC. */
@@ -23,20 +26,28 @@ final class MetadataService extends MetadataServiceGrpc.MetadataServiceImplBase 
     @Override
     public void getMetadata(GetMetadataRequest request, StreamObserver<GetMetadataResponse> observer) {
         GrpcCall.serve(observer, call -> {
-            MetadataApi.View view = api.describe(call, request.getTopicsList());
-            GetMetadataResponse.Builder response = GetMetadataResponse.newBuilder()
-                    .setClusterId(identity.clusterId())
-                    .setControllerId(view.controllerId())
-                    .setMetadataVersion(view.version());
-            for (MetadataApi.Broker broker : view.brokers()) {
-                response.addBrokersBuilder()
-                        .setId(broker.registration().id())
-                        .setEndpoint(broker.registration().endpoint())
-                        .setRack(broker.registration().rack())
-                        .setAlive(broker.alive());
-            }
-            view.topics().forEach(topic -> response.addTopics(messages.topic(topic)));
-            return CompletableFuture.completedFuture(response.build());
+            CompletableFuture<Map<String, Failure>> created = request.getAllowAutoTopicCreation()
+                    ? api.autoCreate(call, request.getTopicsList())
+                    : CompletableFuture.completedFuture(Map.of());
+            return created.thenApply(failures -> response(api.describe(call, request.getTopicsList()), failures));
         });
+    }
+
+    private GetMetadataResponse response(MetadataApi.View view, Map<String, Failure> creationErrors) {
+        GetMetadataResponse.Builder response = GetMetadataResponse.newBuilder()
+                .setClusterId(identity.clusterId())
+                .setControllerId(view.controllerId())
+                .setMetadataVersion(view.version());
+        for (MetadataApi.Broker broker : view.brokers()) {
+            response.addBrokersBuilder()
+                    .setId(broker.registration().id())
+                    .setEndpoint(broker.registration().endpoint())
+                    .setRack(broker.registration().rack())
+                    .setAlive(broker.alive());
+        }
+        view.topics().forEach(topic -> response.addTopics(messages.topic(topic)));
+        creationErrors.forEach(
+                (name, failure) -> response.putCreationErrors(name, GrpcErrors.toPartitionError(failure)));
+        return response.build();
     }
 }

@@ -1,5 +1,8 @@
 package dev.balsa.broker.grpc;
 
+import static dev.balsa.proto.v1.TimestampType.TIMESTAMP_TYPE_LOG_APPEND_TIME;
+import static dev.balsa.proto.v1.TimestampType.TIMESTAMP_TYPE_UNSPECIFIED;
+
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.Forwarding;
 import dev.balsa.broker.api.ProduceApi;
@@ -8,6 +11,7 @@ import dev.balsa.broker.api.Result;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.TimestampType;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.partition.produce.ProduceOutcome;
 import dev.balsa.broker.peer.BrokerChannels;
@@ -204,6 +208,10 @@ final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplBase {
                         .setBaseOffset(appended.baseOffset())
                         .setLastOffset(appended.lastOffset())
                         .setAppendTimeMs(appended.appendTimeMs())
+                        .setTimestampType(
+                                appended.timestampType() == TimestampType.LOG_APPEND_TIME
+                                        ? TIMESTAMP_TYPE_LOG_APPEND_TIME
+                                        : TIMESTAMP_TYPE_UNSPECIFIED)
                         .setLeaderEpoch(appended.leaderEpoch())
                         .setLogStartOffset(appended.logStartOffset())
                         .setReached(level(appended.reached()))
@@ -221,6 +229,9 @@ final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplBase {
                 appended.getBaseOffset(),
                 appended.getLastOffset(),
                 appended.getAppendTimeMs(),
+                appended.getTimestampType() == TIMESTAMP_TYPE_LOG_APPEND_TIME
+                        ? TimestampType.LOG_APPEND_TIME
+                        : TimestampType.CREATE_TIME,
                 appended.getLeaderEpoch(),
                 appended.getLogStartOffset(),
                 acks(appended.getReached()),

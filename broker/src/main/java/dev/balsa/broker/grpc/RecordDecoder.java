@@ -3,9 +3,11 @@ package dev.balsa.broker.grpc;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.balsa.broker.api.MemoryAccount;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.common.compression.Decompressor;
 import dev.balsa.common.record.BatchRecord;
 import dev.balsa.common.record.InvalidBatchException;
 import dev.balsa.common.record.RecordBatch;
@@ -13,105 +15,143 @@ import dev.balsa.common.record.RecordReader;
 import dev.balsa.proto.v1.Record;
 import dev.balsa.proto.v1.RecordHeader;
 import dev.balsa.proto.v1.RecordList;
+import dev.balsa.proto.v1.TimestampType;
 import java.nio.ByteBuffer;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Decodes batches for clients that fetch plain records. The size limit applies to the response, since tiny
- * records are several times larger as protobuf messages than in a batch.
+ * Decodes the batches of one response for a client that fetches plain records. Limits apply to the decoded records, which
+ * may be far larger than their batch, so a response may end inside a batch. The first record is exempt, so that a client
+ * always makes progress, unless the response budget is exhausted. Not thread-safe.
  */
 final class RecordDecoder {
-    /** @param nextOffset the offset after the last decoded record */
-    record Decoded(RecordList records, long nextOffset) {}
+    /** Records and headers take more than 100 bytes of heap each until the response is serialized, however small they are. */
+    private static final int MAX_MESSAGES = 100_000;
+    /** Bounds the heap for decompressed records, whatever the request allows. */
+    private static final int MAX_BYTES = 8 << 20;
+    /** Each partition decompresses its first batch from the start, so this bounds the work for one response. */
+    private static final long MAX_SKIPPED_BYTES = RecordBatch.MAX_PAYLOAD_BYTES;
 
-    private RecordDecoder() {}
+    private static final int RESERVATION_STEP_BYTES = 64 << 10;
+
+    private final Decompressor decompressor = new Decompressor();
+    private final MemoryAccount memory;
+    private final int maxBytes;
+    private byte[] window = {};
+    private long sizeBytes;
+    private long reservedBytes;
+    private long skippedBytes;
+    private int messages;
+
+    /** @param maxBytes bounds the serialized size of all records in the response */
+    RecordDecoder(MemoryAccount memory, int maxBytes) {
+        this.memory = memory;
+        this.maxBytes = Math.min(maxBytes, MAX_BYTES);
+    }
+
+    /** Whether the response has no record yet. */
+    boolean isEmpty() {
+        return messages == 0;
+    }
 
     /**
+     * Decodes one partition's records. Those of uncompressed batches are valid until the batches are released.
+     *
      * @param fromOffset records before it are left out
-     * @param maxBytes bound of the records' encoded size
-     * @param atLeastOne return the first record even if it alone is larger
-     * @throws FailureException if a batch is compressed
+     * @param maxPartitionBytes bounds the serialized size of the result
+     * @throws FailureException if the batch at {@code fromOffset} is unreadable
      */
-    static Decoded decode(List<ByteBuffer> batches, long fromOffset, long maxBytes, boolean atLeastOne)
-            throws FailureException {
+    RecordList decode(List<ByteBuffer> batches, long fromOffset, int maxPartitionBytes) throws FailureException {
         RecordList.Builder list = RecordList.newBuilder();
-        long sizeBytes = 0;
-        long nextOffset = fromOffset;
-        for (ByteBuffer bytes : batches) {
-            RecordReader reader = open(bytes);
+        long limitBytes = Math.min(maxBytes, sizeBytes + maxPartitionBytes);
+        try {
+            for (ByteBuffer batch : batches) {
+                boolean isFull = messages >= MAX_MESSAGES || skippedBytes >= MAX_SKIPPED_BYTES;
+                if ((isFull && !isEmpty()) || !append(RecordBatch.of(batch), fromOffset, limitBytes, list)) {
+                    break;
+                }
+            }
+        } catch (InvalidBatchException e) {
+            // The readable records come first; the client gets the error when it continues after them.
+            if (list.getRecordsCount() == 0) {
+                throw unreadable(fromOffset, e);
+            }
+        }
+        return list.build();
+    }
+
+    /** Returns whether the rest of the batch fit. */
+    private boolean append(RecordBatch batch, long fromOffset, long limitBytes, RecordList.Builder list)
+            throws InvalidBatchException {
+        if (batch.isCompressed() && window.length == 0) {
+            window = new byte[Decompressor.WINDOW_BYTES];
+        }
+        try (RecordReader reader = decompressor.stream(batch, window)) {
+            while (reader.hasNext() && reader.lastOffset() + 1 < fromOffset) {
+                reader.skip();
+                skippedBytes += reader.lastSizeBytes();
+            }
             while (reader.hasNext()) {
-                Record decoded = next(reader);
-                if (decoded.getOffset() < nextOffset) {
-                    continue;
+                Record record = toWire(reader.next(), batch);
+                long totalBytes =
+                        sizeBytes + CodedOutputStream.computeMessageSize(RecordList.RECORDS_FIELD_NUMBER, record);
+                boolean fits = totalBytes <= limitBytes && messages < MAX_MESSAGES;
+                if (!(fits || isEmpty()) || !reserve(totalBytes)) {
+                    skippedBytes += reader.lastSizeBytes();
+                    return false;
                 }
-                int fieldBytes = CodedOutputStream.computeMessageSize(RecordList.RECORDS_FIELD_NUMBER, decoded);
-                if (sizeBytes + fieldBytes > maxBytes && !(atLeastOne && list.getRecordsCount() == 0)) {
-                    return new Decoded(list.build(), nextOffset);
-                }
-                list.addRecords(decoded);
-                sizeBytes += fieldBytes;
-                nextOffset = decoded.getOffset() + 1;
+                list.addRecords(record);
+                sizeBytes = totalBytes;
+                messages += 1 + record.getHeadersCount();
+            }
+            return true;
+        }
+    }
+
+    /** The stored batches are released once the response is serialized, so their reservation counts toward it. */
+    private boolean reserve(long totalBytes) {
+        if (totalBytes > reservedBytes) {
+            long nextBytes = totalBytes + Math.min(totalBytes, RESERVATION_STEP_BYTES);
+            if (memory.growResponseTo(nextBytes)) {
+                reservedBytes = nextBytes;
+            } else if (isEmpty() && memory.growResponseTo(totalBytes)) {
+                reservedBytes = totalBytes;
             }
         }
-        return new Decoded(list.build(), nextOffset);
+        return totalBytes <= reservedBytes;
     }
 
-    private static RecordReader open(ByteBuffer bytes) throws FailureException {
-        try {
-            RecordBatch batch = RecordBatch.of(bytes);
-            if (batch.isCompressed()) {
-                throw Failure.of(
-                                ErrorReason.INVALID_REQUEST,
-                                "the records at offset " + batch.baseOffset() + " are compressed with "
-                                        + batch.compressionType().optionName()
-                                        + ", which the broker does not decompress; fetch with RECORD_FORMAT_ENCODED")
-                        .toException();
-            }
-            return batch.records(
-                    (type, payload, maxPayloadBytes) -> {
-                        throw new InvalidBatchException(
-                                InvalidBatchException.Problem.COMPRESSION, "the broker does not decompress");
-                    },
-                    RecordBatch.MAX_PAYLOAD_BYTES);
-        } catch (InvalidBatchException e) {
-            throw unreadable(e);
-        }
-    }
-
-    private static Record next(RecordReader reader) throws FailureException {
-        try {
-            return toWire(reader.next());
-        } catch (InvalidBatchException e) {
-            throw unreadable(e);
-        }
-    }
-
-    private static Record toWire(BatchRecord record) {
+    private static Record toWire(BatchRecord record, RecordBatch batch) {
         Record.Builder wire = Record.newBuilder().setOffset(record.offset()).setTimestampMs(record.timestampMs());
+        if (batch.hasLogAppendTime()) {
+            wire.setTimestampType(TimestampType.TIMESTAMP_TYPE_LOG_APPEND_TIME);
+        }
         if (record.key() != null) {
-            wire.setHasKey(true).setKey(bytes(record.key()));
+            wire.setHasKey(true).setKey(bytes(record.key(), batch));
         }
         if (record.value() == null) {
             wire.setNullValue(true);
         } else {
-            wire.setValue(bytes(record.value()));
+            wire.setValue(bytes(record.value(), batch));
         }
         for (BatchRecord.Header header : record.headers()) {
-            @Nullable ByteBuffer value = header.value();
+            ByteBuffer value = header.value();
             RecordHeader.Builder wireHeader = RecordHeader.newBuilder().setKey(header.key());
-            wire.addHeaders(value == null ? wireHeader.setNullValue(true) : wireHeader.setValue(bytes(value)));
+            wire.addHeaders(value == null ? wireHeader.setNullValue(true) : wireHeader.setValue(bytes(value, batch)));
         }
         return wire.build();
     }
 
-    /** Wraps the buffer without copying. The result is valid until the fetched records are released. */
-    static ByteString bytes(ByteBuffer buffer) {
-        return UnsafeByteOperations.unsafeWrap(buffer);
+    /** Decompressed bytes are copied, since the reader reuses its window. */
+    private static ByteString bytes(ByteBuffer buffer, RecordBatch batch) {
+        return batch.isCompressed() ? ByteString.copyFrom(buffer) : UnsafeByteOperations.unsafeWrap(buffer);
     }
 
-    private static FailureException unreadable(InvalidBatchException e) {
-        return Failure.of(ErrorReason.INTERNAL, "a stored batch cannot be decoded: " + e.getMessage() + "; report it")
+    private static FailureException unreadable(long offset, InvalidBatchException e) {
+        return Failure.of(
+                        ErrorReason.INVALID_RECORD,
+                        "the batch at offset " + offset + " cannot be decoded: " + e.getMessage()
+                                + "; an older broker stored it unchecked, so fetch from a later offset")
                 .toException();
     }
 }

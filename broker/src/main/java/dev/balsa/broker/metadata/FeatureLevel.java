@@ -8,7 +8,7 @@ public final class FeatureLevel {
     /** The level of a cluster whose metadata log has no feature level record. */
     public static final int BASELINE = 1;
 
-    /** Adds journal format 4 and the metadata records for feature levels and cluster recovery. */
+    /** Adds journal format 4, the metadata records for feature levels and cluster recovery, and the topic options for batch size and timestamps. */
     public static final int OPERATIONS = 2;
 
     /** The highest level that this version supports; new clusters start at it. */

@@ -7,10 +7,12 @@ import java.util.TreeMap;
 /**
  * Default values of topic options.
  *
- * @param segmentBytes the broker's {@code segment.bytes}; the other defaults are fixed
+ * @param segmentBytes the broker's {@code segment.bytes}
+ * @param maxMessageBytes the broker's {@code message.max.bytes}; the other defaults are fixed
  */
-public record TopicDefaults(long segmentBytes) {
-    private static final long WEEK_MS = 7L * 24 * 60 * 60 * 1000;
+public record TopicDefaults(long segmentBytes, int maxMessageBytes) {
+    private static final long HOUR_MS = 60 * 60 * 1000;
+    private static final long WEEK_MS = 7 * 24 * HOUR_MS;
     private static final long UNLIMITED = -1;
 
     /** @param configs the topic's validated configuration */
@@ -19,22 +21,32 @@ public record TopicDefaults(long segmentBytes) {
         return text == null ? valueOf(option) : option.parse(text);
     }
 
+    /** @param configs the topic's validated configuration */
+    @SuppressWarnings("EnumOrdinal") // The option lists its choices in the order of the enum.
+    public TimestampType timestampType(Map<String, String> configs) {
+        return TimestampType.values()[(int) valueOf(TopicOption.MESSAGE_TIMESTAMP_TYPE, configs)];
+    }
+
     /** Returns the defaults of the options that the topic does not set. */
     public SortedMap<String, String> defaultsFor(Map<String, String> configs) {
         SortedMap<String, String> unset = new TreeMap<>();
         for (TopicOption option : TopicOption.values()) {
             if (!configs.containsKey(option.key())) {
-                unset.put(option.key(), Long.toString(valueOf(option)));
+                unset.put(option.key(), option.format(valueOf(option)));
             }
         }
         return unset;
     }
 
+    @SuppressWarnings("EnumOrdinal") // The option lists its choices in the order of the enum.
     private long valueOf(TopicOption option) {
         return switch (option) {
             case RETENTION_MS, SEGMENT_MS -> WEEK_MS;
             case RETENTION_BYTES -> UNLIMITED;
             case SEGMENT_BYTES -> segmentBytes;
+            case MAX_MESSAGE_BYTES -> maxMessageBytes;
+            case MESSAGE_TIMESTAMP_TYPE -> TimestampType.CREATE_TIME.ordinal();
+            case MESSAGE_TIMESTAMP_AFTER_MAX_MS -> HOUR_MS;
         };
     }
 }

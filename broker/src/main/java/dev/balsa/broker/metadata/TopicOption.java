@@ -4,12 +4,15 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
-/** A per-topic configuration option, with Kafka's name and meaning. Values are stored as decimal numbers. */
+/** A per-topic configuration option, with Kafka's name and meaning. Values are stored in the form of {@link #format}. */
 public enum TopicOption {
     RETENTION_MS("retention.ms", -1, Long.MAX_VALUE, "milliseconds, -1 for no limit", false),
     RETENTION_BYTES("retention.bytes", -1, Long.MAX_VALUE, "bytes of each partition, -1 for no limit", true),
     SEGMENT_BYTES("segment.bytes", 1 << 20, Integer.MAX_VALUE, "bytes", true),
-    SEGMENT_MS("segment.ms", 1, Long.MAX_VALUE, "milliseconds", false);
+    SEGMENT_MS("segment.ms", 1, Long.MAX_VALUE, "milliseconds", false),
+    MAX_MESSAGE_BYTES("max.message.bytes", 0, 8 << 20, "bytes", true),
+    MESSAGE_TIMESTAMP_TYPE("message.timestamp.type", TimestampType.optionValues()),
+    MESSAGE_TIMESTAMP_AFTER_MAX_MS("message.timestamp.after.max.ms", 0, Long.MAX_VALUE, "milliseconds", false);
 
     private static final List<String> UNITS = List.of("KiB", "MiB", "GiB");
 
@@ -19,7 +22,19 @@ public enum TopicOption {
     private final String unit;
     private final boolean isSize;
 
+    @SuppressWarnings("ImmutableEnumChecker") // The lists are unmodifiable.
+    private final List<String> choices;
+
     TopicOption(String key, long min, long max, String unit, boolean isSize) {
+        this(key, min, max, unit, isSize, List.of());
+    }
+
+    TopicOption(String key, List<String> choices) {
+        this(key, 0, choices.size() - 1, "", false, choices);
+    }
+
+    TopicOption(String key, long min, long max, String unit, boolean isSize, List<String> choices) {
+        this.choices = choices;
         this.key = key;
         this.min = min;
         this.max = max;
@@ -40,15 +55,40 @@ public enum TopicOption {
         return Arrays.stream(values()).map(TopicOption::key).toList();
     }
 
+    /** The feature level from which every broker applies this option. */
+    public int featureLevel() {
+        return switch (this) {
+            case RETENTION_MS, RETENTION_BYTES, SEGMENT_BYTES, SEGMENT_MS -> FeatureLevel.BASELINE;
+            case MAX_MESSAGE_BYTES, MESSAGE_TIMESTAMP_TYPE, MESSAGE_TIMESTAMP_AFTER_MAX_MS -> FeatureLevel.OPERATIONS;
+        };
+    }
+
+    /** Returns the canonical text of a result of {@link #parse}. */
+    public String format(long value) {
+        return choices.isEmpty() ? Long.toString(value) : choices.get((int) value);
+    }
+
     /** Describes the valid values. */
     public String range() {
+        if (!choices.isEmpty()) {
+            return String.join(" or ", choices);
+        }
         String numbers = max == Long.MAX_VALUE ? "at least " + min : min + " to " + max;
         return numbers + " " + unit + (isSize ? ", also as KiB, MiB or GiB" : "");
     }
 
-    /** @throws IllegalArgumentException if the text is malformed or out of range */
+    /**
+     * @return the number, or the position of a choice
+     * @throws IllegalArgumentException if the text is malformed or out of range
+     */
     public long parse(String text) {
         String stripped = text.strip();
+        if (!choices.isEmpty()) {
+            if (!choices.contains(stripped)) {
+                throw new IllegalArgumentException(TopicName.quoted(stripped) + " is unknown; allowed: " + range());
+            }
+            return choices.indexOf(stripped);
+        }
         int shift = 0;
         for (int i = 0; isSize && i < UNITS.size(); i++) {
             if (stripped.endsWith(UNITS.get(i))) {

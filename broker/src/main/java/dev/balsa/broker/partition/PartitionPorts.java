@@ -1,6 +1,7 @@
 package dev.balsa.broker.partition;
 
 import dev.balsa.broker.cluster.reassignment.TargetAssignment;
+import dev.balsa.broker.partition.produce.ProducePolicy;
 import dev.balsa.broker.partition.produce.WallClock;
 import dev.balsa.broker.partition.producerstate.ProducerStateStore;
 import dev.balsa.broker.retention.RetentionPorts;
@@ -22,4 +23,5 @@ public record PartitionPorts(
         LeadershipListener leadership,
         Executor coldReads,
         Function<GroupId, TargetAssignment> targetAssignments,
+        Function<GroupId, ProducePolicy> producePolicies,
         RetentionPorts retention) {}

@@ -9,8 +9,10 @@ import dev.balsa.broker.partition.fetch.CommitWaiter;
 import dev.balsa.broker.partition.fetch.OffsetBounds;
 import dev.balsa.broker.partition.fetch.ReadPath;
 import dev.balsa.broker.partition.fetch.ReadRequest;
+import dev.balsa.broker.partition.fetch.TimestampMatch;
 import dev.balsa.broker.partition.produce.ProduceOutcome;
 import dev.balsa.broker.partition.produce.ProducePath;
+import dev.balsa.broker.partition.produce.ProducePolicy;
 import dev.balsa.broker.partition.produce.ProduceWrite;
 import dev.balsa.broker.partition.produce.UncommittedBytes;
 import dev.balsa.broker.partition.produce.WritePipeline;
@@ -38,6 +40,7 @@ import dev.balsa.raft.runtime.GroupListener;
 import dev.balsa.raft.runtime.GroupSnapshots;
 import dev.balsa.raft.runtime.RaftGroup;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -116,8 +119,9 @@ public final class PartitionReplica {
         return log.descriptor().topicId();
     }
 
-    public PartitionSettings settings() {
-        return settings;
+    /** The topic's current options for writes. */
+    public ProducePolicy producePolicy() {
+        return ports.producePolicies().apply(group.id());
     }
 
     public ReplicaView view() {
@@ -190,8 +194,9 @@ public final class PartitionReplica {
         group.execute(() -> reads.bounds(found, failed));
     }
 
-    /** Finds the base offset of the first batch with a record at or after the timestamp, or -1. */
-    public void offsetForTimestamp(long timestampMs, LongConsumer found, Consumer<Failure> failed) {
+    /** Finds the first record with at least this timestamp. */
+    public void offsetForTimestamp(
+            long timestampMs, Consumer<Optional<TimestampMatch>> found, Consumer<Failure> failed) {
         group.execute(() -> reads.offsetForTimestamp(timestampMs, found, failed));
     }
 

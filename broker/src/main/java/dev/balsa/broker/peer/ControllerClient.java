@@ -11,6 +11,7 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.proto.internal.v1.AllocateProducerIdsRequest;
+import dev.balsa.proto.internal.v1.AutoCreateTopicRequest;
 import dev.balsa.proto.internal.v1.BrokerHeartbeatRequest;
 import dev.balsa.proto.internal.v1.ControllerServiceGrpc;
 import dev.balsa.proto.internal.v1.CreateInternalTopicRequest;
@@ -132,6 +133,17 @@ public final class ControllerClient implements ControllerLink {
         return call(
                         () -> local.createInternalTopic(request, TIMEOUT_NANOS),
                         ControllerServiceGrpc.getCreateInternalTopicMethod(),
+                        request)
+                .thenApply(response -> null);
+    }
+
+    /** Creates a topic with the default settings unless it exists. Thread-safe. */
+    public CompletableFuture<Void> autoCreateTopic(String name) {
+        AutoCreateTopicRequest request =
+                AutoCreateTopicRequest.newBuilder().setName(name).build();
+        return call(
+                        () -> local.autoCreateTopic(request, TIMEOUT_NANOS),
+                        ControllerServiceGrpc.getAutoCreateTopicMethod(),
                         request)
                 .thenApply(response -> null);
     }

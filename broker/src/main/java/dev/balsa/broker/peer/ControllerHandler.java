@@ -1,12 +1,14 @@
 package dev.balsa.broker.peer;
 
 import dev.balsa.broker.api.BrokerIdentity;
+import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.controller.BrokerLiveness;
 import dev.balsa.broker.controller.CommandReply;
 import dev.balsa.broker.controller.CommandResult;
 import dev.balsa.broker.controller.Controller;
 import dev.balsa.broker.controller.ControllerCommand.AllocateProducerIds;
 import dev.balsa.broker.controller.ControllerCommand.CreateInternalTopic;
+import dev.balsa.broker.controller.ControllerCommand.CreateTopic;
 import dev.balsa.broker.controller.ControllerCommand.RegisterBroker;
 import dev.balsa.broker.controller.ControllerCommand.ReportReplicas;
 import dev.balsa.broker.error.ErrorReason;
@@ -21,6 +23,8 @@ import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.proto.internal.v1.AllocateProducerIdsRequest;
 import dev.balsa.proto.internal.v1.AllocateProducerIdsResponse;
+import dev.balsa.proto.internal.v1.AutoCreateTopicRequest;
+import dev.balsa.proto.internal.v1.AutoCreateTopicResponse;
 import dev.balsa.proto.internal.v1.BrokerHeartbeatRequest;
 import dev.balsa.proto.internal.v1.BrokerHeartbeatResponse;
 import dev.balsa.proto.internal.v1.CreateInternalTopicRequest;
@@ -32,6 +36,7 @@ import dev.balsa.proto.internal.v1.ReportReplicasResponse;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.runtime.MonotonicClock;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
@@ -132,6 +137,16 @@ public final class ControllerHandler {
                                 request.getName(), request.getPartitions(), request.getReplicationFactor()),
                         clock.nanos() + timeoutNanos)
                 .thenApply(reply -> CreateInternalTopicResponse.getDefaultInstance());
+    }
+
+    CompletableFuture<AutoCreateTopicResponse> autoCreateTopic(AutoCreateTopicRequest request, long timeoutNanos) {
+        return controller
+                .submit(new CreateTopic(request.getName(), 0, 0, Map.of(), false), clock.nanos() + timeoutNanos)
+                .thenApply(reply -> AutoCreateTopicResponse.getDefaultInstance())
+                .exceptionallyCompose(thrown -> Futures.cause(thrown) instanceof FailureException expected
+                                && expected.failure().reason() == ErrorReason.TOPIC_EXISTS
+                        ? CompletableFuture.completedFuture(AutoCreateTopicResponse.getDefaultInstance())
+                        : CompletableFuture.failedFuture(thrown));
     }
 
     private static AllocateProducerIdsResponse idBlock(CommandReply reply) {

@@ -3,6 +3,8 @@ package dev.balsa.broker.peer;
 import dev.balsa.broker.protocol.UnaryCalls;
 import dev.balsa.proto.internal.v1.AllocateProducerIdsRequest;
 import dev.balsa.proto.internal.v1.AllocateProducerIdsResponse;
+import dev.balsa.proto.internal.v1.AutoCreateTopicRequest;
+import dev.balsa.proto.internal.v1.AutoCreateTopicResponse;
 import dev.balsa.proto.internal.v1.BrokerHeartbeatRequest;
 import dev.balsa.proto.internal.v1.BrokerHeartbeatResponse;
 import dev.balsa.proto.internal.v1.ControllerServiceGrpc;
@@ -47,5 +49,10 @@ public final class ControllerService extends ControllerServiceGrpc.ControllerSer
     public void createInternalTopic(
             CreateInternalTopicRequest request, StreamObserver<CreateInternalTopicResponse> observer) {
         UnaryCalls.respond(observer, handler.createInternalTopic(request, UnaryCalls.timeoutNanos()));
+    }
+
+    @Override
+    public void autoCreateTopic(AutoCreateTopicRequest request, StreamObserver<AutoCreateTopicResponse> observer) {
+        UnaryCalls.respond(observer, handler.autoCreateTopic(request, UnaryCalls.timeoutNanos()));
     }
 }

@@ -18,7 +18,10 @@ import dev.balsa.broker.api.PartitionPositions;
 import dev.balsa.broker.api.PartitionRouter;
 import dev.balsa.broker.api.ProduceApi;
 import dev.balsa.broker.api.ProducerIdBlocks;
+import dev.balsa.broker.api.TopicAutoCreation;
+import dev.balsa.broker.api.TopicAutoCreator;
 import dev.balsa.broker.api.TopicVisibility;
+import dev.balsa.broker.api.WriteValidation;
 import dev.balsa.broker.coordinator.group.GroupTopic;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.peer.PeerClient;
@@ -55,14 +58,24 @@ record ApplicationLayer(BrokerApi api, ClientMemory memory, PartitionPositions p
                 new ProducerIdBlocks(control.controller, storage.self()),
                 metadata,
                 context.identity().clusterId());
+        var validation = new WriteValidation(producerIds, context.wallClock()::millis, clock, threads.validation());
+        TopicAutoCreation autoCreation = settings.createsTopicsAutomatically()
+                ? new TopicAutoCreator(metadata, control.controller::autoCreateTopic, visibility)
+                : TopicAutoCreation.DISABLED;
         var api = new BrokerApi(
                 context.identity(),
-                new ProduceApi(partitions, producerIds, memory.produce(), clock),
+                new ProduceApi(partitions, producerIds, validation, autoCreation, memory.produce(), clock),
                 new FetchApi(partitions, clock, threads.responses()),
                 new GroupApi(groups, machines.topics, peers, clock),
                 new OffsetApi(groups, machines.topics, positions, context.wallClock(), clock),
-                new MetadataApi(metadata, leaders, control.session::isAlive),
-                new AdminApi(controller, metadata, partitions, visibility, settings.topicDefaults()),
+                new MetadataApi(metadata, leaders, control.session::isAlive, autoCreation),
+                new AdminApi(
+                        controller,
+                        metadata,
+                        partitions,
+                        visibility,
+                        settings.topicDefaults(),
+                        settings.partition().maxBatchBytes()),
                 new ClusterApi(control.health, host, machines.replicas, machines.coordinators, storage.logs()),
                 new MaintenanceApi(controller, control.recovery, leaders));
         return new ApplicationLayer(api, memory, positions);

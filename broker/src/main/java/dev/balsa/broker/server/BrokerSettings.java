@@ -196,6 +196,10 @@ public final class BrokerSettings {
         return config.get(BrokerKeys.FAULT_INJECTION_ENABLE);
     }
 
+    boolean createsTopicsAutomatically() {
+        return config.get(BrokerKeys.AUTO_CREATE_TOPICS_ENABLE);
+    }
+
     BrokerConfig config() {
         return config;
     }
@@ -247,11 +251,12 @@ public final class BrokerSettings {
     }
 
     PartitionSettings partition() {
-        return PartitionSettings.DEFAULT.withMaxBatchBytes(config.get(BrokerKeys.MESSAGE_MAX_BYTES));
+        return PartitionSettings.DEFAULT.withMaxBatchBytes(
+                Math.min(PartitionSettings.MAX_BATCH_BYTES_CAP, config.get(BrokerKeys.JOURNAL_FILE_BYTES) / 2));
     }
 
     TopicDefaults topicDefaults() {
-        return new TopicDefaults(config.get(BrokerKeys.SEGMENT_BYTES));
+        return new TopicDefaults(config.get(BrokerKeys.SEGMENT_BYTES), config.get(BrokerKeys.MESSAGE_MAX_BYTES));
     }
 
     /** @param metadata supplies the topic configurations */

@@ -10,6 +10,7 @@ import java.util.concurrent.TimeUnit;
  * @param control runs periodic tasks
  * @param calls runs control RPC handlers; rejects tasks when its queue is full
  * @param responses builds fetch responses; bounded by the limit on pending fetches
+ * @param validation decompresses produced batches; bounded by the produce budget
  * @param replicas creates and deletes replicas serially; bounded by the replica count
  * @param state writes derived state serially; bounded by the group count
  * @param repairs fetches corrupt ranges from other brokers serially
@@ -19,12 +20,14 @@ record BrokerThreads(
         ScheduledExecutorService control,
         ExecutorService calls,
         ExecutorService responses,
+        ExecutorService validation,
         ExecutorService replicas,
         ExecutorService state,
         ExecutorService repairs,
         ExecutorService coldReads) {
     private static final int CALL_THREADS = 2;
     private static final int MAX_QUEUED_CALLS = 10_000;
+    private static final int MAX_VALIDATION_THREADS = 4;
     private static final int COLD_READ_THREADS = 2;
     private static final int MAX_QUEUED_COLD_READS = 1_000;
     private static final long STOP_SECONDS = 10;
@@ -34,6 +37,7 @@ record BrokerThreads(
                 platform.timer("balsa-control"),
                 platform.workers("balsa-call-", CALL_THREADS, MAX_QUEUED_CALLS),
                 platform.workers("balsa-response-", 1, 0),
+                platform.workers("balsa-validation-", validationThreads(), 0),
                 platform.workers("balsa-replicas-", 1, 0),
                 platform.workers("balsa-state-", 1, 0),
                 platform.workers("balsa-repair-", 1, 0),
@@ -44,9 +48,14 @@ record BrokerThreads(
         // Rejects new reads without waiting for those in flight.
         opened.onClose("segment reads", threads.coldReads()::shutdown);
         opened.onClose("responses", () -> stop(threads.responses()));
+        opened.onClose("batch validation", () -> stop(threads.validation()));
         opened.onClose("calls", () -> stop(threads.calls()));
         opened.onClose("control", () -> stop(threads.control()));
         return threads;
+    }
+
+    private static int validationThreads() {
+        return Math.clamp(Runtime.getRuntime().availableProcessors() / 2, 1, MAX_VALIDATION_THREADS);
     }
 
     /** Waits for submitted tasks. Never interrupts them, because that would close shared file channels. */

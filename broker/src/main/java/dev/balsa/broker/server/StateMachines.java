@@ -15,8 +15,10 @@ import dev.balsa.broker.coordinator.group.host.Coordinators;
 import dev.balsa.broker.coordinator.group.host.KnownTopics;
 import dev.balsa.broker.coordinator.group.host.StoredGroups;
 import dev.balsa.broker.metadata.MetadataPublisher;
+import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.partition.PartitionPorts;
 import dev.balsa.broker.partition.Replicas;
+import dev.balsa.broker.partition.produce.ProducePolicy;
 import dev.balsa.broker.partition.producerstate.StoredProducers;
 import dev.balsa.broker.replica.LifecyclePorts;
 import dev.balsa.broker.replica.ReplicaLifecycle;
@@ -88,6 +90,7 @@ final class StateMachines {
     }
 
     private PartitionPorts partitionPorts() {
+        TopicDefaults defaults = settings.topicDefaults();
         return new PartitionPorts(
                 context.wallClock()::millis,
                 context.clock(),
@@ -95,6 +98,7 @@ final class StateMachines {
                 leaderships::observe,
                 context.threads().coldReads(),
                 reassignments::of,
+                group -> ProducePolicy.of(metadata.image(), group, defaults),
                 settings.retention(context.ports(), metadata));
     }
 

@@ -29,8 +29,14 @@ class FrontEndTest implements RequestContext, LeaderLookup {
     private final ClientMemory budgets = ClientMemory.withDefaults();
     private final MemoryAccount account = new MemoryAccount(budgets, new ClientMemory.Shares());
     private final PartitionRouter router = new PartitionRouter(1, this, world.replicas);
-    private final ProduceApi produce =
-            new ProduceApi(router, (onId, _) -> onId.accept(1), budgets.produce(), world.clock);
+    private final ProducerIds ids = (onId, _) -> onId.accept(1);
+    private final ProduceApi produce = new ProduceApi(
+            router,
+            ids,
+            new WriteValidation(ids, world.clock, world.clock, Runnable::run),
+            TopicAutoCreation.DISABLED,
+            budgets.produce(),
+            world.clock);
     private final FetchApi fetch = new FetchApi(router, world.clock, Runnable::run);
     private Runnable cancelHandler = () -> {};
 

@@ -25,6 +25,7 @@ import dev.balsa.broker.testing.TestState;
 import dev.balsa.raft.ReplicaId;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -84,6 +85,15 @@ class FeatureControlTest {
         assertEquals(FeatureLevel.BASELINE, image.featureLevel());
         apply(new RaiseFeatureLevel(FeatureLevel.LATEST));
         assertEquals(FeatureLevel.LATEST, image.featureLevel());
+    }
+
+    @Test
+    void topicOptionsThatOlderLeadersIgnoreNeedTheLevel() throws Exception {
+        apply(register(1, FeatureRange.BASELINE));
+        apply(new ControllerCommand.CreateTopic("old", 1, 1, Map.of("retention.ms", "5"), false));
+        Map<String, String> configs = Map.of("message.timestamp.type", "LogAppendTime");
+        assertRejected("needs feature level 2", new ControllerCommand.CreateTopic("new", 1, 1, configs, false));
+        assertRejected("needs feature level 2", new ControllerCommand.AlterTopic("old", configs, List.of(), false));
     }
 
     @Test

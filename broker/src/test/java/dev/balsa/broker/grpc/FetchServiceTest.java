@@ -13,8 +13,6 @@ import dev.balsa.broker.partition.produce.CheckedBatch;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.common.record.BatchRecord;
-import dev.balsa.common.record.CompressionType;
-import dev.balsa.common.record.PayloadCompressor;
 import dev.balsa.common.record.ProducerStamp;
 import dev.balsa.common.record.RecordBatchBuilder;
 import dev.balsa.proto.v1.FetchConsistency;
@@ -36,11 +34,9 @@ import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -110,26 +106,12 @@ class FetchServiceTest {
     void keysHeadersAndTombstonesKeepTheirPresence() {
         RecordBatchBuilder builder = new RecordBatchBuilder(100);
         builder.append(5, ByteBuffer.allocate(0), null, List.of(new BatchRecord.Header("h", null)));
-        append(checked(builder.build(ProducerStamp.NONE)));
+        append(Batches.checked(builder.build(ProducerStamp.NONE)));
         Record record = data(fetch(request(0))).getRecords().getRecords(0);
         assertTrue(record.getHasKey()
                 && record.getNullValue()
                 && record.getHeaders(0).getNullValue());
         assertEquals(5, record.getTimestampMs());
-    }
-
-    @Test
-    void compressedBatchesRequireTheEncodedFormat() throws IOException {
-        RecordBatchBuilder builder = new RecordBatchBuilder(10_000);
-        builder.append(5, null, ByteBuffer.allocate(5_000), List.of());
-        append(checked(builder.build(ProducerStamp.NONE, new Gzip())));
-        PartitionError error = error(fetch(request(0)));
-        assertEquals("INVALID_REQUEST", error.getReason());
-        assertTrue(error.getMessage().contains("RECORD_FORMAT_ENCODED"), error.getMessage());
-        assertEquals(
-                1,
-                data(fetch(request(0).setFormat(RecordFormat.RECORD_FORMAT_ENCODED)))
-                        .getEncodedBatchesCount());
     }
 
     /** Tiny records take several times their stored size as messages. */
@@ -450,20 +432,6 @@ class FetchServiceTest {
         }
     }
 
-    private static final class Gzip implements PayloadCompressor {
-        @Override
-        public CompressionType type() {
-            return CompressionType.GZIP;
-        }
-
-        @Override
-        public void compress(byte[] source, int start, int lengthBytes, OutputStream out) throws IOException {
-            try (GZIPOutputStream gzip = new GZIPOutputStream(out)) {
-                gzip.write(source, start, lengthBytes);
-            }
-        }
-    }
-
     private void append(CheckedBatch... batches) {
         for (CheckedBatch batch : batches) {
             world.produce(batch, Acks.NONE);
@@ -513,14 +481,6 @@ class FetchServiceTest {
 
     private static String text(ByteString bytes) {
         return bytes.toStringUtf8();
-    }
-
-    private static CheckedBatch checked(ByteBuffer bytes) {
-        try {
-            return CheckedBatch.of(bytes, PartitionSettings.MAX_BATCH_BYTES_CAP);
-        } catch (dev.balsa.broker.error.FailureException e) {
-            throw new AssertionError(e);
-        }
     }
 
     private static GrpcFixture newFixture() {

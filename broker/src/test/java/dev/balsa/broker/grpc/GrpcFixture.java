@@ -8,6 +8,8 @@ import dev.balsa.broker.api.LeaderLookup;
 import dev.balsa.broker.api.PartitionRouter;
 import dev.balsa.broker.api.ProduceApi;
 import dev.balsa.broker.api.ProducerIds;
+import dev.balsa.broker.api.TopicAutoCreation;
+import dev.balsa.broker.api.WriteValidation;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.grpc.limits.ClientConnections;
 import dev.balsa.broker.metadata.PartitionId;
@@ -27,6 +29,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /** Broker 1 with one replica, its services, and other brokers as in-process servers; everything runs in the test's thread. */
@@ -42,6 +45,8 @@ final class GrpcFixture implements AutoCloseable, LeaderLookup, BrokerChannels {
     /** If set, thrown by every leader lookup. */
     @Nullable
     RuntimeException bug;
+
+    Executor validations = Runnable::run;
 
     final Map<PartitionId, Route> routes = new HashMap<>();
     private final Map<Integer, Channel> others = new HashMap<>();
@@ -61,7 +66,13 @@ final class GrpcFixture implements AutoCloseable, LeaderLookup, BrokerChannels {
         BrokerIdentity identity = new BrokerIdentity(CLUSTER, 1);
         ProducerIds ids = (onId, failed) -> onId.accept(nextProducerId++);
         PartitionRouter router = new PartitionRouter(1, this, world.replicas);
-        ProduceApi produceApi = new ProduceApi(router, ids, budget, world.clock);
+        ProduceApi produceApi = new ProduceApi(
+                router,
+                ids,
+                new WriteValidation(ids, world.clock, world.clock, task -> validations.execute(task)),
+                TopicAutoCreation.DISABLED,
+                budget,
+                world.clock);
         FetchApi fetchApi = new FetchApi(router, world.clock, Runnable::run);
         channel = serve(
                 new ProduceService(identity, produceApi, this, () -> Instant.ofEpochMilli(world.clock.millis())),

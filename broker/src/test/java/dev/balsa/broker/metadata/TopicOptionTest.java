@@ -38,6 +38,9 @@ class TopicOptionTest {
         "retention.bytes, KiB",
         "segment.bytes, 1048575",
         "segment.bytes, 2GiB",
+        "max.message.bytes, 9MiB",
+        "message.timestamp.type, 1",
+        "message.timestamp.after.max.ms, -1",
         "segment.ms, 0"
     })
     void rejectsInvalidValuesWithAllowedRange(String key, String text) {
@@ -49,12 +52,24 @@ class TopicOptionTest {
 
     @Test
     void unsetOptionsUseDefaults() {
-        TopicDefaults defaults = new TopicDefaults(5 << 20);
+        TopicDefaults defaults = new TopicDefaults(5 << 20, 2_000);
         Map<String, String> configs = Map.of("retention.ms", "9");
         assertEquals(9, defaults.valueOf(TopicOption.RETENTION_MS, configs));
         assertEquals(5 << 20, defaults.valueOf(TopicOption.SEGMENT_BYTES, configs));
         assertEquals(
-                Map.of("retention.bytes", "-1", "segment.bytes", "5242880", "segment.ms", "604800000"),
+                Map.of(
+                        "retention.bytes",
+                        "-1",
+                        "segment.bytes",
+                        "5242880",
+                        "segment.ms",
+                        "604800000",
+                        "max.message.bytes",
+                        "2000",
+                        "message.timestamp.type",
+                        "CreateTime",
+                        "message.timestamp.after.max.ms",
+                        "3600000"),
                 defaults.defaultsFor(configs));
     }
 }

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.metadata.TimestampType;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.partition.produce.BatchLocation;
 import dev.balsa.broker.partition.produce.BatchProposal;
@@ -31,7 +32,9 @@ class AcknowledgementTest {
     void acksNoneRespondsImmediatelyWithoutOffset() {
         fixture.group.leadReady(1);
         Produced produced = fixture.produce(Batches.plain("a"), Acks.NONE);
-        assertEquals(new ProduceOutcome.Appended(-1, -1, -1, 1, 0, Acks.NONE, false), produced.appended());
+        assertEquals(
+                new ProduceOutcome.Appended(-1, -1, -1, TimestampType.CREATE_TIME, 1, 0, Acks.NONE, false),
+                produced.appended());
         fixture.group.durableAll();
         fixture.group.commitAll();
         assertEquals(1, fixture.replica.view().highWatermark());

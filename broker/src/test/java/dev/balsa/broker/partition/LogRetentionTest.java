@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.partition.fetch.ReadOutcome;
+import dev.balsa.broker.partition.fetch.TimestampMatch;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.FakeLogMaintenance;
@@ -243,9 +244,12 @@ class LogRetentionTest {
 
     private long offsetAt(long timestampMs) {
         ResultCaptor<Long> result = new ResultCaptor<>();
-        fixture.replica.offsetForTimestamp(timestampMs, result::accept, failure -> {
-            throw new AssertionError(failure);
-        });
+        fixture.replica.offsetForTimestamp(
+                timestampMs,
+                match -> result.accept(match.map(TimestampMatch::offset).orElse(-1L)),
+                failure -> {
+                    throw new AssertionError(failure);
+                });
         fixture.group.run();
         fixture.runColdReads();
         return result.get();

@@ -103,7 +103,7 @@ class QueueingTest {
         limited.group.leadReady(1);
         Failure failure = limited.produce(Batches.large(KIB), Acks.QUORUM).failure();
         assertEquals(ErrorReason.RECORD_TOO_LARGE, failure.reason());
-        assertTrue(failure.message().contains(BrokerKeys.MESSAGE_MAX_BYTES.name()), failure.message());
+        assertTrue(failure.message().contains(BrokerKeys.JOURNAL_FILE_BYTES.name()), failure.message());
         assertEquals("500", failure.metadata().get("max_message_bytes"));
     }
 

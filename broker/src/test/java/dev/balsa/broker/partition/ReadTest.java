@@ -12,6 +12,7 @@ import dev.balsa.broker.partition.fetch.CommitWaiter;
 import dev.balsa.broker.partition.fetch.ReadOutcome;
 import dev.balsa.broker.partition.fetch.ReadPath;
 import dev.balsa.broker.partition.fetch.ReadRequest;
+import dev.balsa.broker.partition.fetch.TimestampMatch;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.ReplicaFixture;
@@ -340,9 +341,12 @@ class ReadTest {
 
     private long offsetForTimestamp(long timestampMs) {
         ResultCaptor<Long> result = new ResultCaptor<>();
-        fixture.replica.offsetForTimestamp(timestampMs, result::accept, failure -> {
-            throw new AssertionError(failure);
-        });
+        fixture.replica.offsetForTimestamp(
+                timestampMs,
+                match -> result.accept(match.map(TimestampMatch::offset).orElse(-1L)),
+                failure -> {
+                    throw new AssertionError(failure);
+                });
         fixture.group.run();
         fixture.runColdReads();
         return result.get();

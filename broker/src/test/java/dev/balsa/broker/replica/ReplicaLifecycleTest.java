@@ -36,6 +36,7 @@ import dev.balsa.broker.partition.producerstate.StoredProducers;
 import dev.balsa.broker.store.MemoryStateStore;
 import dev.balsa.broker.testing.ManualClock;
 import dev.balsa.broker.testing.NoReassignment;
+import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.broker.testing.TestRetention;
 import dev.balsa.broker.testing.TestState;
 import dev.balsa.log.LogDirectories;
@@ -122,6 +123,7 @@ class ReplicaLifecycleTest {
                             (group, term, leader) -> {},
                             Runnable::run,
                             group -> new NoReassignment(),
+                            group -> ReplicaFixture.DEFAULT_POLICY,
                             new TestRetention().ports(new ManualClock())));
             Coordinators coordinators = new Coordinators(
                     host,

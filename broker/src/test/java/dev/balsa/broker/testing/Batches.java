@@ -1,8 +1,11 @@
 package dev.balsa.broker.testing;
 
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.TimestampType;
 import dev.balsa.broker.partition.common.PartitionSettings;
+import dev.balsa.broker.partition.produce.BatchValidator;
 import dev.balsa.broker.partition.produce.CheckedBatch;
+import dev.balsa.broker.partition.produce.ProducePolicy;
 import dev.balsa.common.record.ProducerStamp;
 import dev.balsa.common.record.RecordBatchBuilder;
 import java.nio.ByteBuffer;
@@ -41,9 +44,11 @@ public final class Batches {
         return plain("x".repeat(sizeBytes - 80));
     }
 
-    private static CheckedBatch checked(ByteBuffer bytes) {
+    public static CheckedBatch checked(ByteBuffer bytes) {
         try {
-            return CheckedBatch.of(bytes, PartitionSettings.MAX_BATCH_BYTES_CAP);
+            ProducePolicy policy =
+                    new ProducePolicy(PartitionSettings.MAX_BATCH_BYTES_CAP, TimestampType.CREATE_TIME, Long.MAX_VALUE);
+            return new BatchValidator(() -> TIME_MS).validate(BatchValidator.parse(bytes, policy), policy);
         } catch (FailureException e) {
             throw new AssertionError(e);
         }

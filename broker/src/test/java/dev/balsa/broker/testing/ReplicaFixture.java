@@ -1,5 +1,6 @@
 package dev.balsa.broker.testing;
 
+import dev.balsa.broker.metadata.TimestampType;
 import dev.balsa.broker.partition.PartitionPorts;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;
@@ -8,6 +9,7 @@ import dev.balsa.broker.partition.fetch.ReadOutcome;
 import dev.balsa.broker.partition.fetch.ReadRequest;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.partition.produce.CheckedBatch;
+import dev.balsa.broker.partition.produce.ProducePolicy;
 import dev.balsa.broker.partition.produce.ProduceWrite;
 import dev.balsa.broker.partition.produce.WritePipeline;
 import dev.balsa.log.entry.EntryFrame;
@@ -27,6 +29,7 @@ import java.util.UUID;
 /** A single-threaded replica of orders-0 on broker 1, whose clocks and storage the test drives manually. */
 public final class ReplicaFixture {
     public static final long TIMEOUT_MS = 1_000;
+    public static final ProducePolicy DEFAULT_POLICY = new ProducePolicy(1 << 20, TimestampType.CREATE_TIME, 3_600_000);
 
     public final ManualClock clock = new ManualClock();
     public final TestRetention retention = new TestRetention();
@@ -37,6 +40,7 @@ public final class ReplicaFixture {
     public final Replicas replicas;
     public final FakeGroup group;
     public final PartitionReplica replica;
+    public ProducePolicy policy = DEFAULT_POLICY;
 
     public ReplicaFixture() {
         this(PartitionSettings.DEFAULT);
@@ -66,6 +70,7 @@ public final class ReplicaFixture {
                 (group, term, leaderId) -> leaderships.add(group + " term " + term + " leader " + leaderId),
                 coldReads::add,
                 group -> new NoReassignment(),
+                group -> policy,
                 retention.ports(clock));
         replicas = new Replicas(host, ports, maxUncommittedBytes);
         FakeLog log = new FakeLog(descriptor(new GroupId(1), "orders", 0));
@@ -114,10 +119,12 @@ public final class ReplicaFixture {
     }
 
     public void runColdReads() {
-        while (!coldReads.isEmpty()) {
-            coldReads.remove().run();
-        }
-        group.run();
+        do {
+            while (!coldReads.isEmpty()) {
+                coldReads.remove().run();
+            }
+            group.run();
+        } while (!coldReads.isEmpty());
     }
 
     /** The base offset of each data entry. */

@@ -21,6 +21,8 @@ import java.util.stream.Stream;
 
 /** The directories and processes of one local cluster. */
 final class LocalCluster {
+    private static final String AUTO_CREATE_TOPICS = "auto.create.topics.enable";
+
     /**
      * The requested cluster.
      *
@@ -158,6 +160,9 @@ final class LocalCluster {
         lines.add("listener=" + layout.endpoint(brokerId));
         lines.add("peer.listener=" + layout.peerEndpoint(brokerId));
         lines.add("log.dir=" + data.toAbsolutePath());
+        if (!configs.containsKey(AUTO_CREATE_TOPICS)) {
+            lines.add(AUTO_CREATE_TOPICS + "=true");
+        }
         configs.forEach((key, value) -> lines.add(key + "=" + value));
         DurableFile.write(home.resolve("broker.properties"), String.join("\n", lines) + "\n");
     }

@@ -43,7 +43,7 @@ final class OffsetsCommand implements Callable<Integer> {
     @Option(
             names = "--at",
             paramLabel = "TIME",
-            description = "Also show the offset of the first batch with a record at or after this time.")
+            description = "Also show the offset of the first record at or after this time.")
     private @Nullable Instant at;
 
     private record Row(int partition, long earliest, long latest, long atTime) {}

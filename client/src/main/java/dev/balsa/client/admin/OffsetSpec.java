@@ -9,7 +9,7 @@ public sealed interface OffsetSpec {
     record Latest() implements OffsetSpec {}
 
     /**
-     * The base offset of the batch with the first record at or after a timestamp.
+     * The offset of the first record at or after a timestamp.
      *
      * @param timestampMs epoch milliseconds
      */

@@ -101,7 +101,7 @@ final class BatchCursor {
         if (checkCrcs) {
             batch.verifyChecksum();
         }
-        return batch.records(decompressor, Decompressor.maxPayloadBytes(batch.sizeBytes()));
+        return batch.records(decompressor, RecordBatch.MAX_PAYLOAD_BYTES);
     }
 
     /** Advances past the peeked record. */

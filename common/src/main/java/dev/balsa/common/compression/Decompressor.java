@@ -1,104 +1,139 @@
 package dev.balsa.common.compression;
 
-import com.github.luben.zstd.Zstd;
-import com.github.luben.zstd.ZstdException;
+import com.github.luben.zstd.RecyclingBufferPool;
+import com.github.luben.zstd.ZstdInputStreamNoFinalizer;
 import dev.balsa.common.record.CompressionType;
 import dev.balsa.common.record.InvalidBatchException;
 import dev.balsa.common.record.InvalidBatchException.Problem;
 import dev.balsa.common.record.PayloadDecompressor;
+import dev.balsa.common.record.PayloadStream;
 import dev.balsa.common.record.RecordBatch;
+import dev.balsa.common.record.RecordReader;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.zip.GZIPInputStream;
-import net.jpountz.lz4.LZ4Factory;
-import net.jpountz.lz4.LZ4FrameInputStream;
-import net.jpountz.xxhash.XXHashFactory;
+import org.xerial.snappy.SnappyError;
 
-/** Decompresses payloads of any codec with bounded output. Stateless and thread-safe. */
+/**
+ * Decompresses payloads of any codec with bounded output. Whole and streaming decompression share their decoders, so a
+ * consumer reads every payload that a broker has validated. Stateless and thread-safe.
+ */
 public final class Decompressor implements PayloadDecompressor {
-    /** Maximum expansion ratio for output larger than {@link #MIN_LIMIT_BYTES}. */
-    private static final int MAX_RATIO = 1024;
+    /** A window size for {@link #stream} at which the usual 64 KiB blocks are decompressed without a copy. */
+    public static final int WINDOW_BYTES = 192 << 10;
 
-    /** Output of this size is always allowed, since an uncompressed batch may be as large. */
-    private static final int MIN_LIMIT_BYTES = 8 << 20;
-
-    private static final int INITIAL_BUFFER_BYTES = 64 << 10;
-
-    /** Returns the output limit for a payload, so that a tiny decompression bomb cannot allocate 64 MiB. */
-    public static int maxPayloadBytes(int compressedBytes) {
-        long proportional = Math.max(MIN_LIMIT_BYTES, (long) compressedBytes * MAX_RATIO);
-        return (int) Math.min(RecordBatch.MAX_PAYLOAD_BYTES, proportional);
-    }
+    private static final int GZIP_INPUT_BYTES = 8 << 10;
+    private static final int LIKELY_RATIO = 4;
+    private static final int MIN_BUFFER_BYTES = 256;
 
     @Override
     public ByteBuffer decompress(CompressionType type, ByteBuffer payload, int maxPayloadBytes)
             throws InvalidBatchException {
-        byte[] compressed = new byte[payload.remaining()];
-        payload.get(payload.position(), compressed);
-        int limitBytes = Math.min(maxPayloadBytes, maxPayloadBytes(compressed.length));
-        try {
-            return switch (type) {
-                case NONE -> ByteBuffer.wrap(compressed);
-                case GZIP -> drain(type, new GZIPInputStream(new ByteArrayInputStream(compressed)), limitBytes);
-                case SNAPPY -> SnappyStream.decompress(compressed, limitBytes);
-                case LZ4 -> drain(type, lz4(compressed), limitBytes);
-                case ZSTD -> zstd(compressed, limitBytes);
-            };
-        } catch (IOException | RuntimeException e) {
-            // Codec libraries throw unchecked exceptions for some corrupt input.
-            throw new InvalidBatchException(
-                    Problem.COMPRESSION, "cannot decompress " + type.optionName() + ": " + e, e);
-        }
-    }
-
-    private static InputStream lz4(byte[] compressed) throws IOException {
-        return new LZ4FrameInputStream(
-                new ByteArrayInputStream(compressed),
-                LZ4Factory.fastestInstance().safeDecompressor(),
-                XXHashFactory.fastestInstance().hash32());
-    }
-
-    private static ByteBuffer drain(CompressionType type, InputStream in, int limitBytes)
-            throws IOException, InvalidBatchException {
-        try (in) {
-            byte[] uncompressed = in.readNBytes(limitBytes);
-            if (uncompressed.length == limitBytes && in.read() >= 0) {
-                throw tooLarge(type, limitBytes);
-            }
-            return ByteBuffer.wrap(uncompressed);
-        }
-    }
-
-    /** Sizes the first buffer from the frame's declared content size, capped at a plausible multiple of the input. */
-    private static ByteBuffer zstd(byte[] compressed, int limitBytes) throws InvalidBatchException {
-        long likelyBytes = Math.max(INITIAL_BUFFER_BYTES, compressed.length * 64L);
-        long claimedBytes = Zstd.getFrameContentSize(compressed);
-        long guessBytes =
-                claimedBytes > 0 ? Math.min(claimedBytes, likelyBytes) : Math.min(likelyBytes, compressed.length * 8L);
-        int capacity = (int) Math.max(1, Math.min(limitBytes, guessBytes));
-        while (true) {
-            byte[] uncompressed = new byte[capacity];
-            try {
-                long sizeBytes = Zstd.decompressByteArray(uncompressed, 0, capacity, compressed, 0, compressed.length);
-                return ByteBuffer.wrap(uncompressed, 0, Math.toIntExact(sizeBytes));
-            } catch (ZstdException e) {
-                if (e.getErrorCode() != Zstd.errDstSizeTooSmall()) {
-                    throw new InvalidBatchException(
-                            Problem.COMPRESSION, "cannot decompress zstd: " + e.getMessage(), e);
+        // One spare byte lets the stream report its end, or that it exceeds the limit.
+        long maxCapacity = maxPayloadBytes + 1L;
+        byte[] out =
+                new byte[(int) Math.min(maxCapacity, MIN_BUFFER_BYTES + (long) LIKELY_RATIO * payload.remaining())];
+        try (PayloadStream stream = open(type, payload, maxPayloadBytes)) {
+            int sizeBytes = 0;
+            for (int read = 0; read >= 0; read = stream.read(out, sizeBytes, out.length - sizeBytes)) {
+                sizeBytes += read;
+                if (sizeBytes == out.length) {
+                    out = Arrays.copyOf(out, (int) Math.min(maxCapacity, 2L * sizeBytes));
                 }
             }
-            if (capacity == limitBytes) {
-                throw tooLarge(CompressionType.ZSTD, limitBytes);
-            }
-            capacity = (int) Math.min(limitBytes, capacity * 4L);
+            return ByteBuffer.wrap(out, 0, sizeBytes);
         }
     }
 
-    static InvalidBatchException tooLarge(CompressionType type, int limitBytes) {
+    /**
+     * Opens a reader that decompresses as it goes, and which the caller must close. A record of a compressed batch is
+     * valid until the next is read.
+     *
+     * @param window a buffer of any size that the reader uses until it is closed
+     */
+    public RecordReader stream(RecordBatch batch, byte[] window) throws InvalidBatchException {
+        return batch.isCompressed()
+                ? batch.records(open(batch.compressionType(), batch.payload(), RecordBatch.MAX_PAYLOAD_BYTES), window)
+                : batch.records(this, RecordBatch.MAX_PAYLOAD_BYTES);
+    }
+
+    private static PayloadStream open(CompressionType type, ByteBuffer payload, int limitBytes)
+            throws InvalidBatchException {
+        byte[] compressed = new byte[payload.remaining()];
+        payload.get(payload.position(), compressed);
+        try {
+            InputStream in = switch (type) {
+                case NONE -> new ByteArrayInputStream(compressed);
+                case GZIP -> new GZIPInputStream(new ByteArrayInputStream(compressed), GZIP_INPUT_BYTES);
+                case SNAPPY -> new SnappyStream(compressed);
+                case LZ4 -> new Lz4Stream(compressed);
+                case ZSTD ->
+                    new ZstdInputStreamNoFinalizer(new ByteArrayInputStream(compressed), RecyclingBufferPool.INSTANCE);
+            };
+            return new Limited(type, in, limitBytes);
+        } catch (IOException e) {
+            throw corrupt(type, e);
+        } catch (LinkageError | SnappyError e) {
+            throw new IllegalStateException(
+                    "cannot load the native " + type.optionName() + " library; set java.io.tmpdir to a writable"
+                            + " directory that is not mounted noexec",
+                    e);
+        }
+    }
+
+    private static InvalidBatchException corrupt(CompressionType type, Exception cause) {
+        String detail = cause.getMessage() == null ? "the payload is truncated" : cause.getMessage();
         return new InvalidBatchException(
-                Problem.PAYLOAD_TOO_LARGE,
-                "a " + type.optionName() + " payload decompresses to more than " + limitBytes + " bytes");
+                Problem.COMPRESSION, "cannot decompress " + type.optionName() + ": " + detail, cause);
+    }
+
+    private static final class Limited implements PayloadStream {
+        private final CompressionType type;
+        private final InputStream in;
+        private final int limitBytes;
+        private long totalBytes;
+
+        Limited(CompressionType type, InputStream in, int limitBytes) {
+            this.type = type;
+            this.in = in;
+            this.limitBytes = limitBytes;
+        }
+
+        @Override
+        public int read(byte[] target, int start, int maxBytes) throws InvalidBatchException {
+            int read;
+            try {
+                read = in.read(target, start, maxBytes);
+            } catch (SnappyStream.BlockTooLargeException e) {
+                throw tooLarge();
+            } catch (IOException | RuntimeException e) {
+                // Codec libraries throw unchecked exceptions for some corrupt input.
+                throw corrupt(type, e);
+            }
+            totalBytes += Math.max(read, 0);
+            if (totalBytes > limitBytes) {
+                throw tooLarge();
+            }
+            return read;
+        }
+
+        private InvalidBatchException tooLarge() {
+            return new InvalidBatchException(
+                    Problem.PAYLOAD_TOO_LARGE,
+                    "a " + type.optionName() + " payload decompresses to more than " + limitBytes + " bytes");
+        }
+
+        @Override
+        public void close() {
+            try {
+                in.close();
+            } catch (IOException e) {
+                throw new UncheckedIOException("closing a stream in memory failed", e);
+            }
+        }
     }
 }

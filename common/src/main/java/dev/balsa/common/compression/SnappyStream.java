@@ -1,80 +1,88 @@
 package dev.balsa.common.compression;
 
-import dev.balsa.common.record.CompressionType;
-import dev.balsa.common.record.InvalidBatchException;
-import dev.balsa.common.record.InvalidBatchException.Problem;
+import dev.balsa.common.record.RecordBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.xerial.snappy.Snappy;
 
 /**
- * Decodes the snappy-java block stream, or one raw block if the header is absent. The library's own stream is unsafe
- * here because it allocates a block's declared size without validating it.
+ * Decodes snappy-java block streams, or one raw block if the header is absent. The library's own stream is unsafe here
+ * because it allocates a block's declared size without validating it.
  */
-final class SnappyStream {
+final class SnappyStream extends BlockStream {
+    /** A single block exceeds {@link RecordBatch#MAX_PAYLOAD_BYTES}. */
+    static final class BlockTooLargeException extends IOException {
+        private static final long serialVersionUID = 1L;
+    }
+
     private static final byte[] MAGIC = {(byte) 0x82, 'S', 'N', 'A', 'P', 'P', 'Y', 0};
 
     /** Magic, then version and oldest compatible version, 4 bytes each. */
     private static final int HEADER_BYTES = MAGIC.length + 8;
 
     /** A 3-byte copy element yields at most 64 bytes, so no valid block exceeds this ratio. */
-    private static final int MAX_BLOCK_RATIO = 32;
+    private static final int MAX_BLOCK_RATIO = 22;
+
+    static {
+        // Loads the native library when the first stream is opened, not in the middle of a read.
+        var unused = Snappy.maxCompressedLength(0);
+    }
 
     private final byte[] compressed;
-    private final int limitBytes;
-    private byte[] uncompressed = new byte[0];
-    private int sizeBytes;
+    private final ByteBuffer in;
+    private final boolean isRaw;
+    private byte[] block = new byte[0];
 
-    private SnappyStream(byte[] compressed, int limitBytes) {
+    SnappyStream(byte[] compressed) {
         this.compressed = compressed;
-        this.limitBytes = limitBytes;
+        this.in = ByteBuffer.wrap(compressed);
+        this.isRaw = !isAtHeader();
     }
 
-    static ByteBuffer decompress(byte[] compressed, int limitBytes) throws InvalidBatchException, IOException {
-        SnappyStream stream = new SnappyStream(compressed, limitBytes);
-        if (compressed.length < HEADER_BYTES || !Arrays.equals(compressed, 0, MAGIC.length, MAGIC, 0, MAGIC.length)) {
-            stream.decompressBlock(0, compressed.length);
-        } else {
-            stream.decompressBlocks();
+    private boolean isAtHeader() {
+        int at = in.position();
+        return in.remaining() >= HEADER_BYTES
+                && Arrays.equals(compressed, at, at + MAGIC.length, MAGIC, 0, MAGIC.length);
+    }
+
+    @Override
+    int nextBlock(byte[] target, int start, int maxBytes) throws IOException {
+        if (isRaw) {
+            return in.hasRemaining() ? decompress(in.remaining(), target, start, maxBytes) : -1;
         }
-        return ByteBuffer.wrap(stream.uncompressed, 0, stream.sizeBytes);
-    }
-
-    private void decompressBlocks() throws InvalidBatchException, IOException {
-        ByteBuffer in = ByteBuffer.wrap(compressed, HEADER_BYTES, compressed.length - HEADER_BYTES);
-        while (in.hasRemaining()) {
-            int blockBytes = in.remaining() < Integer.BYTES ? -1 : in.getInt();
-            if (blockBytes < 0 || blockBytes > in.remaining()) {
-                throw new InvalidBatchException(
-                        Problem.COMPRESSION,
-                        "a snappy block claims " + blockBytes + " of " + in.remaining() + " bytes");
-            }
-            decompressBlock(in.position(), blockBytes);
-            in.position(in.position() + blockBytes);
+        // Like snappy-java, read concatenated streams, and end at an incomplete block length.
+        while (isAtHeader()) {
+            in.position(in.position() + HEADER_BYTES);
         }
+        if (in.remaining() < Integer.BYTES) {
+            return -1;
+        }
+        int blockBytes = in.getInt();
+        if (blockBytes <= 0 || blockBytes > in.remaining()) {
+            throw new IOException("a block claims " + blockBytes + " of " + in.remaining() + " bytes");
+        }
+        return decompress(blockBytes, target, start, maxBytes);
     }
 
-    private void decompressBlock(int start, int blockBytes) throws InvalidBatchException, IOException {
-        int claimedBytes = Snappy.uncompressedLength(compressed, start, blockBytes);
+    private int decompress(int blockBytes, byte[] target, int start, int maxBytes) throws IOException {
+        int at = in.position();
+        in.position(at + blockBytes);
+        int claimedBytes = Snappy.uncompressedLength(compressed, at, blockBytes);
         if (claimedBytes < 0 || claimedBytes > (long) blockBytes * MAX_BLOCK_RATIO) {
-            throw new InvalidBatchException(
-                    Problem.COMPRESSION,
-                    "a snappy block of " + blockBytes + " bytes declares an uncompressed size of " + claimedBytes);
+            throw new IOException(
+                    "a block of " + blockBytes + " bytes declares an uncompressed size of " + claimedBytes);
         }
-        if (claimedBytes > limitBytes - sizeBytes) {
-            throw Decompressor.tooLarge(CompressionType.SNAPPY, limitBytes);
+        if (claimedBytes > RecordBatch.MAX_PAYLOAD_BYTES) {
+            throw new BlockTooLargeException();
         }
-        int neededBytes = sizeBytes + claimedBytes;
-        if (neededBytes > uncompressed.length) {
-            uncompressed = Arrays.copyOf(uncompressed, (int)
-                    Math.min(limitBytes, Math.max(neededBytes, uncompressed.length * 2L)));
+        if (claimedBytes <= maxBytes) {
+            return Snappy.uncompress(compressed, at, blockBytes, target, start);
         }
-        int written = Snappy.uncompress(compressed, start, blockBytes, uncompressed, sizeBytes);
-        if (written != claimedBytes) {
-            throw new InvalidBatchException(
-                    Problem.COMPRESSION, "a snappy block of " + claimedBytes + " bytes decompressed to " + written);
+        if (block.length < claimedBytes) {
+            block = new byte[claimedBytes];
         }
-        sizeBytes = neededBytes;
+        setPending(block, 0, Snappy.uncompress(compressed, at, blockBytes, block, 0));
+        return 0;
     }
 }

@@ -1,6 +1,6 @@
 /**
  * Record batch compression with gzip, snappy, lz4 and zstd, in the formats of {@code docs/reference/record-batch.md}.
- * Decompressed size is limited both absolutely and relative to the input, regardless of the declared size.
+ * Decompressed size is limited, regardless of the declared size.
  */
 @NullMarked
 package dev.balsa.common.compression;

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * bytes are reused.
  *
  * @param offset the record's offset in its partition
- * @param timestampMs the producer's timestamp, in epoch milliseconds
+ * @param timestampMs the producer's timestamp or the append time, in epoch milliseconds; -1 if there is none
  * @param key null if absent, which differs from empty
  * @param value null for a tombstone
  */

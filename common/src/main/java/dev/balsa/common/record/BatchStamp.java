@@ -34,4 +34,21 @@ public final class BatchStamp {
         batch.putShort(start + BatchLayout.ATTRIBUTES, (short) (attributes | flag));
         batch.putInt(start + BatchLayout.CRC, RecordBatch.computeChecksum(batch));
     }
+
+    /**
+     * Returns a copy of a batch with another timestamp type and maximum timestamp, and without unused attribute bits.
+     * The records are not touched.
+     *
+     * @param batch exactly one batch from position to limit
+     */
+    public static ByteBuffer withTimestamp(ByteBuffer batch, boolean isLogAppendTime, long maxTimestampMs) {
+        ByteBuffer copy =
+                ByteBuffer.allocate(batch.remaining()).put(batch.duplicate()).flip();
+        int kept = copy.getShort(BatchLayout.ATTRIBUTES) & BatchLayout.KNOWN_BITS & ~BatchLayout.LOG_APPEND_TIME_BIT;
+        copy.putShort(
+                BatchLayout.ATTRIBUTES, (short) (isLogAppendTime ? kept | BatchLayout.LOG_APPEND_TIME_BIT : kept));
+        copy.putLong(BatchLayout.MAX_TIMESTAMP, maxTimestampMs);
+        copy.putInt(BatchLayout.CRC, RecordBatch.computeChecksum(copy));
+        return copy;
+    }
 }

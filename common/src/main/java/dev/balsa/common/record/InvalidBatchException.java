@@ -14,19 +14,17 @@ public final class InvalidBatchException extends Exception {
         VERSION,
         /** CRC32C mismatch. */
         CHECKSUM,
-        /** Unknown codec or attribute bits. */
+        /** Unknown codec. */
         ATTRIBUTES,
         /** The record count is inconsistent with the last offset delta or the batch size. */
         COUNT,
-        /** A timestamp is negative, or the maximum timestamp is wrong. */
-        TIMESTAMP,
         /** Producer id, epoch and sequence are inconsistent. */
         PRODUCER,
         /** A record has an invalid length or delta. */
         RECORD,
         /** The payload cannot be decompressed. */
         COMPRESSION,
-        /** The decompressed payload exceeds the reader's limit. */
+        /** The decompressed payload, or one of its records, exceeds the reader's limit. */
         PAYLOAD_TOO_LARGE
     }
 
@@ -50,7 +48,7 @@ public final class InvalidBatchException extends Exception {
     public boolean isCorruption() {
         return switch (problem) {
             case TRUNCATED, LENGTH, CHECKSUM -> true;
-            case VERSION, ATTRIBUTES, COUNT, TIMESTAMP, PRODUCER, RECORD, COMPRESSION, PAYLOAD_TOO_LARGE -> false;
+            case VERSION, ATTRIBUTES, COUNT, PRODUCER, RECORD, COMPRESSION, PAYLOAD_TOO_LARGE -> false;
         };
     }
 }

@@ -7,8 +7,7 @@ import java.util.zip.CRC32C;
 /**
  * A zero-copy view of a record batch; nothing is decompressed until {@link #records} is called.
  *
- * <p>Creating a view checks only the length and magic byte. {@link #verify} performs all checks required before an
- * append. A view is thread-safe as long as the underlying bytes are not modified.
+ * <p>Creating a view checks only the length and magic byte. A view is thread-safe as long as the underlying bytes are not modified.
  */
 public final class RecordBatch {
     /** Size of a batch without records. */
@@ -16,6 +15,12 @@ public final class RecordBatch {
 
     /** Maximum decompressed size of a batch's records; a batch that declares more records than fit is rejected. */
     public static final int MAX_PAYLOAD_BYTES = 64 << 20;
+
+    /** Maximum decompressed size of one record, which bounds the memory of a streaming reader. */
+    public static final int MAX_RECORD_BYTES = 16 << 20;
+
+    /** The timestamp of a record that has none. */
+    public static final long NO_TIMESTAMP = -1;
 
     private final ByteBuffer bytes;
 
@@ -117,7 +122,7 @@ public final class RecordBatch {
         return bytes.getInt(BatchLayout.RECORD_COUNT);
     }
 
-    /** Timestamp of the first record, in epoch milliseconds. */
+    /** The time to which the records' timestamps are relative, usually that of the first, in epoch milliseconds. */
     public long baseTimestampMs() {
         return bytes.getLong(BatchLayout.BASE_TIMESTAMP);
     }
@@ -127,7 +132,7 @@ public final class RecordBatch {
         return bytes.getLong(BatchLayout.MAX_TIMESTAMP);
     }
 
-    /** -1 if the producer is not idempotent. */
+    /** Negative if the producer is not idempotent; its epoch and sequences then have no meaning. */
     public long producerId() {
         return bytes.getLong(BatchLayout.PRODUCER_ID);
     }
@@ -140,12 +145,12 @@ public final class RecordBatch {
         return bytes.getShort(BatchLayout.PRODUCER_EPOCH);
     }
 
-    /** Sequence number of the first record; -1 if the producer is not idempotent. */
+    /** Sequence number of the first record. */
     public int baseSequence() {
         return bytes.getInt(BatchLayout.BASE_SEQUENCE);
     }
 
-    /** Sequence number of the last record, with wrap-around; -1 if the producer is not idempotent. */
+    /** Sequence number of the last record, with wrap-around; -1 if the base sequence is negative. */
     public int lastSequence() {
         return baseSequence() < 0 ? -1 : ProducerStamp.sequenceAfter(baseSequence(), lastOffsetDelta());
     }
@@ -162,7 +167,7 @@ public final class RecordBatch {
         return (attributes() & BatchLayout.COMPRESSION_MASK) != 0;
     }
 
-    /** Whether the timestamp type is LogAppendTime, which Balsa never writes. */
+    /** Whether {@link #maxTimestampMs} is the append time, and replaces the timestamps of all records. */
     public boolean hasLogAppendTime() {
         return (attributes() & BatchLayout.LOG_APPEND_TIME_BIT) != 0;
     }
@@ -174,6 +179,11 @@ public final class RecordBatch {
     /** Whether this is a control batch, which applications never see. */
     public boolean isControl() {
         return (attributes() & BatchLayout.CONTROL_BIT) != 0;
+    }
+
+    /** Whether attribute bits without a meaning are set. */
+    public boolean hasUnusedAttributes() {
+        return (attributes() & ~BatchLayout.KNOWN_BITS) != 0;
     }
 
     private int attributes() {
@@ -192,13 +202,18 @@ public final class RecordBatch {
     }
 
     /**
-     * Performs all checks required before an append: {@link #verifyChecksum}, {@link #verifyHeader} and {@link
-     * #verifyRecords}, in this order. Reads each byte at most twice and allocates almost nothing.
+     * Validates everything that needs no codec: {@link #verifyChecksum}, {@link #verifyHeader}, and the records unless
+     * they are compressed.
      */
     public void verify() throws InvalidBatchException {
         verifyChecksum();
         verifyHeader();
-        verifyRecords();
+        if (!isCompressed()) {
+            RecordReader reader = new RecordReader(this, payload());
+            while (reader.hasNext()) {
+                reader.skip();
+            }
+        }
     }
 
     /** @throws InvalidBatchException {@code CHECKSUM} */
@@ -212,27 +227,12 @@ public final class RecordBatch {
     }
 
     /**
-     * Validates the header: known attributes, contiguous offsets, a plausible record count, timestamps and producer
-     * fields.
+     * Validates the header: a known codec, contiguous offsets, a plausible record count and producer fields.
      *
-     * @throws InvalidBatchException {@code ATTRIBUTES}, {@code COUNT}, {@code TIMESTAMP} or {@code PRODUCER}
+     * @throws InvalidBatchException {@code ATTRIBUTES}, {@code COUNT} or {@code PRODUCER}
      */
     public void verifyHeader() throws InvalidBatchException {
-        if ((attributes() & ~BatchLayout.KNOWN_BITS) != 0) {
-            throw new InvalidBatchException(
-                    Problem.ATTRIBUTES, String.format("attributes %04x contain unknown bits", attributes()));
-        }
-        if (hasLogAppendTime()) {
-            throw new InvalidBatchException(
-                    Problem.ATTRIBUTES, "only CreateTime timestamps are supported; clear the LogAppendTime attribute");
-        }
         verifyCount(compressionType());
-        if (baseTimestampMs() < 0 || maxTimestampMs() < 0) {
-            throw new InvalidBatchException(
-                    Problem.TIMESTAMP,
-                    "timestamps " + baseTimestampMs() + " (first) and " + maxTimestampMs()
-                            + " (largest) must not be negative");
-        }
         verifyProducer();
     }
 
@@ -251,7 +251,8 @@ public final class RecordBatch {
     }
 
     private void verifyProducer() throws InvalidBatchException {
-        boolean none = producerId() == -1 && producerEpoch() == -1 && baseSequence() == -1 && !isTransactional();
+        // As in Kafka, epoch and sequence do not count without an id: kafkajs 2.2.4 writes -1, 0 and 0.
+        boolean none = !hasProducerId() && !isTransactional();
         boolean sequenceFits = baseSequence() >= 0 || (isControl() && baseSequence() == -1);
         boolean idempotent = producerId() >= 0 && producerEpoch() >= 0 && sequenceFits;
         if (!none && !idempotent) {
@@ -259,33 +260,6 @@ public final class RecordBatch {
                     Problem.PRODUCER,
                     "producer id " + producerId() + ", epoch " + producerEpoch() + " and sequence " + baseSequence()
                             + " are inconsistent");
-        }
-    }
-
-    /**
-     * Validates record lengths, offset deltas, count and maximum timestamp against the header. Compressed batches are
-     * skipped; the consumer validates them.
-     *
-     * @throws InvalidBatchException {@code COUNT}, {@code RECORD} or {@code TIMESTAMP}
-     */
-    public void verifyRecords() throws InvalidBatchException {
-        if (isCompressed()) {
-            return;
-        }
-        RecordReader reader = new RecordReader(this, payload());
-        long largestMs = Long.MIN_VALUE;
-        while (reader.hasNext()) {
-            long timestampMs = reader.skip();
-            if (timestampMs < 0) {
-                throw new InvalidBatchException(
-                        Problem.TIMESTAMP, "a record has the negative timestamp " + timestampMs);
-            }
-            largestMs = Math.max(largestMs, timestampMs);
-        }
-        if (largestMs != maxTimestampMs()) {
-            throw new InvalidBatchException(
-                    Problem.TIMESTAMP,
-                    "the batch claims " + maxTimestampMs() + " as its largest timestamp, it is " + largestMs);
         }
     }
 
@@ -312,5 +286,16 @@ public final class RecordBatch {
             return new RecordReader(this, payload());
         }
         return new RecordReader(this, decompressor.decompress(codec, payload(), maxPayloadBytes));
+    }
+
+    /**
+     * Opens a reader that holds one record at a time; a record is valid until the next is read. Closing the reader
+     * closes the stream.
+     *
+     * @param stream the decompressed payload
+     * @param window the reader's buffer; a larger record, up to {@link #MAX_RECORD_BYTES}, gets its own
+     */
+    public RecordReader records(PayloadStream stream, byte[] window) {
+        return new RecordReader(this, stream, window);
     }
 }

@@ -10,16 +10,25 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Iterates over the decompressed records of a batch in offset order. Not thread-safe, and unusable after an exception.
+ * Only a reader of a {@link PayloadStream} needs to be closed.
  */
-public final class RecordReader {
+public final class RecordReader implements AutoCloseable {
+    private static final int MAX_VARINT_BYTES = 5;
+
     private final RecordBatch batch;
-    private final ByteBuffer payload;
-    private final int payloadEnd;
+    private final @Nullable PayloadStream stream;
+    /** All records, or with a stream a window of them. */
+    private ByteBuffer payload;
+
+    private int payloadEnd;
     private int recordsRead;
     private int lastOffsetDelta = -1;
+    private int lastSizeBytes;
+    private int lastHeaderCount;
 
     RecordReader(RecordBatch batch, ByteBuffer payload) throws InvalidBatchException {
         this.batch = batch;
+        this.stream = null;
         this.payload = payload;
         this.payloadEnd = payload.limit();
         if (batch.recordCount() > payload.remaining() / BatchLayout.MIN_RECORD_BYTES) {
@@ -27,6 +36,12 @@ public final class RecordReader {
                     Problem.COUNT,
                     "the batch claims " + batch.recordCount() + " records in " + payload.remaining() + " bytes");
         }
+    }
+
+    RecordReader(RecordBatch batch, PayloadStream stream, byte[] window) {
+        this.batch = batch;
+        this.stream = stream;
+        this.payload = ByteBuffer.wrap(window, 0, 0);
     }
 
     /** True until all records that the batch claims have been read. */
@@ -51,8 +66,12 @@ public final class RecordReader {
         return new BatchRecord(offset, timestampMs, key, value, headers);
     }
 
-    /** Reads the next record's lengths and deltas only and returns its timestamp; allocates nothing of the record's size. */
-    long skip() throws InvalidBatchException {
+    /**
+     * Validates the next record like {@link #next}, without creating it.
+     *
+     * @return its timestamp, in epoch milliseconds
+     */
+    public long skip() throws InvalidBatchException {
         begin();
         long timestampMs = readTimestampMs();
         readOffsetDelta();
@@ -67,6 +86,28 @@ public final class RecordReader {
         return timestampMs;
     }
 
+    /** The offset of the record that was last read or skipped; before the first, the base offset minus 1. */
+    public long lastOffset() {
+        return batch.baseOffset() + lastOffsetDelta;
+    }
+
+    /** The decompressed size of the record that was last read or skipped, without its length prefix. */
+    public int lastSizeBytes() {
+        return lastSizeBytes;
+    }
+
+    /** The number of headers of the record that was last read or skipped. */
+    public int lastHeaderCount() {
+        return lastHeaderCount;
+    }
+
+    @Override
+    public void close() {
+        if (stream != null) {
+            stream.close();
+        }
+    }
+
     /**
      * Sets the payload's limit to the end of the next record; a slice per record would dominate the cost of small ones.
      */
@@ -74,18 +115,52 @@ public final class RecordReader {
         if (!hasNext()) {
             throw new IllegalStateException("no record is left");
         }
+        fill(MAX_VARINT_BYTES);
         int lengthBytes = Varints.readInt(payload);
+        fill(lengthBytes);
         if (lengthBytes < 0 || lengthBytes > payload.remaining()) {
             throw new InvalidBatchException(
                     Problem.RECORD,
                     "record " + recordsRead + " claims " + lengthBytes + " of " + payload.remaining() + " bytes");
         }
+        lastSizeBytes = lengthBytes;
         payload.limit(payload.position() + lengthBytes);
         // Record attributes are unused: writers put zero and readers ignore them.
         if (!payload.hasRemaining()) {
             throw new InvalidBatchException(Problem.RECORD, "record " + recordsRead + " is empty");
         }
         payload.get();
+    }
+
+    /** Reads from the stream until the window holds this many bytes or the stream ends. */
+    private void fill(int neededBytes) throws InvalidBatchException {
+        if (stream == null || payload.remaining() >= neededBytes) {
+            return;
+        }
+        payload.compact();
+        while (payload.position() < neededBytes) {
+            if (!payload.hasRemaining()) {
+                grow(neededBytes);
+            }
+            int read = stream.read(payload.array(), payload.position(), payload.remaining());
+            if (read < 0) {
+                break;
+            }
+            payload.position(payload.position() + read);
+        }
+        payloadEnd = payload.flip().limit();
+    }
+
+    /** Grows in steps, so that a declared length allocates nothing until the bytes arrive. */
+    private void grow(int neededBytes) throws InvalidBatchException {
+        if (neededBytes > RecordBatch.MAX_RECORD_BYTES) {
+            throw new InvalidBatchException(
+                    Problem.PAYLOAD_TOO_LARGE,
+                    "record " + recordsRead + " decompresses to " + neededBytes + " bytes, more than "
+                            + RecordBatch.MAX_RECORD_BYTES);
+        }
+        int capacity = Math.min(neededBytes, 4 * payload.capacity() + 1);
+        payload = ByteBuffer.allocate(capacity).put(payload.flip());
     }
 
     private long readTimestampMs() throws InvalidBatchException {
@@ -140,6 +215,7 @@ public final class RecordReader {
                     Problem.RECORD,
                     "record " + recordsRead + " claims " + count + " headers in " + payload.remaining() + " bytes");
         }
+        lastHeaderCount = count;
         return count;
     }
 
@@ -174,10 +250,10 @@ public final class RecordReader {
         }
         payload.limit(payloadEnd);
         recordsRead++;
-        if (!hasNext() && payload.hasRemaining()) {
+        // The probe has its own array, because the last record still points into the window.
+        if (!hasNext() && (payload.hasRemaining() || (stream != null && stream.read(new byte[1], 0, 1) >= 0))) {
             throw new InvalidBatchException(
-                    Problem.COUNT,
-                    payload.remaining() + " trailing bytes follow the " + recordsRead + " records the batch claims");
+                    Problem.COUNT, "trailing bytes follow the " + recordsRead + " records the batch claims");
         }
     }
 }

@@ -124,19 +124,6 @@ class CodecTest {
         assertEquals(3 << 20, new Decompressor().decompress(type, bomb, 3 << 20).remaining());
     }
 
-    @Test
-    void limitsExpansionRatio() throws Exception {
-        assertEquals(8 << 20, Decompressor.maxPayloadBytes(100));
-        assertEquals(20_000 * 1024, Decompressor.maxPayloadBytes(20_000));
-        assertEquals(64 << 20, Decompressor.maxPayloadBytes(1 << 20));
-        ByteBuffer bomb = compress(CompressionType.ZSTD, new byte[20 << 20]);
-        assertTrue(bomb.remaining() < 8_000);
-        InvalidBatchException rejected = assertThrows(
-                InvalidBatchException.class,
-                () -> new Decompressor().decompress(CompressionType.ZSTD, bomb, LIMIT_BYTES));
-        assertEquals(Problem.PAYLOAD_TOO_LARGE, rejected.problem());
-    }
-
     /** A block's declared size must be validated before allocating. */
     @Test
     void validatesDeclaredSnappySize() throws Exception {

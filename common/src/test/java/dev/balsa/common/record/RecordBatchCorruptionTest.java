@@ -120,8 +120,7 @@ class RecordBatchCorruptionTest {
             }
         }
         assertTrue(
-                seen.containsAll(EnumSet.of(
-                        Problem.ATTRIBUTES, Problem.COUNT, Problem.TIMESTAMP, Problem.PRODUCER, Problem.RECORD)),
+                seen.containsAll(EnumSet.of(Problem.ATTRIBUTES, Problem.COUNT, Problem.PRODUCER, Problem.RECORD)),
                 seen.toString());
     }
 

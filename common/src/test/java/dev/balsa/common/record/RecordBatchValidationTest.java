@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.common.compression.Decompressor;
 import dev.balsa.common.record.InvalidBatchException.Problem;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -64,6 +65,13 @@ class RecordBatchValidationTest {
                     InvalidBatchException.class,
                     () -> RandomBatches.readAll(batch, KafkaOracle::decompress),
                     codec + " " + count);
+            assertThrows(InvalidBatchException.class, () -> {
+                try (RecordReader reader = new Decompressor().stream(batch, new byte[16])) {
+                    while (reader.hasNext()) {
+                        reader.skip();
+                    }
+                }
+            });
         }
     }
 
@@ -84,25 +92,16 @@ class RecordBatchValidationTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {5, 6, 7, 0x08, 0x40, 0x80, 0x4000, 0x8000})
-    void rejectsUnknownAttributes(int attributes) throws Exception {
+    @ValueSource(ints = {5, 6, 7})
+    void rejectsUnknownCodecs(int attributes) throws Exception {
         assertProblem(Problem.ATTRIBUTES, changed(bytes -> bytes.putShort(BatchLayout.ATTRIBUTES, (short) attributes)));
-    }
-
-    @Test
-    void timestampsAreChecked() throws Exception {
-        assertProblem(Problem.TIMESTAMP, changed(bytes -> bytes.putLong(BatchLayout.BASE_TIMESTAMP, -1)));
-        assertProblem(Problem.TIMESTAMP, changed(bytes -> bytes.putLong(BatchLayout.MAX_TIMESTAMP, -1)));
-        assertProblem(Problem.TIMESTAMP, changed(bytes -> bytes.putLong(BatchLayout.MAX_TIMESTAMP, NOW_MS + 999)));
-        assertProblem(Problem.TIMESTAMP, changed(bytes -> bytes.putLong(BatchLayout.BASE_TIMESTAMP, Long.MAX_VALUE)));
     }
 
     @Test
     void rejectsInconsistentProducerFields() throws Exception {
         assertProblem(Problem.PRODUCER, changed(bytes -> bytes.putLong(BatchLayout.PRODUCER_ID, 5)));
-        assertProblem(Problem.PRODUCER, changed(bytes -> bytes.putLong(BatchLayout.PRODUCER_ID, -2)));
-        assertProblem(Problem.PRODUCER, changed(bytes -> bytes.putShort(BatchLayout.PRODUCER_EPOCH, (short) 1)));
-        assertProblem(Problem.PRODUCER, changed(bytes -> bytes.putInt(BatchLayout.BASE_SEQUENCE, 0)));
+        changed(bytes -> bytes.putShort(BatchLayout.PRODUCER_EPOCH, (short) 0).putInt(BatchLayout.BASE_SEQUENCE, 0))
+                .verify();
         assertProblem(
                 Problem.PRODUCER,
                 changed(bytes -> bytes.putShort(BatchLayout.ATTRIBUTES, (short) BatchLayout.TRANSACTIONAL_BIT)));

@@ -21,11 +21,10 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalLong;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,7 +38,6 @@ public final class ReadPath {
     private static final long THROTTLE_RETRY_MS = 100;
     private static final int SEARCH_BYTES = 1 << 20;
     private static final int MAX_SEARCHES = 3;
-    private static final long NO_OFFSET = -1;
 
     private final RaftGroup group;
     private final PartitionLog log;
@@ -204,8 +202,9 @@ public final class ReadPath {
         return beforeOffset < 0 || beforeOffset > highWatermark ? outOfRange(beforeOffset) : null;
     }
 
-    /** Finds the base offset of the first batch with a record at or after the timestamp, or -1. */
-    public void offsetForTimestamp(long timestampMs, LongConsumer found, Consumer<Failure> failed) {
+    /** Finds the first record with at least this timestamp. */
+    public void offsetForTimestamp(
+            long timestampMs, Consumer<Optional<TimestampMatch>> found, Consumer<Failure> failed) {
         searchTimestamp(timestampMs, MAX_SEARCHES, found, failed);
     }
 
@@ -271,60 +270,65 @@ public final class ReadPath {
     }
 
     /** Searches the segments, then the entries that were not yet in segments when the search began. */
-    private void searchTimestamp(long timestampMs, int searchesLeft, LongConsumer found, Consumer<Failure> failed) {
+    private void searchTimestamp(
+            long timestampMs, int searchesLeft, Consumer<Optional<TimestampMatch>> found, Consumer<Failure> failed) {
         Failure rejection = searchesLeft == 0 ? tooManyColdReads() : checkReadable();
         if (rejection != null) {
             Callbacks.complete(failed, rejection);
             return;
         }
-        long fromOffset = startOffset();
+        TimestampScan scan = new TimestampScan(timestampMs, startOffset());
         Runnable retry = () -> searchTimestamp(timestampMs, searchesLeft - 1, found, failed);
+        Consumer<Optional<TimestampMatch>> complete = match -> {
+            if (scan.fromOffset() < startOffset()) {
+                retry.run();
+            } else {
+                Callbacks.complete(found, match.filter(record -> record.offset() < highWatermark));
+            }
+        };
+        Consumer<Exception> broken = problem -> {
+            if (scan.fromOffset() < startOffset()) {
+                retry.run();
+            } else {
+                Callbacks.complete(failed, unreadable(problem));
+            }
+        };
+        Consumer<List<Entry>> scanMemory = candidates -> inBackground(
+                () -> {
+                    Optional<TimestampMatch> match = scan.inEntries(candidates);
+                    group.execute(() -> complete.accept(match));
+                },
+                broken,
+                failed);
         inBackground(
                 () -> {
                     long storedIndex = log.storedIndex();
-                    long offset = log.offsetForTimestamp(timestampMs, fromOffset);
+                    Optional<TimestampMatch> stored = scan.inSegments(log);
                     group.execute(() -> {
-                        OptionalLong result = offset >= 0
-                                ? OptionalLong.of(offset < highWatermark ? offset : NO_OFFSET)
-                                : searchMemory(timestampMs, fromOffset, storedIndex + 1);
-                        if (result.isEmpty() || fromOffset < startOffset()) {
-                            retry.run();
+                        if (stored.isPresent()) {
+                            complete.accept(stored);
                         } else {
-                            // The batch may begin before the log start offset.
-                            long first = result.getAsLong();
-                            long match = first == NO_OFFSET ? NO_OFFSET : Math.max(first, fromOffset);
-                            Callbacks.run(() -> found.accept(match));
+                            candidatesInMemory(scan, storedIndex + 1).ifPresentOrElse(scanMemory, retry);
                         }
                     });
                 },
-                problem -> {
-                    if (fromOffset < startOffset()) {
-                        retry.run();
-                    } else {
-                        Callbacks.complete(failed, unreadable(problem));
-                    }
-                },
+                broken,
                 failed);
     }
 
-    /** @return -1 if no entry from {@code fromIndex} on matches; empty if some were evicted from memory meanwhile */
-    private OptionalLong searchMemory(long timestampMs, long fromOffset, long fromIndex) {
+    /** @return empty if some entries from {@code fromIndex} on were evicted from memory meanwhile */
+    private Optional<List<Entry>> candidatesInMemory(TimestampScan scan, long fromIndex) {
+        List<Entry> candidates = new ArrayList<>();
         long index = fromIndex;
         while (index <= appliedIndex) {
             List<Entry> entries = group.inMemory(index, appliedIndex, SEARCH_BYTES);
             if (entries.isEmpty()) {
-                return OptionalLong.empty();
+                return Optional.empty();
             }
-            for (Entry entry : entries) {
-                if (entry.kind() == EntryKind.DATA
-                        && EntryFrame.maxTimestampMs(entry) >= timestampMs
-                        && EntryFrame.nextOffset(entry) > fromOffset) {
-                    return OptionalLong.of(EntryFrame.baseOffset(entry));
-                }
-            }
+            entries.stream().filter(scan::isCandidate).forEach(candidates::add);
             index = entries.getLast().index() + 1;
         }
-        return OptionalLong.of(NO_OFFSET);
+        return Optional.of(candidates);
     }
 
     /**

@@ -1,5 +1,6 @@
 package dev.balsa.broker.partition.produce;
 
+import dev.balsa.broker.metadata.TimestampType;
 import dev.balsa.broker.partition.producerstate.WrittenBatch;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.log.Entry;
@@ -20,8 +21,9 @@ public record BatchLocation(long index, int term, long baseOffset, long lastOffs
                 batch.index(), batch.term(), batch.baseOffset(), batch.lastOffset(), batch.appendTimeMs());
     }
 
-    ProduceOutcome.Appended appended(long logStartOffset, Acks reached, boolean duplicate) {
+    ProduceOutcome.Appended appended(
+            TimestampType timestampType, long logStartOffset, Acks reached, boolean duplicate) {
         return new ProduceOutcome.Appended(
-                baseOffset, lastOffset, appendTimeMs, term, logStartOffset, reached, duplicate);
+                baseOffset, lastOffset, appendTimeMs, timestampType, term, logStartOffset, reached, duplicate);
     }
 }

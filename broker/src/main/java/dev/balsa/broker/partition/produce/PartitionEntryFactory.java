@@ -1,6 +1,8 @@
 package dev.balsa.broker.partition.produce;
 
+import dev.balsa.broker.metadata.TimestampType;
 import dev.balsa.broker.statemachine.StampedEntries;
+import dev.balsa.common.record.BatchStamp;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.core.Proposal;
 import dev.balsa.raft.log.Entry;
@@ -17,13 +19,15 @@ public final class PartitionEntryFactory extends StampedEntries {
         if (!(proposal instanceof BatchProposal(CheckedBatch batch))) {
             throw new IllegalArgumentException("expected a batch or control proposal, not " + proposal.getClass());
         }
+        long appendTimeMs = appendTimeMs(previous);
+        boolean isLogAppendTime = batch.timestampType() == TimestampType.LOG_APPEND_TIME;
         return EntryFrame.data(
                 index,
                 term,
                 nextOffset(previous),
                 batch.recordCount(),
-                appendTimeMs(previous),
-                batch.maxTimestampMs(),
-                batch.bytes());
+                appendTimeMs,
+                isLogAppendTime ? appendTimeMs : batch.maxTimestampMs(),
+                isLogAppendTime ? BatchStamp.withTimestamp(batch.bytes(), true, appendTimeMs) : batch.bytes());
     }
 }

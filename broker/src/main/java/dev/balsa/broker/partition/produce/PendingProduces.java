@@ -173,7 +173,9 @@ public final class PendingProduces {
 
     private void acknowledge(Waiter waiter, BatchLocation location, Acks reached) {
         Callbacks.complete(
-                waiter.write.done(), location.appended(logStartOffset.getAsLong(), reached, waiter.duplicate));
+                waiter.write.done(),
+                location.appended(
+                        waiter.write.batch().timestampType(), logStartOffset.getAsLong(), reached, waiter.duplicate));
     }
 
     /** Fails a write and its pipeline, which then rejects later writes until it is resumed. */

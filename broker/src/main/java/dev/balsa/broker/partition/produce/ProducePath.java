@@ -2,6 +2,7 @@ package dev.balsa.broker.partition.produce;
 
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.metadata.TimestampType;
 import dev.balsa.broker.partition.common.Callbacks;
 import dev.balsa.broker.partition.common.Leadership;
 import dev.balsa.broker.partition.common.PartitionSettings;
@@ -287,7 +288,9 @@ public final class ProducePath {
             return write;
         }
         Callbacks.complete(
-                write.done(), new ProduceOutcome.Appended(-1, -1, -1, leadership.term(), 0, Acks.NONE, false));
+                write.done(),
+                new ProduceOutcome.Appended(
+                        -1, -1, -1, TimestampType.CREATE_TIME, leadership.term(), 0, Acks.NONE, false));
         return withoutCallback(write);
     }
 
@@ -348,7 +351,7 @@ public final class ProducePath {
             return leadership.staleEpoch(write.leaderEpoch());
         }
         if (write.batch().sizeBytes() > settings.maxBatchBytes()) {
-            return CheckedBatch.tooLarge(write.batch().sizeBytes(), settings.maxBatchBytes());
+            return exceedsJournal(write.batch().sizeBytes());
         }
         if (write.batch().isIdempotent() && !tailLoaded) {
             return leadership.notYetReady();
@@ -373,6 +376,15 @@ public final class ProducePath {
                 write.pipeline(),
                 write.resume(),
                 outcome -> {});
+    }
+
+    private Failure exceedsJournal(int sizeBytes) {
+        return Failure.of(
+                        ErrorReason.RECORD_TOO_LARGE,
+                        "a batch of " + sizeBytes + " bytes exceeds the " + settings.maxBatchBytes()
+                                + " bytes that the broker's journal holds; send smaller batches, or raise"
+                                + " journal.file.bytes on all brokers to twice the batch size")
+                .with("max_message_bytes", Integer.toString(settings.maxBatchBytes()));
     }
 
     private static Failure queueTimeout() {

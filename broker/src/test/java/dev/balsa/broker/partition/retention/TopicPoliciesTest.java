@@ -26,7 +26,8 @@ class TopicPoliciesTest {
     private static final RetentionPolicy STATE_LOG_POLICY = new RetentionPolicy(-1, 1, 1 << 20, 1);
 
     private MetadataImage image = MetadataImage.EMPTY;
-    private final TopicPolicies policies = new TopicPolicies(() -> image, new TopicDefaults(3 << 20), STATE_LOG_POLICY);
+    private final TopicPolicies policies =
+            new TopicPolicies(() -> image, new TopicDefaults(3 << 20, 1 << 20), STATE_LOG_POLICY);
 
     private void apply(MetadataRecord... records) {
         image = new ImageBuilder(image).applyAll(List.of(records)).image();

@@ -1,0 +1,108 @@
+package dev.balsa.broker.api;
+
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.partition.PartitionReplica;
+import dev.balsa.broker.partition.produce.Acks;
+import dev.balsa.broker.partition.produce.BatchValidator;
+import dev.balsa.broker.partition.produce.CheckedBatch;
+import dev.balsa.broker.partition.produce.ProduceOutcome;
+import dev.balsa.broker.partition.produce.ProducePath;
+import dev.balsa.broker.partition.produce.ProducePolicy;
+import dev.balsa.broker.partition.produce.ProduceWrite;
+import dev.balsa.broker.partition.produce.WallClock;
+import dev.balsa.broker.partition.produce.WritePipeline;
+import dev.balsa.common.record.RecordBatch;
+import dev.balsa.raft.runtime.MonotonicClock;
+import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+
+/**
+ * Validates writes and hands them to their replicas in each caller's order. An uncompressed batch costs no more than
+ * receiving it and is validated at once; a compressed one is validated on a pool. Thread-safe.
+ */
+public final class WriteValidation {
+    /** A routed write that has not reached its replica yet. */
+    record Prepared(boolean isExpensive, BiConsumer<WritePipeline, Consumer<ProduceOutcome>> action) {
+        /** Starts the write after the earlier ones of the sequence. */
+        void start(TaskSequence sequence, WritePipeline pipeline, Consumer<ProduceOutcome> done) {
+            sequence.add(isExpensive, () -> action.accept(pipeline, done));
+        }
+    }
+
+    private final ProducerIds producerIds;
+    private final BatchValidator validator;
+    private final MonotonicClock clock;
+    private final Executor pool;
+
+    /** @param pool decompresses; its queue holds one task per request or session with unvalidated batches */
+    public WriteValidation(ProducerIds producerIds, WallClock wallClock, MonotonicClock clock, Executor pool) {
+        this.producerIds = producerIds;
+        this.validator = new BatchValidator(wallClock);
+        this.clock = clock;
+        this.pool = pool;
+    }
+
+    /** Creates the sequence for one request or session. */
+    TaskSequence newSequence() {
+        return new TaskSequence(pool);
+    }
+
+    Prepared prepare(ProduceApi.Write write, PartitionReplica replica, Acks acks, long deadlineNanos) {
+        try {
+            ProducePolicy policy = replica.producePolicy();
+            RecordBatch batch = BatchValidator.parse(write.payload().batch(policy.maxBatchBytes()), policy);
+            if (!batch.isCompressed()) {
+                return accepted(validator.validate(batch, policy), write, replica, acks, deadlineNanos);
+            }
+            return new Prepared(
+                    true,
+                    (pipeline, done) -> decompress(batch, policy, write, replica, acks, deadlineNanos)
+                            .action()
+                            .accept(pipeline, done));
+        } catch (FailureException e) {
+            return rejected(replica, e.failure(), deadlineNanos);
+        }
+    }
+
+    private Prepared decompress(
+            RecordBatch batch,
+            ProducePolicy policy,
+            ProduceApi.Write write,
+            PartitionReplica replica,
+            Acks acks,
+            long deadlineNanos) {
+        if (clock.nanos() - deadlineNanos >= 0) {
+            return rejected(replica, ProducePath.throttled("the batch timed out before its validation"), deadlineNanos);
+        }
+        try {
+            return accepted(validator.validate(batch, policy), write, replica, acks, deadlineNanos);
+        } catch (FailureException | RuntimeException e) {
+            return rejected(replica, Futures.failure(e), deadlineNanos);
+        }
+    }
+
+    private Prepared accepted(
+            CheckedBatch batch, ProduceApi.Write write, PartitionReplica replica, Acks acks, long deadlineNanos)
+            throws FailureException {
+        producerIds.check(batch);
+        return new Prepared(
+                false,
+                (pipeline, done) -> replica.produce(new ProduceWrite(
+                        batch, acks, write.leaderEpoch(), deadlineNanos, pipeline, write.resume(), done)));
+    }
+
+    /** The rejection goes through the replica's queue, so that it does not fail earlier writes. */
+    static Prepared rejected(PartitionReplica replica, Failure failure, long deadlineNanos) {
+        return new Prepared(false, (pipeline, done) -> replica.reject(pipeline, failure, deadlineNanos, done));
+    }
+
+    /** Rejects a write to a partition that this broker does not lead. */
+    static Prepared misrouted(Failure failure) {
+        return new Prepared(false, (pipeline, done) -> {
+            pipeline.fail();
+            done.accept(new ProduceOutcome.Rejected(failure));
+        });
+    }
+}

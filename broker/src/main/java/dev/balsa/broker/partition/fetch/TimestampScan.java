@@ -1,0 +1,76 @@
+package dev.balsa.broker.partition.fetch;
+
+import dev.balsa.common.compression.Decompressor;
+import dev.balsa.common.record.InvalidBatchException;
+import dev.balsa.common.record.RecordBatch;
+import dev.balsa.common.record.RecordReader;
+import dev.balsa.log.entry.EntryFrame;
+import dev.balsa.log.entry.StoredEntries;
+import dev.balsa.log.entry.StoredEntry;
+import dev.balsa.log.replica.PartitionLog;
+import dev.balsa.raft.log.Entry;
+import dev.balsa.raft.log.EntryKind;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Finds the first record at or after {@code fromOffset} with at least a timestamp. A batch's maximum timestamp only makes
+ * it a candidate, since its matching records may be deleted. Scans read and decompress, so they do not run on an event
+ * loop.
+ */
+record TimestampScan(long timestampMs, long fromOffset) {
+    private static final int WINDOW_BYTES = 16 << 10;
+
+    /** Reads the entry's header only. */
+    boolean isCandidate(Entry entry) {
+        return entry.kind() == EntryKind.DATA
+                && EntryFrame.maxTimestampMs(entry) >= timestampMs
+                && EntryFrame.nextOffset(entry) > fromOffset;
+    }
+
+    Optional<TimestampMatch> inSegments(PartitionLog log) throws IOException {
+        long offset = log.offsetForTimestamp(timestampMs, fromOffset);
+        while (offset >= 0) {
+            try (StoredEntries entries = log.readFromOffset(offset, 1)) {
+                if (entries.list().isEmpty()) {
+                    throw new IOException("the batch at offset " + offset + " was deleted during the search");
+                }
+                StoredEntry candidate = entries.list().getFirst();
+                Optional<TimestampMatch> match = inBatch(candidate);
+                if (match.isPresent()) {
+                    return match;
+                }
+                offset = log.offsetForTimestamp(timestampMs, candidate.header().nextOffset());
+            }
+        }
+        return Optional.empty();
+    }
+
+    Optional<TimestampMatch> inEntries(List<Entry> candidates) {
+        for (Entry candidate : candidates) {
+            Optional<TimestampMatch> match = inBatch(StoredEntry.of(candidate));
+            if (match.isPresent()) {
+                return match;
+            }
+        }
+        return Optional.empty();
+    }
+
+    private Optional<TimestampMatch> inBatch(StoredEntry entry) {
+        int leaderEpoch = entry.header().term();
+        try (RecordReader reader = new Decompressor().stream(RecordBatch.of(entry.payload()), new byte[WINDOW_BYTES])) {
+            while (reader.hasNext()) {
+                long recordMs = reader.skip();
+                if (recordMs >= timestampMs && reader.lastOffset() >= fromOffset) {
+                    return Optional.of(new TimestampMatch(reader.lastOffset(), recordMs, leaderEpoch));
+                }
+            }
+            return Optional.empty();
+        } catch (InvalidBatchException e) {
+            // Brokers of feature level 1 stored compressed batches unchecked. A lookup must not skip their records.
+            long offset = Math.max(entry.header().baseOffset(), fromOffset);
+            return Optional.of(new TimestampMatch(offset, entry.header().maxTimestampMs(), leaderEpoch));
+        }
+    }
+}

@@ -1,0 +1,33 @@
+package dev.balsa.broker.partition.produce;
+
+import dev.balsa.broker.metadata.FeatureLevel;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.PartitionAssignment;
+import dev.balsa.broker.metadata.TimestampType;
+import dev.balsa.broker.metadata.TopicDefaults;
+import dev.balsa.broker.metadata.TopicImage;
+import dev.balsa.broker.metadata.TopicOption;
+import dev.balsa.raft.GroupId;
+import java.util.Map;
+
+/**
+ * The topic options that apply to a write.
+ *
+ * @param maxBatchBytes {@code max.message.bytes}, after compression
+ * @param maxTimestampAheadMs {@code message.timestamp.after.max.ms}; applies to CreateTime only
+ */
+public record ProducePolicy(int maxBatchBytes, TimestampType timestampType, long maxTimestampAheadMs) {
+    /** Returns the policy of a group's topic, or the defaults if the topic was deleted. */
+    public static ProducePolicy of(MetadataImage image, GroupId group, TopicDefaults defaults) {
+        PartitionAssignment assignment = image.partition(group);
+        TopicImage topic = assignment == null ? null : image.topic(assignment.topicId());
+        Map<String, String> configs = topic == null ? Map.of() : topic.configs();
+        return new ProducePolicy(
+                (int) defaults.valueOf(TopicOption.MAX_MESSAGE_BYTES, configs),
+                defaults.timestampType(configs),
+                // Below this level the option cannot be raised, and older leaders have no limit.
+                image.featureLevel() < FeatureLevel.OPERATIONS
+                        ? Long.MAX_VALUE
+                        : defaults.valueOf(TopicOption.MESSAGE_TIMESTAMP_AFTER_MAX_MS, configs));
+    }
+}
