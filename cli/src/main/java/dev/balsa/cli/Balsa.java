@@ -51,6 +51,7 @@ public final class Balsa {
         ErrorReport errors = new ErrorReport();
         return HelpOption.addToAll(new CommandLine(new Balsa())
                 .setExecutionExceptionHandler(errors)
+                .setExecutionStrategy(new OutputCheck())
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 .setUsageHelpAutoWidth(true));
     }

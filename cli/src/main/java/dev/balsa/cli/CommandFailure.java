@@ -13,6 +13,12 @@ public final class CommandFailure extends RuntimeException {
         this.advice = advice;
     }
 
+    /** Standard output could not be written. */
+    public static CommandFailure outputFailed() {
+        return new CommandFailure(
+                ExitCode.FAILED, "failed to write to standard output", "check for a closed pipe or a full disk");
+    }
+
     public int exitCode() {
         return exitCode;
     }

@@ -21,6 +21,11 @@ public final class Terminal {
         out.flush();
     }
 
+    /** Returns whether standard output can no longer be written, so that a command that only prints can stop early. */
+    public boolean hasOutputFailed() {
+        return OutputCheck.hasFailed(spec().commandLine().getOut());
+    }
+
     /** Prints maps, collections and scalars to standard output as one line of JSON. */
     public void json(Object document) {
         line(new GsonBuilder()

@@ -148,7 +148,7 @@ public final class BrokerKeys {
             "offsets.retention.minutes",
             ConfigType.number(1, 10_000_000),
             "10080",
-            "Time after which the committed offsets of an empty group expire.");
+            "Time after which the committed offsets of an empty group or an unsubscribed topic expire.");
 
     public static final ConfigKey<Integer> MAX_CONNECTIONS = new ConfigKey<>(
             "max.connections",

@@ -113,7 +113,7 @@ final class DumpCommand implements Callable<Integer> {
         terminal.line("  " + segment.file().getFileName() + ": " + segment.countedBytes() + " of "
                 + segment.sizeBytes() + " bytes checkpointed, "
                 + (prefix == null ? "corrupt header" : "starts after " + prefix.previous()));
-        if (!entries || segment.countedBytes() == 0) {
+        if (!entries || segment.countedBytes() == 0 || terminal.hasOutputFailed()) {
             return;
         }
         try {
@@ -130,7 +130,7 @@ final class DumpCommand implements Callable<Integer> {
     }
 
     private void records(Replica replica, Entry entry) throws IOException {
-        if (entry.kind() != EntryKind.DATA) {
+        if (entry.kind() != EntryKind.DATA || terminal.hasOutputFailed()) {
             return;
         }
         try {

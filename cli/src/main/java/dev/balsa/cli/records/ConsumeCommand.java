@@ -85,6 +85,8 @@ public final class ConsumeCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         RecordFormat template = RecordFormat.parse(format);
         Map<String, String> options = connection.options();
+        // An automatic commit could cover records that were not written.
+        options.put("enable.auto.commit", "false");
         if (group != null) {
             return callAsMember(group, options, template);
         }
@@ -128,7 +130,7 @@ public final class ConsumeCommand implements Callable<Integer> {
 
     private static void seek(BalsaConsumer<byte[], byte[]> consumer, List<TopicPartition> partitions, Instant time) {
         Map<TopicPartition, Long> times = new HashMap<>();
-        partitions.forEach(part -> times.put(part, time.toEpochMilli()));
+        partitions.forEach(part -> times.put(part, Math.max(0, time.toEpochMilli())));
         consumer.offsetsForTimes(times).forEach((part, found) -> {
             if (found == null) {
                 consumer.seekToEnd(List.of(part));

@@ -28,8 +28,6 @@ final class GroupConsumer {
     static long run(Map<String, String> options, String topic, RecordFormat template, long maxRecords)
             throws IOException {
         Map<String, String> all = new HashMap<>(options);
-        // Commit manually, so that only printed records are committed.
-        all.put("enable.auto.commit", "false");
         all.put("max.poll.records", Long.toString(Math.max(1, Math.min(maxRecords, POLL_RECORDS))));
         CountDownLatch left = new CountDownLatch(1);
         try (BalsaConsumer<byte[], byte[]> consumer =

@@ -1,7 +1,6 @@
 package dev.balsa.cli.records;
 
 import dev.balsa.cli.CommandFailure;
-import dev.balsa.cli.ExitCode;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 
@@ -15,8 +14,7 @@ final class StandardOutput extends BufferedOutputStream {
     public synchronized void flush() throws IOException {
         super.flush();
         if (System.out.checkError()) {
-            throw new CommandFailure(
-                    ExitCode.FAILED, "failed to write to standard output", "check for a closed pipe or a full disk");
+            throw CommandFailure.outputFailed();
         }
     }
 }

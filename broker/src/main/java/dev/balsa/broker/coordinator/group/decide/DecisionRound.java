@@ -27,6 +27,7 @@ public final class DecisionRound {
     private final long nowMs;
     private final List<GroupRecord> records = new ArrayList<>();
     private final SortedMap<String, List<GroupEvent>> reasons = new TreeMap<>();
+    private final GroupsState initial;
     private GroupsState state;
 
     /**
@@ -36,6 +37,7 @@ public final class DecisionRound {
     public DecisionRound(GroupSettings settings, GroupsState state, TopicCatalog catalog, long nowMs) {
         this.members = new MemberDecider(settings);
         this.offsets = new OffsetDecider(settings);
+        this.initial = state;
         this.state = state;
         this.catalog = catalog;
         this.nowMs = nowMs;
@@ -80,7 +82,11 @@ public final class DecisionRound {
         for (Map.Entry<String, List<GroupEvent>> entry : reasons.entrySet()) {
             Group group = state.group(entry.getKey());
             if (group != null) {
-                append(new Rebalancer(group, catalog).rebalance(entry.getValue(), nowMs));
+                Group before = initial.group(entry.getKey());
+                if (before != null) {
+                    append(NewPartitions.startOffsets(before, group, catalog));
+                }
+                append(new Rebalancer(group, catalog).rebalance(before, entry.getValue(), nowMs));
                 reconcile(entry.getKey());
             }
         }
@@ -101,6 +107,7 @@ public final class DecisionRound {
             case GroupRequest.RemoveGroup remove -> OffsetDecider.removeGroup(state, remove);
             case GroupRequest.CheckTopics check -> checkTopics(check.group());
             case GroupRequest.ExpireOffsets forget -> offsets.expireOffsets(state, forget);
+            case GroupRequest.ExpireTopics forget -> offsets.expireTopics(state, forget, catalog);
         };
     }
 
@@ -110,7 +117,7 @@ public final class DecisionRound {
             return Decision.NO_OP;
         }
         List<GroupRecord> removals = OffsetDecider.removeForDeletedTopics(group, catalog);
-        if (new Subscriptions(catalog).subscribedTopics(group).equals(group.topics())) {
+        if (group.members().isEmpty() || new Subscriptions(catalog).subscribedTopics(group).equals(group.topics())) {
             return Decision.of(removals);
         }
         return Decision.of(

@@ -1,5 +1,6 @@
 package dev.balsa.broker.coordinator.group.decide;
 
+import java.util.Set;
 import dev.balsa.broker.coordinator.group.state.CommittedOffset;
 import dev.balsa.broker.coordinator.group.state.GroupEvent;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
@@ -124,4 +125,11 @@ public sealed interface GroupRequest {
 
     /** @param logTimeMs the current time according to entry timestamps */
     record ExpireOffsets(String group, long logTimeMs) implements GroupRequest {}
+
+    /**
+     * Expires the offsets of topics that the members no longer subscribe to.
+     *
+     * @param logTimeMs the current time according to entry timestamps
+     */
+    record ExpireTopics(String group, Set<UUID> topicIds, long logTimeMs) implements GroupRequest {}
 }

@@ -232,6 +232,25 @@ final class OffsetDecider {
         return Decision.of(removal(group, expired));
     }
 
+    Decision expireTopics(GroupsState state, GroupRequest.ExpireTopics request, TopicCatalog catalog) {
+        Group group = state.group(request.group());
+        if (group == null || group.members().isEmpty()) {
+            return Decision.NO_OP;
+        }
+        // A member may have subscribed since the request was queued.
+        SortedMap<UUID, Integer> subscribed = new Subscriptions(catalog).subscribedTopics(group);
+        long cutoffMs = request.logTimeMs() - settings.offsetRetentionMs();
+        SortedSet<PartitionKey> expired = new TreeSet<>();
+        group.offsets().forEach((partition, offset) -> {
+            if (request.topicIds().contains(partition.topicId())
+                    && !subscribed.containsKey(partition.topicId())
+                    && offset.committedAtMs() <= cutoffMs) {
+                expired.add(partition);
+            }
+        });
+        return Decision.of(removal(group, expired));
+    }
+
     private static List<GroupRecord> removal(Group group, SortedSet<PartitionKey> partitions) {
         return partitions.isEmpty() ? List.of() : List.of(new OffsetsRemoved(group.name(), List.copyOf(partitions)));
     }

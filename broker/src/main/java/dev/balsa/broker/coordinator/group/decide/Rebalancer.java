@@ -50,7 +50,8 @@ final class Rebalancer {
         members.sort(ORDER);
     }
 
-    List<GroupRecord> rebalance(List<GroupEvent> reasons, long nowMs) {
+    /** @param before the group as of its last assignment, or null if it is new */
+    List<GroupRecord> rebalance(@Nullable Group before, List<GroupEvent> reasons, long nowMs) {
         SortedMap<UUID, Integer> covered = subscriptions.subscribedTopics(group);
         Assignor assignor = Assignor.selectByVote(
                 members.stream().map(member -> member.profile().assignor()).toList());
@@ -64,9 +65,11 @@ final class Rebalancer {
                 records.add(changed);
             }
         }
-        boolean isSame = covered.equals(group.topics()) && assignor.wireName().equals(group.assignor());
+        // An empty group keeps the partition counts, to recognize the partitions that are added before it resumes.
+        SortedMap<UUID, Integer> topics = members.isEmpty() && before != null ? subscriptions.lastAssignedTopics(before) : covered;
+        boolean isSame = topics.equals(group.topics()) && assignor.wireName().equals(group.assignor());
         if (!isSame || !records.isEmpty()) {
-            records.addFirst(new AssignmentMade(group.name(), epoch, assignor.wireName(), covered));
+            records.addFirst(new AssignmentMade(group.name(), epoch, assignor.wireName(), topics));
         }
         records.add(new RebalanceRecorded(
                 group.name(),

@@ -90,6 +90,18 @@ final class Subscriptions {
         return covered;
     }
 
+    /** Returns the current partition count of every topic of the group's last assignment that still exists. */
+    SortedMap<UUID, Integer> lastAssignedTopics(Group group) {
+        SortedMap<UUID, Integer> topics = new TreeMap<>();
+        for (UUID id : group.topics().keySet()) {
+            TopicCatalog.Topic topic = catalog.byId(id);
+            if (topic != null) {
+                topics.put(id, topic.partitions());
+            }
+        }
+        return topics;
+    }
+
     /** Bounds the program size before compiling, since counted repetitions are expanded. Overestimates by treating all groups as nested. */
     private static void checkExpansion(String pattern) {
         double size = pattern.length();

@@ -32,6 +32,7 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
     private final long termStartMs;
     private final MemberSessions sessions;
     private final DelayedHeartbeats heartbeats = new DelayedHeartbeats();
+    private final AbandonedTopics abandoned;
 
     /** Timers pause while their earlier requests are pending, which bounds the queue. */
     private int pendingInternal;
@@ -49,6 +50,7 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
         this.group = group;
         this.ports = ports;
         this.termStartMs = termStartMs;
+        this.abandoned = new AbandonedTopics(ports.settings().offsetRetentionMs());
         this.sessions = new MemberSessions(runtime.state(), ports.clock().nanos());
     }
 
@@ -110,6 +112,7 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
         for (GroupRecord record : records) {
             sessions.onApplied(record, state);
             heartbeats.onApplied(record, state);
+            abandoned.onApplied(record);
         }
     }
 
@@ -150,7 +153,7 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
         long logTimeMs = Math.min(
                 Math.max(state.lastTimeMs(), termStartMs + TimeUnit.NANOSECONDS.toMillis(sessions.elapsedNanos())),
                 ports.retention().clock().nowMs());
-        List<GroupRequest> expired = new ArrayList<>();
+        List<GroupRequest> expired = new ArrayList<>(abandoned.expired(state, logTimeMs));
         for (Group candidate : state.groups().values()) {
             if (candidate.members().isEmpty()
                     && candidate.emptySinceMs() + ports.settings().offsetRetentionMs() <= logTimeMs) {

@@ -16,7 +16,7 @@ import org.pcollections.TreePMap;
  *
  * @param epoch increases with every membership or assignment change
  * @param assignor produced the current assignment; empty before the first
- * @param topics partition counts of the topics in the current assignment
+ * @param topics partition counts of the topics in the current assignment; for an empty group, in its last one
  * @param members by member id
  * @param history rebalances, newest first, at most {@link #MAX_HISTORY}
  * @param emptySinceMs when the last member left, or the creation time if there never was one

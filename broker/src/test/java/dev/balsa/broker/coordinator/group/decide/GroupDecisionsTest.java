@@ -1,5 +1,7 @@
 package dev.balsa.broker.coordinator.group.decide;
 
+import java.util.Set;
+import java.util.UUID;
 import static dev.balsa.broker.coordinator.group.decide.TestCoordinator.GROUP;
 import static dev.balsa.broker.coordinator.group.decide.TestCoordinator.beat;
 import static dev.balsa.broker.coordinator.group.decide.TestCoordinator.join;
@@ -258,7 +260,7 @@ class GroupDecisionsTest {
         coordinator.handle(new GroupRequest.CheckTopics(GROUP));
         assertEquals(
                 1, coordinator.assigned("a").size() + coordinator.assigned("b").size());
-        assertTrue(coordinator.group().offsets().isEmpty());
+        assertEquals(Set.of(coordinator.partition("t2", 0)), coordinator.group().offsets().keySet());
         coordinator.handle(new GroupRequest.CheckTopics(GROUP));
         assertTrue(coordinator.lastRecords.isEmpty(), "unchanged topics write no records");
     }
@@ -355,6 +357,48 @@ class GroupDecisionsTest {
         assertEquals(6, offset(1));
         coordinator.handle(new GroupRequest.ExpireOffsets(GROUP, emptyAt + retentionMs));
         assertNull(coordinator.state.group(GROUP));
+    }
+
+    @Test
+    void partitionsAndTopicsThatAppearLaterStartAtZero() throws FailureException {
+        coordinator.handle(join("a", "t", "later"));
+        coordinator.topics.with("t", 5).with("later", 1).with("other", 1);
+        // The join precedes the topic check, and its subscription names a topic that is new only to the group.
+        coordinator.handleAll(List.of(join("b", "other"), new GroupRequest.CheckTopics(GROUP)));
+        assertEquals(
+                Set.of(key(4), coordinator.partition("later", 0)),
+                coordinator.group().offsets().keySet());
+        assertEquals(0, offset(4));
+    }
+
+    @Test
+    void partitionsAddedWhileTheGroupIsEmptyStartAtZeroIfItResumesFromOffsets() throws FailureException {
+        coordinator.topics.with("uncommitted", 1);
+        coordinator.handle(join("a", "t", "uncommitted"));
+        assertNull(commit("a", 0, 1));
+        coordinator.handle(leave("a"));
+        coordinator.topics.with("t", 6).with("uncommitted", 2);
+        coordinator.handle(new GroupRequest.CheckTopics(GROUP));
+        coordinator.handle(coordinator.commit("", 0, 0, "t", 5, 9));
+        coordinator.handle(join("b", "t", "uncommitted"));
+        assertEquals(keys(0, 4, 5), coordinator.group().offsets().keySet());
+        assertEquals(0, offset(4));
+        assertEquals(9, offset(5));
+    }
+
+    @Test
+    void onlyOldOffsetsOfUnsubscribedTopicsExpireInAnActiveGroup() throws FailureException {
+        long retentionMs = GroupSettings.DEFAULT.offsetRetentionMs();
+        coordinator.topics.with("old", 1);
+        coordinator.handle(coordinator.commit("", 0, 0, "t", 0, 5));
+        coordinator.handle(coordinator.commit("", 0, 0, "old", 0, 5));
+        long committedAt = coordinator.state.lastTimeMs();
+        coordinator.handle(join("a", "t"));
+        Set<UUID> both = Set.of(coordinator.topics.id("t"), coordinator.topics.id("old"));
+        coordinator.handle(new GroupRequest.ExpireTopics(GROUP, both, committedAt + retentionMs - 1));
+        assertEquals(2, coordinator.group().offsets().size());
+        coordinator.handle(new GroupRequest.ExpireTopics(GROUP, both, committedAt + retentionMs));
+        assertEquals(keys(0), coordinator.group().offsets().keySet());
     }
 
     @Test

@@ -66,8 +66,7 @@ final class GroupInvariants {
         for (Map.Entry<String, Member> entry : group.members().entrySet()) {
             targets += entry.getValue().target().size();
         }
-        int expected =
-                group.topics().values().stream().mapToInt(Integer::intValue).sum();
+        int expected = group.members().isEmpty() ? 0 : group.topics().values().stream().mapToInt(Integer::intValue).sum();
         assertEquals(expected, targets, context + ": partitions missing from the target assignment");
     }
 

@@ -56,7 +56,14 @@ final class CoordinatorFixture {
     private boolean storeStalled;
     final TestRetention retention = new TestRetention();
 
+    private final GroupSettings settings;
+
     CoordinatorFixture() {
+        this(GroupSettings.DEFAULT);
+    }
+
+    CoordinatorFixture(GroupSettings settings) {
+        this.settings = settings;
         start();
     }
 
@@ -66,7 +73,7 @@ final class CoordinatorFixture {
         Coordinators coordinators = new Coordinators(
                 host,
                 new CoordinatorPorts(
-                        GroupSettings.DEFAULT,
+                        settings,
                         topics,
                         group -> new StoredGroups(memory, TestState.snapshots(), group),
                         this::work,
