@@ -54,6 +54,7 @@ final class GroupService extends GroupServiceGrpc.GroupServiceImplBase {
                         .thenApply(coordinator -> FindCoordinatorResponse.newBuilder()
                                 .setCoordinator(GrpcErrors.toHint(coordinator.leader()))
                                 .setPartition(coordinator.partition())
+                                .setClusterId(identity.clusterId())
                                 .build()));
     }
 

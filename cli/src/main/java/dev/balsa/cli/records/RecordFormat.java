@@ -61,7 +61,7 @@ final class RecordFormat {
             case 'o' -> record -> bytes(Long.toString(record.offset()));
             case 'p' -> record -> bytes(Integer.toString(record.partition()));
             case 't' -> record -> bytes(record.topic());
-            case 'T' -> record -> bytes(Long.toString(record.timestampMs()));
+            case 'T' -> record -> bytes(Long.toString(record.timestamp()));
             case '%' -> text("%");
             default -> throw illegal(template, "%" + letter);
         };

@@ -13,14 +13,16 @@ final class AssignedPartition {
     static final long NO_POSITION = -1;
 
     private final TopicPartition partition;
-    private final String topicId;
     private final BatchCursor cursor;
+    private String topicId;
+    private boolean topicConfirmed;
+    private boolean topicRejected;
+    private boolean isNew;
     private long position = NO_POSITION;
     private long nextFetchOffset = NO_POSITION;
     private boolean paused;
     private @Nullable OffsetQuery pendingQuery;
     private OffsetLookups.@Nullable Receiver lookup;
-    private long skipBeforeMs;
     private @Nullable InFlightFetch call;
     private @Nullable BalsaException failure;
     private int failures;
@@ -28,6 +30,10 @@ final class AssignedPartition {
     private int failedEpoch = -1;
     private boolean awaitsCommitted;
     private boolean revoked;
+    private boolean released;
+    private boolean suspended;
+    private boolean failureReported;
+    private boolean endOffsetRequested;
     private int readEpoch = -1;
     private long autoCommitted = NO_POSITION;
     private long endOffset = NO_POSITION;
@@ -36,6 +42,7 @@ final class AssignedPartition {
     AssignedPartition(TopicPartition partition, String topicId, boolean checkCrcs) {
         this.partition = partition;
         this.topicId = topicId;
+        this.topicConfirmed = !topicId.isEmpty();
         this.cursor = new BatchCursor(checkCrcs);
     }
 
@@ -47,11 +54,47 @@ final class AssignedPartition {
         return topicId;
     }
 
+    /** Sets the topic that requests name. The position belongs to it only after {@link #confirmTopic}. */
+    void bindTopic(String id) {
+        topicId = id;
+        topicConfirmed = false;
+        topicRejected = false;
+        endOffset = NO_POSITION;
+        endOffsetRequested = false;
+        autoCommitted = NO_POSITION;
+    }
+
+    /** Records that a broker has served a request with the topic id. */
+    void confirmTopic() {
+        topicConfirmed = true;
+        topicRejected = false;
+    }
+
+    boolean isTopicConfirmed() {
+        return topicConfirmed;
+    }
+
+    /** Records that a broker knows no topic with this id. */
+    void rejectTopic() {
+        topicRejected = true;
+    }
+
+    boolean isTopicRejected() {
+        return topicRejected;
+    }
+
+    /** Records that the partition was created while the consumer was reading its topic name or pattern. */
+    void markNew() {
+        isNew = true;
+    }
+
+    boolean isNew() {
+        return isNew;
+    }
+
     /** Clears the position until the committed offset has been fetched. */
     void awaitCommitted() {
-        resetFetchState();
-        position = NO_POSITION;
-        nextFetchOffset = NO_POSITION;
+        clearPosition();
         awaitsCommitted = true;
     }
 
@@ -59,18 +102,44 @@ final class AssignedPartition {
         return awaitsCommitted;
     }
 
-    /** Returns the lag in records as of the last fetch response; empty before the first. */
+    /** Returns the lag in records as of the last known end offset; empty if there is none. */
     OptionalLong lag() {
         return endOffset == NO_POSITION || position == NO_POSITION
                 ? OptionalLong.empty()
                 : OptionalLong.of(Math.max(0, endOffset - position));
     }
 
-    /** Throws the pending error, if any, unless the partition is paused. */
-    void throwFailure() {
-        if (failure != null && !paused) {
-            throw failure;
-        }
+    /** Returns whether an error that the application has not seen is next in line, after all buffered records. */
+    boolean hasUnreportedFailure() {
+        return failure != null && !failureReported && cursor.bufferedBytes() == 0;
+    }
+
+    void markFailureReported() {
+        failureReported = true;
+    }
+
+    /** Returns whether poll may return this partition's records and errors. */
+    boolean isReadable() {
+        return !paused && !revoked && !suspended;
+    }
+
+    /** Withholds records while the partition is outside the subscription or the listener has not accepted it. */
+    void suspended(boolean value) {
+        suspended = value;
+    }
+
+    /** Returns true once, so that the listener hears of the revocation or loss only once. */
+    boolean release() {
+        boolean first = !released;
+        released = true;
+        return first;
+    }
+
+    /** Returns true if the end offset is unknown and no lookup has been started for it. */
+    boolean requestEndOffset() {
+        boolean needed = endOffset == NO_POSITION && !endOffsetRequested;
+        endOffsetRequested = true;
+        return needed;
     }
 
     /** Returns the last auto-committed offset, or {@link #NO_POSITION}. */
@@ -96,13 +165,9 @@ final class AssignedPartition {
         return readEpoch;
     }
 
-    /** Returns the high watermark from the last fetch response, or {@link #NO_POSITION}. */
-    long endOffset() {
-        return endOffset;
-    }
-
     void endOffset(long offset) {
-        endOffset = offset;
+        // Fetch and lookup responses arrive in any order.
+        endOffset = Math.max(endOffset, offset);
     }
 
     /** Sets the position, discarding buffered batches and in-flight requests. */
@@ -114,11 +179,12 @@ final class AssignedPartition {
 
     /** Clears the position until the query is resolved. */
     void seek(OffsetQuery query) {
-        resetFetchState();
-        position = NO_POSITION;
-        nextFetchOffset = NO_POSITION;
+        clearPosition();
         pendingQuery = query;
-        skipBeforeMs = query instanceof OffsetQuery.Timestamp at ? at.timestampMs() : 0;
+    }
+
+    void clearPosition() {
+        seek(NO_POSITION);
     }
 
     private void resetFetchState() {
@@ -131,7 +197,6 @@ final class AssignedPartition {
         lookup = null;
         awaitsCommitted = false;
         readEpoch = -1;
-        skipBeforeMs = 0;
         failure = null;
         failures = 0;
         notBeforeMs = 0;
@@ -140,6 +205,7 @@ final class AssignedPartition {
 
     /** Sets the position from a completed offset lookup. */
     void onOffsetResolved(long offset) {
+        confirmTopic();
         awaitsCommitted = false;
         pendingQuery = null;
         lookup = null;
@@ -173,8 +239,7 @@ final class AssignedPartition {
 
     boolean isFetchable(int maxBufferedBytes) {
         return position != NO_POSITION
-                && !paused
-                && !revoked
+                && isReadable()
                 && call == null
                 && failure == null
                 && cursor.bufferedBytes() < maxBufferedBytes;
@@ -224,15 +289,6 @@ final class AssignedPartition {
         lookup = receiver;
     }
 
-    /** After a seek by timestamp, leading records older than this are skipped. */
-    long skipBeforeMs() {
-        return skipBeforeMs;
-    }
-
-    void stopSkipping() {
-        skipBeforeMs = 0;
-    }
-
     @Nullable
     InFlightFetch call() {
         return call;
@@ -250,6 +306,7 @@ final class AssignedPartition {
 
     void fail(BalsaException cause) {
         failure = cause;
+        failureReported = false;
     }
 
     int failures() {

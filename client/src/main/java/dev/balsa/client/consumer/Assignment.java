@@ -1,5 +1,6 @@
 package dev.balsa.client.consumer;
 
+import dev.balsa.client.BalsaException;
 import dev.balsa.client.TopicPartition;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -80,5 +81,27 @@ final class Assignment {
             }
         }
         return consumed;
+    }
+
+    /**
+     * Throws the error of a readable partition, if there is one.
+     *
+     * @param onlyUnreported skip errors that were thrown before, so that other partitions can make progress
+     */
+    void throwFailure(boolean onlyUnreported) {
+        for (AssignedPartition partition : partitions.values()) {
+            BalsaException failure = partition.failure();
+            if (failure != null && partition.isReadable() && (!onlyUnreported || partition.hasUnreportedFailure())) {
+                partition.markFailureReported();
+                throw failure instanceof NoOffsetForPartitionException ? noOffsets() : failure;
+            }
+        }
+    }
+
+    private NoOffsetForPartitionException noOffsets() {
+        return new NoOffsetForPartitionException(partitions.values().stream()
+                .filter(partition -> partition.failure() instanceof NoOffsetForPartitionException)
+                .map(AssignedPartition::partition)
+                .toList());
     }
 }

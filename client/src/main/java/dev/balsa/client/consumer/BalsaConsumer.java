@@ -1,9 +1,11 @@
 package dev.balsa.client.consumer;
 
+import dev.balsa.client.PartitionInfo;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.config.ConfigException;
 import dev.balsa.client.config.OptionValues;
 import dev.balsa.client.consumer.CloseOptions.GroupMembershipOperation;
+import dev.balsa.client.group.ClusterBinding;
 import dev.balsa.client.group.MemberOptions;
 import dev.balsa.client.group.Subscription;
 import dev.balsa.client.net.BootstrapServers;
@@ -14,6 +16,8 @@ import dev.balsa.client.net.Inbox;
 import dev.balsa.client.net.MetadataCache;
 import dev.balsa.client.net.MetadataRefresher;
 import dev.balsa.client.net.NettyChannelFactory;
+import dev.balsa.client.net.Timeouts;
+import dev.balsa.client.net.TopicNames;
 import dev.balsa.client.net.UnaryCalls;
 import dev.balsa.client.serialization.Deserializer;
 import dev.balsa.common.net.Backoff;
@@ -28,7 +32,6 @@ import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.regex.Pattern;
@@ -77,10 +80,12 @@ public final class BalsaConsumer<K, V> implements Consumer<K, V> {
     private final ConsumerEventLoop loop;
     private final OffsetSearch search;
     private final Positions positions;
+    private final TopicLookups topicLookups;
     /** Null without {@code group.id}. */
     private final @Nullable GroupSession group;
 
     private Mode mode = Mode.NONE;
+    private boolean disconnected;
 
     /**
      * Creates a consumer that uses the configured {@code key.deserializer} and {@code value.deserializer}.
@@ -126,15 +131,16 @@ public final class BalsaConsumer<K, V> implements Consumer<K, V> {
             ChannelFactory channelFactory,
             ClientClock clock,
             RandomGenerator random) {
-        values.logWarnings(LOG);
         this.clock = clock;
         this.settings = ConsumerSettings.of(values, "consumer-" + CLIENT_ID_SEQUENCE.incrementAndGet(), LOG);
         this.collector = RecordCollector.of(values, keyDeserializer, valueDeserializer);
+        values.logWarnings(LOG);
 
         Inbox inbox = new Inbox();
         this.dataChannels = new BrokerChannels(channelFactory);
         this.controlChannels = new BrokerChannels(channelFactory);
         this.metadata = new MetadataCache();
+        ClusterBinding cluster = new ClusterBinding();
         Backoff backoff = new Backoff(settings.retryBackoffMs(), settings.retryBackoffMaxMs(), random);
         MetadataRefresher refresher = new MetadataRefresher(
                 new UnaryCalls(controlChannels, inbox),
@@ -144,11 +150,12 @@ public final class BalsaConsumer<K, V> implements Consumer<K, V> {
                 settings.metadataMaxAgeMs(),
                 backoff,
                 random,
-                changed -> {});
+                changed -> cluster.observe(metadata.clusterId()));
         ConsumerContext context = new ConsumerContext(
-                settings, clock, metadata, refresher, new UnaryCalls(dataChannels, inbox), backoff, metrics);
+                settings, clock, cluster, metadata, refresher, new UnaryCalls(dataChannels, inbox), backoff, metrics);
         this.assignment = new Assignment();
-        this.loop = new ConsumerEventLoop(inbox, clock, refresher, assignment);
+        this.loop = new ConsumerEventLoop(inbox, clock, refresher, cluster, assignment);
+        this.topicLookups = new TopicLookups(context, new UnaryCalls(controlChannels, inbox), loop);
         OffsetLookups lookups = new OffsetLookups(context);
         Fetcher fetcher = new Fetcher(context, lookups, assignment, settings.reset());
         this.search = new OffsetSearch(context, lookups, loop);
@@ -168,62 +175,66 @@ public final class BalsaConsumer<K, V> implements Consumer<K, V> {
                         assignment,
                         fetcher,
                         loop);
-        // Must run after the fetcher, which starts lookups.
+        // Must run after the tasks that start lookups.
         loop.add(lookups::step);
+        loop.add(topicLookups);
     }
 
     @Override
     public void subscribe(Collection<String> topics) {
-        subscribe(topics, null);
+        run(() -> subscribeTo(topics, null));
     }
 
     @Override
-    public void subscribe(Collection<String> topics, @Nullable ConsumerRebalanceListener listener) {
-        run(() -> {
-            if (topics.stream().anyMatch(String::isBlank)) {
-                throw new IllegalArgumentException("a topic's name must not be blank");
-            }
-            GroupSession session = requireGroup("subscribe");
-            if (topics.isEmpty()) {
-                releaseAll(CLOSE_TIMEOUT);
-                return;
-            }
-            enterMode(Mode.TOPICS);
-            session.rebalancer().subscribe(new Subscription(Set.copyOf(topics), ""), listener);
-        });
+    public void subscribe(Collection<String> topics, ConsumerRebalanceListener listener) {
+        run(() -> subscribeTo(topics, Arguments.require(listener, "the listener")));
     }
 
     @Override
     public void subscribe(Pattern pattern) {
-        subscribe(pattern, null);
+        run(() -> subscribeTo(Mode.PATTERN, select(pattern), null));
     }
 
     @Override
-    public void subscribe(Pattern pattern, @Nullable ConsumerRebalanceListener listener) {
-        run(() -> {
-            if (pattern.pattern().isEmpty()) {
-                throw new IllegalArgumentException("the pattern is empty");
-            }
-            GroupSession session = requireGroup("subscribe");
-            enterMode(Mode.PATTERN);
-            boolean ignoreCase = (pattern.flags() & Pattern.CASE_INSENSITIVE) != 0;
-            session.rebalancer()
-                    .subscribe(new Subscription(Set.of(), (ignoreCase ? "(?i)" : "") + pattern.pattern()), listener);
-        });
+    public void subscribe(Pattern pattern, ConsumerRebalanceListener listener) {
+        run(() -> subscribeTo(Mode.PATTERN, select(pattern), Arguments.require(listener, "the listener")));
     }
 
     @Override
     public void subscribe(SubscriptionPattern pattern) {
-        subscribe(pattern, null);
+        run(() -> subscribeTo(Mode.PATTERN, select(pattern), null));
     }
 
     @Override
-    public void subscribe(SubscriptionPattern pattern, @Nullable ConsumerRebalanceListener listener) {
-        run(() -> {
-            GroupSession session = requireGroup("subscribe");
-            enterMode(Mode.PATTERN);
-            session.rebalancer().subscribe(new Subscription(Set.of(), pattern.pattern()), listener);
-        });
+    public void subscribe(SubscriptionPattern pattern, ConsumerRebalanceListener listener) {
+        run(() -> subscribeTo(Mode.PATTERN, select(pattern), Arguments.require(listener, "the listener")));
+    }
+
+    private TopicSelection select(Pattern pattern) {
+        Arguments.requireText(Arguments.require(pattern, "the pattern").pattern(), "the pattern");
+        return new LocalPattern(pattern, topicLookups, settings.metadataMaxAgeMs());
+    }
+
+    private static TopicSelection select(SubscriptionPattern pattern) {
+        String expression =
+                Arguments.requireText(Arguments.require(pattern, "the pattern").pattern(), "the pattern");
+        return new TopicSelection.Remote(new Subscription(Set.of(), expression));
+    }
+
+    private void subscribeTo(Collection<String> topics, @Nullable ConsumerRebalanceListener listener) {
+        requireGroup("subscribe");
+        Arguments.require(topics, "the topics").forEach(topic -> Arguments.requireText(topic, "a topic's name"));
+        if (topics.isEmpty()) {
+            releaseAll();
+        } else {
+            subscribeTo(Mode.TOPICS, new TopicSelection.Names(new Subscription(Set.copyOf(topics), "")), listener);
+        }
+    }
+
+    private void subscribeTo(Mode kind, TopicSelection topics, @Nullable ConsumerRebalanceListener listener) {
+        GroupSession session = requireGroup("subscribe");
+        enterMode(kind);
+        session.rebalancer().subscribe(topics, listener);
     }
 
     @Override
@@ -234,8 +245,12 @@ public final class BalsaConsumer<K, V> implements Consumer<K, V> {
     @Override
     public void assign(Collection<TopicPartition> partitions) {
         run(() -> {
+            for (TopicPartition partition : Arguments.require(partitions, "the partitions")) {
+                Arguments.requireText(
+                        Arguments.require(partition, "a partition").topic(), "a topic's name");
+            }
             if (partitions.isEmpty()) {
-                releaseAll(CLOSE_TIMEOUT);
+                releaseAll();
                 return;
             }
             enterMode(Mode.PARTITIONS);
@@ -249,12 +264,12 @@ public final class BalsaConsumer<K, V> implements Consumer<K, V> {
                 .filter(partition -> !requested.contains(partition.partition()))
                 .toList();
         if (group != null) {
-            group.autoCommit().commitBeforeRevoke(removed, settings.apiTimeoutMs());
+            group.autoCommit().step(clock.nowMs());
         }
         removed.forEach(positions::drop);
         for (TopicPartition partition : partitions) {
             if (assignment.find(partition) == null) {
-                assignment.add(positions.initialize(partition, group != null));
+                assignment.add(positions.initialize(partition));
             }
         }
     }
@@ -276,19 +291,23 @@ public final class BalsaConsumer<K, V> implements Consumer<K, V> {
 
     @Override
     public void unsubscribe() {
-        run(() -> releaseAll(Duration.ofMillis(settings.apiTimeoutMs())));
+        run(this::releaseAll);
     }
 
-    /** Waits up to the timeout for commits, then leaves the group and clears the assignment. */
-    private void releaseAll(Duration timeout) {
+    /** Waits for pending commits, then leaves the group and clears the assignment. */
+    private void releaseAll() {
+        GroupSession session = group;
         try {
-            if (group != null) {
-                group.commitBeforeLeaving(loop, assignment, timeout);
-                group.rebalancer()
-                        .leave(
-                                "unsubscribed by the application",
-                                GroupMembershipOperation.LEAVE_GROUP,
-                                LEAVE_TIMEOUT_MS);
+            if (session != null) {
+                long deadlineMs = clock.nowMs() + settings.apiTimeoutMs();
+                session.shutDown(
+                        loop,
+                        () -> Duration.ofMillis(remainingMs(deadlineMs)),
+                        () -> session.rebalancer()
+                                .leave(
+                                        "unsubscribed by the application",
+                                        GroupMembershipOperation.LEAVE_GROUP,
+                                        LEAVE_TIMEOUT_MS));
             }
         } finally {
             mode = Mode.NONE;
@@ -303,10 +322,11 @@ public final class BalsaConsumer<K, V> implements Consumer<K, V> {
                 throw new IllegalStateException(
                         "nothing is assigned or subscribed to; call subscribe() or assign() first");
             }
-            metrics.onPollStart(clock.nowMs());
+            ConsumerEventLoop.throwIfInterrupted();
             if (group != null) {
                 group.rebalancer().onPollStart();
             }
+            metrics.onPollStart(clock.nowMs());
             int returned = 0;
             try {
                 ConsumerRecords<K, V> records = collect(timeout);
@@ -326,12 +346,20 @@ public final class BalsaConsumer<K, V> implements Consumer<K, V> {
     private ConsumerRecords<K, V> collect(Duration timeout) {
         Map<TopicPartition, List<ConsumerRecord<K, V>>> records = new LinkedHashMap<>();
         loop.await(timeout, () -> {
-            if (!prepareToRead()) {
+            boolean mayRead = prepareToRead();
+            // A wakeup during a listener or callback was deferred.
+            loop.throwIfWoken();
+            if (disconnected || mode == Mode.NONE) {
+                // A listener or callback has closed the consumer or unsubscribed.
+                return true;
+            } else if (!mayRead) {
                 return false;
             }
+            // Busy partitions must not hide the error of another one.
+            assignment.throwFailure(true);
             records.putAll(collector.collect(assignment.all()));
             if (records.isEmpty()) {
-                assignment.all().forEach(AssignedPartition::throwFailure);
+                assignment.throwFailure(false);
             }
             return !records.isEmpty();
         });
@@ -343,22 +371,22 @@ public final class BalsaConsumer<K, V> implements Consumer<K, V> {
 
     /** Runs commit callbacks, auto-commit and rebalancing. Returns whether poll may return records. */
     private boolean prepareToRead() {
+        if (mode == Mode.PARTITIONS) {
+            assignment.all().forEach(positions::followRecreatedTopic);
+        }
         if (group == null) {
             return true;
         }
-        group.committer().invokeCallbacks();
+        loop.deferringWakeup(group.committer()::invokeCallbacks);
         // Must precede any change to positions or the assignment.
         group.autoCommit().step(clock.nowMs());
         group.rebalancer().step();
         return group.rebalancer().mayRead();
     }
 
-    /** Sends pending requests without blocking. */
     private void sendPending() {
-        long nowMs = clock.nowMs();
-        // A second pass sends the requests queued by the first.
-        if (loop.step(nowMs) <= nowMs) {
-            loop.step(nowMs);
+        if (!disconnected) {
+            loop.flush();
         }
     }
 
@@ -449,12 +477,12 @@ public final class BalsaConsumer<K, V> implements Consumer<K, V> {
 
     @Override
     public long position(TopicPartition partition, Duration timeout) {
-        return get(() -> positions.await(assignment.get(partition), timeout));
+        return get(() -> positions.await(assignment.get(partition), mode == Mode.PARTITIONS, timeout));
     }
 
     @Override
     public OptionalLong currentLag(TopicPartition partition) {
-        return get(() -> assignment.get(partition).lag());
+        return get(() -> positions.lag(assignment.get(partition)));
     }
 
     @Override
@@ -464,7 +492,7 @@ public final class BalsaConsumer<K, V> implements Consumer<K, V> {
 
     @Override
     public Map<TopicPartition, Long> beginningOffsets(Collection<TopicPartition> partitions, Duration timeout) {
-        return get(() -> search.find(all(partitions, new OffsetQuery.Earliest()), timeout));
+        return get(() -> search.findOffsets(partitions, new OffsetQuery.Earliest(), timeout));
     }
 
     @Override
@@ -474,11 +502,39 @@ public final class BalsaConsumer<K, V> implements Consumer<K, V> {
 
     @Override
     public Map<TopicPartition, Long> endOffsets(Collection<TopicPartition> partitions, Duration timeout) {
-        return get(() -> search.find(all(partitions, new OffsetQuery.Latest()), timeout));
+        return get(() -> {
+            Map<TopicPartition, Long> ends = search.findOffsets(partitions, new OffsetQuery.Latest(), timeout);
+            ends.forEach((partition, end) -> {
+                AssignedPartition assigned = assignment.find(partition);
+                if (assigned != null) {
+                    assigned.endOffset(end);
+                }
+            });
+            return ends;
+        });
     }
 
-    private static Map<TopicPartition, OffsetQuery> all(Collection<TopicPartition> partitions, OffsetQuery query) {
-        return Set.copyOf(partitions).stream().collect(Collectors.toMap(Function.identity(), partition -> query));
+    @Override
+    public List<PartitionInfo> partitionsFor(String topic) {
+        return partitionsFor(topic, Duration.ofMillis(settings.apiTimeoutMs()));
+    }
+
+    @Override
+    public List<PartitionInfo> partitionsFor(String topic, Duration timeout) {
+        return get(() -> {
+            TopicNames.check(topic);
+            return topicLookups.describe(List.of(topic), timeout).getOrDefault(topic, List.of());
+        });
+    }
+
+    @Override
+    public Map<String, List<PartitionInfo>> listTopics() {
+        return listTopics(Duration.ofMillis(settings.apiTimeoutMs()));
+    }
+
+    @Override
+    public Map<String, List<PartitionInfo>> listTopics(Duration timeout) {
+        return get(() -> topicLookups.describe(List.of(), timeout));
     }
 
     @Override
@@ -537,7 +593,7 @@ public final class BalsaConsumer<K, V> implements Consumer<K, V> {
 
     @Override
     public void close(CloseOptions options) {
-        long timeoutMs = ConsumerEventLoop.millis(options.timeout().orElse(CLOSE_TIMEOUT));
+        long timeoutMs = Timeouts.toMillis(options.timeout().orElse(CLOSE_TIMEOUT));
         guard.acquireEvenIfClosed();
         try {
             if (!guard.close()) {
@@ -555,19 +611,25 @@ public final class BalsaConsumer<K, V> implements Consumer<K, V> {
                 leave(group, deadlineMs, operation);
             }
         } finally {
+            disconnected = true;
             metadata.close();
             dataChannels.close();
             controlChannels.close();
+            collector.close();
         }
     }
 
     private void leave(GroupSession session, long deadlineMs, GroupMembershipOperation operation) {
-        try {
-            session.commitBeforeLeaving(loop, assignment, Duration.ofMillis(deadlineMs - clock.nowMs()));
-        } finally {
+        session.autoCommit()
+                .commitBeforeRevoke(
+                        assignment.all().stream()
+                                .filter(partition -> !partition.isRevoked())
+                                .toList(),
+                        remainingMs(deadlineMs));
+        session.shutDown(loop, () -> Duration.ofMillis(remainingMs(deadlineMs)), () -> {
             session.rebalancer().leave("closed by the application", operation, Math.max(1, remainingMs(deadlineMs)));
             session.rebalancer().awaitLeft(remainingMs(deadlineMs));
-        }
+        });
     }
 
     private long remainingMs(long deadlineMs) {

@@ -1,5 +1,6 @@
 package dev.balsa.client.consumer;
 
+import dev.balsa.client.TimestampType;
 import dev.balsa.common.compression.Decompressor;
 import dev.balsa.common.record.BatchRecord;
 import dev.balsa.common.record.InvalidBatchException;
@@ -57,6 +58,12 @@ final class BatchCursor {
     int leaderEpoch() {
         RecordBatch first = batches.peekFirst();
         return first == null ? -1 : first.leaderEpoch();
+    }
+
+    /** The timestamp type of the record {@link #peek} returned. */
+    TimestampType timestampType() {
+        RecordBatch first = batches.peekFirst();
+        return first != null && first.hasLogAppendTime() ? TimestampType.LOG_APPEND_TIME : TimestampType.CREATE_TIME;
     }
 
     /**

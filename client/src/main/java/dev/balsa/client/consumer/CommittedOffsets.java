@@ -6,6 +6,7 @@ import dev.balsa.client.TopicPartition;
 import dev.balsa.client.group.CoordinatorCalls;
 import dev.balsa.client.group.CoordinatorCalls.Retry;
 import dev.balsa.client.net.BrokerFailure;
+import dev.balsa.client.net.Timeouts;
 import dev.balsa.client.net.UnaryCalls;
 import dev.balsa.client.net.UnaryCalls.Outcome;
 import dev.balsa.proto.v1.FetchOffsetsRequest;
@@ -36,6 +37,7 @@ final class CommittedOffsets implements ConsumerEventLoop.Task {
     private final Fetcher fetcher;
     private final ConsumerEventLoop loop;
     private boolean inFlight;
+    private long notBeforeMs;
 
     CommittedOffsets(
             ConsumerContext context,
@@ -58,9 +60,14 @@ final class CommittedOffsets implements ConsumerEventLoop.Task {
         if (inFlight) {
             return Long.MAX_VALUE;
         }
+        if (nowMs < notBeforeMs) {
+            return notBeforeMs;
+        }
         List<AssignedPartition> waiting = new ArrayList<>();
         for (AssignedPartition partition : assignment.all()) {
-            if (partition.awaitsCommitted() && partition.failure() == null) {
+            if (partition.awaitsCommitted()
+                    && partition.failure() == null
+                    && !partition.topicId().isEmpty()) {
                 waiting.add(partition);
             }
         }
@@ -119,13 +126,16 @@ final class CommittedOffsets implements ConsumerEventLoop.Task {
     }
 
     private void initPosition(AssignedPartition partition, FetchedOffset committed) {
-        boolean sameTopic = partition.topicId().isEmpty()
-                || committed.getTopicId().isEmpty()
-                || partition.topicId().equals(committed.getTopicId());
-        if (committed.hasOffset() && committed.getOffset() >= 0 && sameTopic) {
+        if (!committed.getTopicId().isEmpty() && !committed.getTopicId().equals(partition.topicId())) {
+            // The topic was recreated, and either the coordinator or this consumer does not know it yet.
+            long nowMs = context.clock().nowMs();
+            partition.rejectTopic();
+            context.refresher().requestUpdate(nowMs);
+            notBeforeMs = nowMs + context.backoff().delayMs(1);
+        } else if (committed.hasOffset() && committed.getOffset() >= 0) {
             partition.onOffsetResolved(committed.getOffset());
         } else {
-            fetcher.reset(partition, new NoOffsetForPartitionException(partition.partition()));
+            fetcher.start(partition);
         }
     }
 
@@ -140,7 +150,7 @@ final class CommittedOffsets implements ConsumerEventLoop.Task {
         }
         List<TopicPartition> ordered = List.copyOf(partitions);
         AtomicReference<@Nullable Outcome<FetchOffsetsResponse>> result = new AtomicReference<>();
-        send(ordered, context.clock().nowMs() + ConsumerEventLoop.millis(timeout), result::set);
+        send(ordered, context.clock().nowMs() + Timeouts.toMillis(timeout), result::set);
         loop.await(ConsumerEventLoop.withGracePeriod(timeout), () -> result.get() != null);
         Outcome<FetchOffsetsResponse> outcome = result.get();
         if (outcome instanceof Outcome.Success<FetchOffsetsResponse> response) {
@@ -152,8 +162,8 @@ final class CommittedOffsets implements ConsumerEventLoop.Task {
         BrokerFailure last =
                 outcome instanceof Outcome.Failed<FetchOffsetsResponse> failed ? failed.failure() : calls.lastFailure();
         throw new ClientTimeoutException(
-                "committed offsets of group " + group + " could not be found within "
-                        + ConsumerEventLoop.millis(timeout) + " ms" + (last == null ? "" : ": " + last.message()),
+                "committed offsets of group " + group + " could not be found within " + Timeouts.toMillis(timeout)
+                        + " ms" + (last == null ? "" : ": " + last.message()),
                 true);
     }
 

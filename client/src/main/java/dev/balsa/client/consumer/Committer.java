@@ -6,6 +6,7 @@ import dev.balsa.client.TopicPartition;
 import dev.balsa.client.group.CoordinatorCalls;
 import dev.balsa.client.group.CoordinatorCalls.Retry;
 import dev.balsa.client.net.BrokerFailure;
+import dev.balsa.client.net.Timeouts;
 import dev.balsa.client.net.UnaryCalls.Outcome;
 import dev.balsa.proto.v1.CommitOffsetsRequest;
 import dev.balsa.proto.v1.CommitOffsetsResponse;
@@ -15,6 +16,7 @@ import dev.balsa.proto.v1.OffsetServiceGrpc;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -79,7 +81,12 @@ final class Committer implements ConsumerEventLoop.Task {
             boolean retried,
             long timeoutMs) {
         long nowMs = context.clock().nowMs();
-        PendingCommit commit = new PendingCommit(offsets, callback, retried, ++lastSequence, nowMs, nowMs + timeoutMs);
+        // Encode before queueing: an invalid argument must fail this call, not block the commits after it.
+        List<OffsetCommit> encoded = offsets.entrySet().stream()
+                .map(entry -> toProto(entry.getKey(), entry.getValue()))
+                .toList();
+        PendingCommit commit =
+                new PendingCommit(offsets, encoded, callback, retried, ++lastSequence, nowMs, nowMs + timeoutMs);
         if (offsets.isEmpty()) {
             commit.setResult(null);
         } else {
@@ -104,21 +111,27 @@ final class Committer implements ConsumerEventLoop.Task {
      * @throws BalsaException on failure or timeout
      */
     void commit(Map<TopicPartition, OffsetAndMetadata> offsets, Duration timeout) {
-        PendingCommit commit = submit(offsets, null, true, ConsumerEventLoop.millis(timeout));
-        loop.await(ConsumerEventLoop.withGracePeriod(timeout), () -> {
-            invokeCallbacks();
-            return commit.isComplete();
-        });
+        PendingCommit commit = submit(offsets, null, true, Timeouts.toMillis(timeout));
+        if (!commit.isComplete()) {
+            // Send it first, so that a pending wakeup aborts only the wait.
+            loop.flush();
+            loop.await(ConsumerEventLoop.withGracePeriod(timeout), commit::isComplete);
+        }
         invokeCallbacks();
         BalsaException failure = commit.failure();
         if (failure != null) {
             throw failure;
         } else if (!commit.isComplete()) {
             throw new ClientTimeoutException(
-                    "the offset commit timed out after " + ConsumerEventLoop.millis(timeout)
+                    "the offset commit timed out after " + Timeouts.toMillis(timeout)
                             + " ms; it may still have succeeded",
                     false);
         }
+    }
+
+    /** Returns a marker that completes once all commits submitted so far are complete. */
+    PendingCommit barrier() {
+        return submit(Map.of(), null, false, 0);
     }
 
     /** Returns whether no commit is pending. */
@@ -164,8 +177,8 @@ final class Committer implements ConsumerEventLoop.Task {
                 .setMemberEpoch(identity.memberEpoch())
                 .setCommitSequence(memberId.isEmpty() ? 0 : commit.sequence())
                 .setNoForward(true)
-                .setClusterId(context.metadata().clusterId());
-        commit.offsets().forEach((partition, offset) -> request.addOffsets(toProto(partition, offset)));
+                .setClusterId(context.cluster().id())
+                .addAllOffsets(commit.encoded());
         calls.start(
                 OffsetServiceGrpc.getCommitOffsetsMethod(),
                 request.build(),
@@ -181,7 +194,7 @@ final class Committer implements ConsumerEventLoop.Task {
                 .setTarget(dev.balsa.proto.v1.TopicPartition.newBuilder()
                         .setTopic(partition.topic())
                         .setPartition(partition.partition()))
-                .setTopicId(assigned == null ? "" : assigned.topicId())
+                .setTopicId(assigned == null || !assigned.isTopicConfirmed() ? "" : assigned.topicId())
                 .setOffset(offset.offset())
                 .setMetadata(offset.metadata());
         offset.leaderEpoch().ifPresent(commit::setLeaderEpoch);

@@ -3,10 +3,12 @@ package dev.balsa.client.consumer;
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.ClientTimeoutException;
 import dev.balsa.client.InterruptedClientException;
+import dev.balsa.client.PartitionInfo;
 import dev.balsa.client.TopicPartition;
 import java.io.Closeable;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -17,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * The operations of {@link BalsaConsumer}, with the names and signatures of Kafka's interface of the same name.
  *
  * <p>Calls without a timeout use {@code default.api.timeout.ms}. A negative timeout causes {@link
- * IllegalArgumentException}, and one above 24 days counts as 24 days.
+ * IllegalArgumentException}, and one of any length is safe.
  *
  * @param <K> the key type
  * @param <V> the value type
@@ -33,20 +35,19 @@ public interface Consumer<K, V> extends Closeable {
      * @throws IllegalStateException if a manual assignment or pattern subscription is active
      * @throws InvalidGroupIdException if {@code group.id} is not set
      */
-    void subscribe(Collection<String> topics, @Nullable ConsumerRebalanceListener listener);
+    void subscribe(Collection<String> topics, ConsumerRebalanceListener listener);
 
     /** Subscribes without a listener; see {@link #subscribe(Pattern, ConsumerRebalanceListener)}. */
     void subscribe(Pattern pattern);
 
     /**
-     * Subscribes to all current and future non-internal topics whose full name matches. The coordinator evaluates the
-     * pattern with RE2, so backreferences and lookaround are unsupported. Only the {@link Pattern#CASE_INSENSITIVE}
-     * flag is honored.
+     * Subscribes to all current and future non-internal topics whose full name matches. The consumer lists the topics
+     * every 5 s, or every {@code metadata.max.age.ms} if that is shorter, while it polls.
      *
      * @throws IllegalStateException if a manual assignment or topic subscription is active
      * @throws InvalidGroupIdException if {@code group.id} is not set
      */
-    void subscribe(Pattern pattern, @Nullable ConsumerRebalanceListener listener);
+    void subscribe(Pattern pattern, ConsumerRebalanceListener listener);
 
     /** Subscribes without a listener; see {@link #subscribe(SubscriptionPattern, ConsumerRebalanceListener)}. */
     void subscribe(SubscriptionPattern pattern);
@@ -60,7 +61,7 @@ public interface Consumer<K, V> extends Closeable {
      */
     void subscribe(SubscriptionPattern pattern, ConsumerRebalanceListener listener);
 
-    /** Returns the topics subscribed to by name. */
+    /** Returns the subscribed topics: the names, the matches of a {@link Pattern} as of the last poll, or the assigned topics of a {@link SubscriptionPattern}. */
     Set<String> subscription();
 
     /**
@@ -74,8 +75,8 @@ public interface Consumer<K, V> extends Closeable {
     Set<TopicPartition> assignment();
 
     /**
-     * Clears the subscription or assignment and leaves the group, even as a static member. Commits first if {@code
-     * enable.auto.commit} is set.
+     * Clears the subscription or assignment and leaves the group, even as a static member. Waits for pending commits, but
+     * does not commit automatically.
      */
     void unsubscribe();
 
@@ -172,7 +173,8 @@ public interface Consumer<K, V> extends Closeable {
     long position(TopicPartition partition, Duration timeout);
 
     /**
-     * Returns an assigned partition's lag in records as of the last fetch response; empty before the first. For a whole
+     * Returns an assigned partition's lag in records as of the last fetch response or {@code endOffsets} call. If there was
+     * none, returns empty and looks the end offset up during the next poll. For a whole
      * group, see {@code balsa group lag}.
      */
     OptionalLong currentLag(TopicPartition partition);
@@ -188,6 +190,26 @@ public interface Consumer<K, V> extends Closeable {
 
     /** Returns the high watermark of each partition: the offset after its last committed record. */
     Map<TopicPartition, Long> endOffsets(Collection<TopicPartition> partitions, Duration timeout);
+
+    /** Describes a topic's partitions; see {@link #partitionsFor(String, Duration)}. */
+    List<PartitionInfo> partitionsFor(String topic);
+
+    /**
+     * Asks a broker for a topic's partitions. Returns an empty list if the topic does not exist, and does not create it.
+     *
+     * @throws ClientTimeoutException on timeout
+     */
+    List<PartitionInfo> partitionsFor(String topic, Duration timeout);
+
+    /** Describes all topics; see {@link #listTopics(Duration)}. */
+    Map<String, List<PartitionInfo>> listTopics();
+
+    /**
+     * Asks a broker for the partitions of all non-internal topics.
+     *
+     * @throws ClientTimeoutException on timeout
+     */
+    Map<String, List<PartitionInfo>> listTopics(Duration timeout);
 
     /** Looks up offsets by timestamp; see {@link #offsetsForTimes(Map, Duration)}. */
     Map<TopicPartition, @Nullable OffsetAndTimestamp> offsetsForTimes(Map<TopicPartition, Long> timestampsMs);
@@ -224,7 +246,10 @@ public interface Consumer<K, V> extends Closeable {
      */
     Map<String, Double> metrics();
 
-    /** Aborts the current or next blocking call with {@link WakeupException}. Thread-safe. */
+    /**
+     * Aborts the current or next blocking call with {@link WakeupException}, but never {@code close}, {@code
+     * unsubscribe} or a call from a rebalance listener. Thread-safe.
+     */
     void wakeup();
 
     /** Has no effect, as with Kafka's consumer protocol (KIP-848): only the coordinator starts a rebalance. */

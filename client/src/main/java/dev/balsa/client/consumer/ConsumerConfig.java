@@ -52,6 +52,7 @@ public final class ConsumerConfig {
     public static final String ALLOW_AUTO_CREATE_TOPICS_CONFIG = "allow.auto.create.topics";
     public static final String BOOTSTRAP_RESOLVE_TIMEOUT_MS_CONFIG = "bootstrap.resolve.timeout.ms";
     public static final String CLIENT_RACK_CONFIG = "client.rack";
+    public static final String CONFIG_PROVIDERS_CONFIG = "config.providers";
     public static final String CONNECTIONS_MAX_IDLE_MS_CONFIG = "connections.max.idle.ms";
     public static final String ENABLE_METRICS_PUSH_CONFIG = "enable.metrics.push";
     public static final String EXCLUDE_INTERNAL_TOPICS_CONFIG = "exclude.internal.topics";

@@ -1,5 +1,6 @@
 package dev.balsa.client.consumer;
 
+import dev.balsa.client.group.ClusterBinding;
 import dev.balsa.client.net.ClientClock;
 import dev.balsa.client.net.MetadataCache;
 import dev.balsa.client.net.MetadataRefresher;
@@ -10,6 +11,7 @@ import dev.balsa.common.net.Backoff;
 record ConsumerContext(
         ConsumerSettings settings,
         ClientClock clock,
+        ClusterBinding cluster,
         MetadataCache metadata,
         MetadataRefresher refresher,
         UnaryCalls calls,

@@ -1,9 +1,12 @@
 package dev.balsa.client.consumer;
 
 import dev.balsa.client.InterruptedClientException;
+import dev.balsa.client.group.ClusterBinding;
+import dev.balsa.client.net.BrokerFailure;
 import dev.balsa.client.net.ClientClock;
 import dev.balsa.client.net.Inbox;
 import dev.balsa.client.net.MetadataRefresher;
+import dev.balsa.client.net.Timeouts;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -28,12 +31,20 @@ final class ConsumerEventLoop {
     private final Inbox inbox;
     private final ClientClock clock;
     private final MetadataRefresher refresher;
+    private final ClusterBinding cluster;
     private final Assignment assignment;
     private final List<Task> tasks = new ArrayList<>();
     private final Set<String> extraTopics = new HashSet<>();
     private final AtomicBoolean wakeup = new AtomicBoolean();
+    private boolean wakeupDeferred;
 
-    ConsumerEventLoop(Inbox inbox, ClientClock clock, MetadataRefresher refresher, Assignment assignment) {
+    ConsumerEventLoop(
+            Inbox inbox,
+            ClientClock clock,
+            MetadataRefresher refresher,
+            ClusterBinding cluster,
+            Assignment assignment) {
+        this.cluster = cluster;
         this.inbox = inbox;
         this.clock = clock;
         this.refresher = refresher;
@@ -58,23 +69,24 @@ final class ConsumerEventLoop {
      *
      * @throws WakeupException if {@link #wakeup} was called
      * @throws InterruptedClientException if the thread is interrupted
+     * @throws dev.balsa.client.BalsaException {@code WRONG_CLUSTER} if the cluster was replaced
      */
     boolean await(Duration timeout, BooleanSupplier condition) {
-        return await(timeout, condition, true);
+        return runUntil(timeout, () -> {
+            throwIfWoken();
+            BrokerFailure mismatch = cluster.mismatch();
+            if (mismatch != null) {
+                throw mismatch.toException(true);
+            }
+            return condition.getAsBoolean();
+        });
     }
 
-    /** Like {@link #await(Duration, BooleanSupplier)}, but defers a wakeup to the next wait. */
-    boolean awaitIgnoringWakeup(Duration timeout, BooleanSupplier condition) {
-        return await(timeout, condition, false);
-    }
-
-    private boolean await(Duration timeout, BooleanSupplier condition, boolean mayBeWoken) {
-        long deadlineMs = clock.nowMs() + millis(timeout);
+    /** Like {@link #await}, but only an interrupt aborts it. */
+    boolean runUntil(Duration timeout, BooleanSupplier condition) {
+        long deadlineMs = clock.nowMs() + Timeouts.toMillis(timeout);
         while (true) {
             inbox.drain();
-            if (mayBeWoken && wakeup.getAndSet(false)) {
-                throw new WakeupException();
-            }
             if (condition.getAsBoolean()) {
                 return true;
             }
@@ -84,15 +96,45 @@ final class ConsumerEventLoop {
                 return false;
             }
             inbox.await(Math.max(1, Math.min(Math.min(nextMs, deadlineMs) - nowMs, MAX_WAIT_MS)));
-            if (Thread.currentThread().isInterrupted()) {
-                throw new InterruptedClientException(
-                        "interrupted while waiting for brokers", new InterruptedException());
-            }
+            throwIfInterrupted();
+        }
+    }
+
+    static void throwIfInterrupted() {
+        if (Thread.currentThread().isInterrupted()) {
+            throw new InterruptedClientException("interrupted while waiting for brokers", new InterruptedException());
+        }
+    }
+
+    /** Consumes a pending wakeup, unless wakeups are deferred. */
+    void throwIfWoken() {
+        if (!wakeupDeferred && wakeup.getAndSet(false)) {
+            throw new WakeupException();
+        }
+    }
+
+    /** Runs work that must not be abandoned halfway. A wakeup stays pending for the next wait after it. */
+    void deferringWakeup(Runnable work) {
+        boolean nested = wakeupDeferred;
+        wakeupDeferred = true;
+        try {
+            work.run();
+        } finally {
+            wakeupDeferred = nested;
+        }
+    }
+
+    /** Sends pending requests without blocking. */
+    void flush() {
+        long nowMs = clock.nowMs();
+        // A second pass sends the requests queued by the first.
+        if (step(nowMs) <= nowMs) {
+            step(nowMs);
         }
     }
 
     /** Runs every task once without blocking. Returns the next wakeup time. */
-    long step(long nowMs) {
+    private long step(long nowMs) {
         long nextMs = Long.MAX_VALUE;
         for (Task task : List.copyOf(tasks)) {
             nextMs = Math.min(nextMs, task.step(nowMs));
@@ -113,11 +155,6 @@ final class ConsumerEventLoop {
 
     /** Extends a timeout so that the request expires first and reports its own cause. */
     static Duration withGracePeriod(Duration timeout) {
-        return Duration.ofMillis(millis(timeout) + 1_000);
-    }
-
-    /** Clamps a timeout to between zero and about 24 days, so that deadline arithmetic cannot overflow. */
-    static long millis(Duration timeout) {
-        return timeout.toSeconds() >= Integer.MAX_VALUE / 1000 ? Integer.MAX_VALUE : Math.max(0, timeout.toMillis());
+        return Duration.ofMillis(Timeouts.toMillis(timeout) + 1_000);
     }
 }

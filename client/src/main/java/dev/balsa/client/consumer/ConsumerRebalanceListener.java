@@ -6,7 +6,8 @@ import java.util.Collection;
 /**
  * Receives assignment changes. Callbacks run on the application thread inside {@code poll}, {@code unsubscribe} and
  * {@code close}, which propagate their exceptions. They may commit and seek, but not poll. Rebalancing is incremental:
- * only partitions that change owner are passed.
+ * only partitions that change owner are passed. A {@code wakeup} does not abort calls made by a callback; {@code poll}
+ * throws once the callback has returned.
  */
 public interface ConsumerRebalanceListener {
     /**
@@ -15,7 +16,10 @@ public interface ConsumerRebalanceListener {
      */
     void onPartitionsRevoked(Collection<TopicPartition> partitions);
 
-    /** Called with newly assigned partitions. Use {@code seek} to override the start position. */
+    /**
+     * Called with newly assigned partitions. Use {@code seek} to override the start position. If it throws, the
+     * partitions return no records, and the next {@code poll} calls it again.
+     */
     void onPartitionsAssigned(Collection<TopicPartition> partitions);
 
     /**

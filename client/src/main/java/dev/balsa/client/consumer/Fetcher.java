@@ -3,14 +3,18 @@ package dev.balsa.client.consumer;
 import com.google.protobuf.ByteString;
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.CorruptRecordException;
+import dev.balsa.client.InvalidTopicException;
 import dev.balsa.client.net.BrokerFailure;
 import dev.balsa.client.net.Leader;
+import dev.balsa.client.net.Timeouts;
+import dev.balsa.client.net.TopicNames;
 import dev.balsa.client.net.UnaryCalls.Outcome;
 import dev.balsa.common.net.ByteStrings;
 import dev.balsa.common.record.InvalidBatchException;
 import dev.balsa.proto.v1.FetchPartition;
 import dev.balsa.proto.v1.FetchRequest;
 import dev.balsa.proto.v1.FetchedData;
+import dev.balsa.proto.v1.ListedOffset;
 import dev.balsa.proto.v1.Reason;
 import dev.balsa.proto.v1.RecordFormat;
 import io.grpc.MethodDescriptor;
@@ -42,6 +46,9 @@ final class Fetcher {
 
     private static final int MAX_CALLS_PER_BROKER = 5;
 
+    /** The brokers' limit for Fetch and ListOffsets requests. */
+    private static final int MAX_REQUEST_PARTITIONS = 1_000;
+
     /** A response this overdue triggers a metadata refresh, since the leader may have stalled. */
     private static final long SLOW_RESPONSE_MS = 500;
 
@@ -69,14 +76,17 @@ final class Fetcher {
     long step(long nowMs) {
         long nextMs = Long.MAX_VALUE;
         for (AssignedPartition partition : assigned.all()) {
-            startLookup(partition);
+            if (bindTopic(partition, nowMs)) {
+                startLookup(partition);
+            }
         }
         for (InFlightFetch call : List.copyOf(calls)) {
             nextMs = Math.min(nextMs, checkOverdue(call, nowMs));
         }
         Map<String, List<AssignedPartition>> byLeader = new LinkedHashMap<>();
         for (AssignedPartition partition : assigned.all()) {
-            if (!partition.isFetchable(context.settings().partitionMaxBytes())) {
+            if (partition.topicId().isEmpty()
+                    || !partition.isFetchable(context.settings().partitionMaxBytes())) {
                 continue;
             }
             Leader leader = context.metadata().leader(partition.partition());
@@ -93,8 +103,25 @@ final class Fetcher {
         // starve the rest.
         byLeader.keySet().stream()
                 .sorted(Comparator.comparingLong(endpoint -> lastFetches.getOrDefault(endpoint, 0L)))
-                .forEach(endpoint -> fetch(endpoint, byLeader.getOrDefault(endpoint, List.of()), nowMs));
+                .forEach(endpoint -> fetchAll(endpoint, byLeader.getOrDefault(endpoint, List.of()), nowMs));
         return nextMs;
+    }
+
+    /** Gives a manually assigned partition the id of its topic. Returns false while that is unknown. */
+    private boolean bindTopic(AssignedPartition partition, long nowMs) {
+        if (partition.topicId().isEmpty() && partition.failure() == null) {
+            String topic = partition.partition().topic();
+            partition.bindTopic(context.metadata().topicId(topic));
+            if (partition.topicId().isEmpty()) {
+                try {
+                    TopicNames.check(topic);
+                    context.refresher().requestUpdate(nowMs);
+                } catch (InvalidTopicException e) {
+                    partition.fail(e);
+                }
+            }
+        }
+        return !partition.topicId().isEmpty();
     }
 
     private void startLookup(AssignedPartition partition) {
@@ -104,15 +131,15 @@ final class Fetcher {
         }
         OffsetLookups.Receiver receiver = new OffsetLookups.Receiver() {
             @Override
-            public void onOffset(long offset) {
+            public void onOffset(ListedOffset found) {
                 if (!equals(partition.lookup())) {
                     return;
                 }
-                if (offset < 0) {
+                if (found.getOffset() < 0) {
                     // No record is at or after the timestamp, so start at the end.
                     partition.seek(new OffsetQuery.Latest());
                 } else {
-                    partition.onOffsetResolved(offset);
+                    partition.onOffsetResolved(found.getOffset());
                 }
             }
 
@@ -122,9 +149,14 @@ final class Fetcher {
                     partition.fail(failure);
                 }
             }
+
+            @Override
+            public void onUnknownTopic() {
+                partition.rejectTopic();
+            }
         };
         partition.lookup(receiver);
-        lookups.start(partition.partition(), query, receiver);
+        lookups.start(partition.partition(), partition.topicId(), query, receiver);
     }
 
     /** Refreshes metadata for an overdue fetch and detaches partitions that have a newer leader. */
@@ -148,22 +180,41 @@ final class Fetcher {
         return nowMs + SLOW_RESPONSE_MS;
     }
 
-    private void fetch(String endpoint, List<AssignedPartition> partitions, long nowMs) {
+    /** Splits the items for one broker into the fewest requests that it accepts. */
+    static <T> List<List<T>> split(List<T> items) {
+        List<List<T>> parts = new ArrayList<>();
+        for (int from = 0; from < items.size(); from += MAX_REQUEST_PARTITIONS) {
+            parts.add(items.subList(from, Math.min(items.size(), from + MAX_REQUEST_PARTITIONS)));
+        }
+        return parts;
+    }
+
+    private void fetchAll(String endpoint, List<AssignedPartition> partitions, long nowMs) {
+        for (List<AssignedPartition> part : split(partitions)) {
+            if (fetch(endpoint, part, nowMs) && part.size() < partitions.size()) {
+                // Partitions that found no free request slot go first next time.
+                part.forEach(assigned::moveToEnd);
+            }
+        }
+    }
+
+    /** Returns false if the broker's request slots or the memory budget are exhausted. */
+    private boolean fetch(String endpoint, List<AssignedPartition> partitions, long nowMs) {
         int inFlight = (int)
                 calls.stream().filter(call -> call.endpoint().equals(endpoint)).count();
         int maxBytes = maxResponseBytes();
         if (inFlight >= MAX_CALLS_PER_BROKER || !fitsBudget(maxBytes)) {
-            return;
+            return false;
         }
         // Shorten each additional long poll, so that idle partitions cannot occupy every request slot.
         int maxWaitMs = context.settings().fetchMaxWaitMs() >> inFlight;
         FetchRequest.Builder request = FetchRequest.newBuilder()
                 .setMaxWaitMs(maxWaitMs)
-                .setMinBytes(context.settings().fetchMinBytes())
+                .setMinBytes(Math.min(maxBytes, context.settings().fetchMinBytes()))
                 .setMaxBytes(maxBytes)
                 .setFormat(RecordFormat.RECORD_FORMAT_ENCODED)
                 .setNoForward(true)
-                .setClusterId(context.metadata().clusterId());
+                .setClusterId(context.cluster().id());
         List<Integer> epochs = new ArrayList<>();
         for (AssignedPartition partition : partitions) {
             Leader leader = context.metadata().leader(partition.partition());
@@ -172,6 +223,7 @@ final class Fetcher {
                     .setTarget(dev.balsa.proto.v1.TopicPartition.newBuilder()
                             .setTopic(partition.partition().topic())
                             .setPartition(partition.partition().partition()))
+                    .setTopicId(partition.topicId())
                     .setOffset(partition.nextFetchOffset())
                     .setMaxBytes(Math.min(maxBytes, context.settings().partitionMaxBytes())));
         }
@@ -185,6 +237,7 @@ final class Fetcher {
                         request.build(),
                         maxWaitMs + context.settings().requestTimeoutMs(),
                         outcome -> onResponse(call, outcome));
+        return true;
     }
 
     /** Splits the budget among leaders, so that a long poll to an idle one does not block the others. */
@@ -204,7 +257,7 @@ final class Fetcher {
         long usedBytes = calls.stream().mapToLong(InFlightFetch::maxBytes).sum();
         for (AssignedPartition partition : assigned.all()) {
             // Paused partitions may hold their buffers indefinitely, so they do not count.
-            usedBytes += partition.isPaused() ? 0 : partition.cursor().bufferedBytes();
+            usedBytes += partition.isReadable() ? partition.cursor().bufferedBytes() : 0;
         }
         return usedBytes == 0 || usedBytes + maxBytes <= context.settings().fetchMaxBytes();
     }
@@ -252,6 +305,7 @@ final class Fetcher {
     }
 
     private void onFetched(AssignedPartition partition, FetchedData data, Runnable release) {
+        partition.confirmTopic();
         try {
             for (ByteString encoded : data.getEncodedBatchesList()) {
                 partition.add(ByteStrings.view(encoded));
@@ -276,6 +330,9 @@ final class Fetcher {
             partition.fail(failure.toException(true));
             return;
         }
+        if (failure.reason() == Reason.REASON_UNKNOWN_TOPIC) {
+            partition.rejectTopic();
+        }
         Leader hint = failure.hint();
         if (hint != null) {
             context.metadata().updateLeader(partition.partition(), hint);
@@ -295,19 +352,32 @@ final class Fetcher {
             partition.backOff(nowMs + context.backoff().delayMs(partition.failures() + 1), epoch);
             return;
         }
-        LOG.info("Fetch offset {} is out of range for {}", partition.position(), partition.partition());
+        LOG.warn(
+                "Fetch offset {} is out of range for {}; applying auto.offset.reset",
+                partition.position(),
+                partition.partition());
         reset(partition, new OffsetOutOfRangeException(Map.of(partition.partition(), partition.position())));
     }
 
+    /** Positions a partition that has no committed offset. */
+    void start(AssignedPartition partition) {
+        if (partition.isNew() && reset instanceof OffsetReset.Latest) {
+            // All its records were written after the consumer began to read.
+            partition.seek(new OffsetQuery.Earliest());
+        } else {
+            reset(partition, new NoOffsetForPartitionException(partition.partition()));
+        }
+    }
+
     /** Applies {@code auto.offset.reset}; {@code none} fails the partition. */
-    void reset(AssignedPartition partition, BalsaException otherwise) {
+    private void reset(AssignedPartition partition, BalsaException otherwise) {
         if (reset instanceof OffsetReset.Earliest) {
             partition.seek(new OffsetQuery.Earliest());
         } else if (reset instanceof OffsetReset.Latest) {
             partition.seek(new OffsetQuery.Latest());
         } else if (reset instanceof OffsetReset.ByDuration back) {
             partition.seek(new OffsetQuery.Timestamp(
-                    Math.max(0, context.clock().wallMs() - back.duration().toMillis())));
+                    Math.max(0, context.clock().wallMs() - Timeouts.toMillis(back.duration()))));
         } else {
             partition.fail(otherwise);
         }

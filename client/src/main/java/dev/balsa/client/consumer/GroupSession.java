@@ -9,6 +9,8 @@ import dev.balsa.client.net.Inbox;
 import dev.balsa.client.net.UnaryCalls;
 import dev.balsa.common.net.Backoff;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.function.Supplier;
@@ -34,7 +36,7 @@ record GroupSession(
             Fetcher fetcher,
             ConsumerEventLoop loop) {
         ConsumerSettings settings = context.settings();
-        CoordinatorCache coordinator = new CoordinatorCache();
+        CoordinatorCache coordinator = new CoordinatorCache(context.cluster());
         CoordinatorCalls calls = new CoordinatorCalls(
                 new UnaryCalls(network.channels(), network.inbox()),
                 coordinator,
@@ -62,12 +64,15 @@ record GroupSession(
         Rebalancer rebalancer = new Rebalancer(
                 context,
                 assignment,
+                loop,
+                committer,
                 autoCommit,
                 identity,
                 subscription -> new GroupMember(options, subscription, dependencies.get()),
                 Math.min(
                         settings.apiTimeoutMs(),
                         Math.min(options.sessionTimeoutMs(), options.maxPollIntervalMs() / 2)));
+        loop.add(rebalancer::refreshTopics);
         loop.add(committed);
         loop.add(committer);
         loop.add(calls::step);
@@ -82,17 +87,44 @@ record GroupSession(
                 options.isStatic() ? Optional.of(options.instanceId()) : Optional.empty());
     }
 
-    /** Auto-commits if enabled, then waits for all pending commits and runs their callbacks. */
-    void commitBeforeLeaving(ConsumerEventLoop loop, Assignment assignment, Duration timeout) {
-        long timeoutMs = ConsumerEventLoop.millis(timeout);
-        autoCommit.commitBeforeRevoke(
-                assignment.all().stream()
-                        .filter(partition -> !partition.isRevoked())
-                        .toList(),
-                timeoutMs);
-        loop.awaitIgnoringWakeup(Duration.ofMillis(timeoutMs), () -> {
-            committer.invokeCallbacks();
+    /**
+     * Completes the pending commits, revokes all partitions, completes the listener's commits and starts to leave the
+     * group. Neither a wakeup nor an exception skips a step; the first exception is thrown at the end.
+     *
+     * @param remaining the time left to wait for commits
+     * @param leave the last step
+     */
+    void shutDown(ConsumerEventLoop loop, Supplier<Duration> remaining, Runnable leave) {
+        List<RuntimeException> failures = new ArrayList<>();
+        Runnable completeCommits = () -> loop.runUntil(remaining.get(), () -> {
+            while (!attempt(committer::invokeCallbacks, failures)) {
+                // The callbacks after the failed one are still due.
+            }
             return committer.isIdle();
         });
+        try {
+            loop.deferringWakeup(() -> {
+                attempt(completeCommits, failures);
+                attempt(rebalancer::releaseAll, failures);
+                attempt(completeCommits, failures);
+            });
+        } finally {
+            leave.run();
+        }
+        if (!failures.isEmpty()) {
+            RuntimeException first = failures.get(0);
+            failures.stream().filter(other -> !other.equals(first)).forEach(first::addSuppressed);
+            throw first;
+        }
+    }
+
+    private static boolean attempt(Runnable step, List<RuntimeException> failures) {
+        try {
+            step.run();
+            return true;
+        } catch (RuntimeException e) {
+            failures.add(e);
+            return false;
+        }
     }
 }

@@ -12,8 +12,7 @@ final class KafkaOnlyOptions {
     private static final String CONNECTIONS = "connections stay open and are monitored by keepalive pings";
     private static final String METRICS = "use the consumer's metrics() method";
     private static final String SECURITY = "this client supports only PLAINTEXT";
-    private static final String TEXT = "text is always read as UTF-8";
-    private static final Set<String> UTF8 = Set.of("utf-8", "utf8");
+    private static final String ENCODING = "it applies only to a StringDeserializer that is configured by class name";
 
     static final List<UnsupportedOption> LIST = List.of(
             rejected("security.protocol", Set.of("plaintext"), SECURITY),
@@ -28,9 +27,9 @@ final class KafkaOnlyOptions {
                     "config.providers",
                     Set.of("", "[]"),
                     "config providers are not supported; values are used literally"),
-            rejected("key.deserializer.encoding", UTF8, TEXT),
-            rejected("value.deserializer.encoding", UTF8, TEXT),
-            rejected("deserializer.encoding", UTF8, TEXT),
+            ignored("key.deserializer.encoding", ENCODING),
+            ignored("value.deserializer.encoding", ENCODING),
+            ignored("deserializer.encoding", ENCODING),
             rejected(
                     "metadata.cluster.check.enable",
                     Set.of("true"),

@@ -15,6 +15,7 @@ final class MemberIdentity implements Committer.Identity {
     private @Nullable GroupMember member;
     private String memberId = "";
     private long epoch;
+    private boolean subscribed;
 
     /** @param instanceId empty for dynamic members */
     MemberIdentity(String instanceId) {
@@ -24,6 +25,11 @@ final class MemberIdentity implements Committer.Identity {
     @Nullable
     GroupMember member() {
         return member;
+    }
+
+    /** A subscribed consumer may commit only as a member. */
+    void subscribed(boolean value) {
+        subscribed = value;
     }
 
     void attach(GroupMember joining) {
@@ -54,7 +60,7 @@ final class MemberIdentity implements Committer.Identity {
     @Override
     public @Nullable BalsaException rejection() {
         if (member == null) {
-            return null;
+            return subscribed ? notAMember("it has not joined yet; call poll() first") : null;
         }
         MembershipView view = member.view();
         BrokerFailure detail = view.detail();

@@ -6,9 +6,11 @@ import dev.balsa.client.net.BrokerFailure;
 import dev.balsa.client.net.Leader;
 import dev.balsa.client.net.UnaryCalls.Outcome;
 import dev.balsa.proto.v1.FetchServiceGrpc;
+import dev.balsa.proto.v1.ListOffsetsPartition;
 import dev.balsa.proto.v1.ListOffsetsRequest;
 import dev.balsa.proto.v1.ListOffsetsResponse;
 import dev.balsa.proto.v1.ListedOffset;
+import dev.balsa.proto.v1.Reason;
 import io.grpc.Status;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -20,21 +22,24 @@ import org.jspecify.annotations.Nullable;
 final class OffsetLookups {
     /** Receives the offset or a non-retriable error. */
     interface Receiver {
-        /** @param offset -1 if no record is at or after the requested timestamp */
-        void onOffset(long offset);
+        /** @param found has offset -1 if no record is at or after the requested timestamp */
+        void onOffset(ListedOffset found);
 
         void onFailure(BalsaException failure);
+
+        /** Called before a retry if the broker knows no topic with the requested name and id. */
+        default void onUnknownTopic() {}
     }
 
     private static final class Lookup {
         private final TopicPartition partition;
-        private final OffsetQuery query;
+        private final ListOffsetsPartition query;
         private final Receiver receiver;
         private boolean inFlight;
         private int failures;
         private long notBeforeMs;
 
-        Lookup(TopicPartition partition, OffsetQuery query, Receiver receiver) {
+        Lookup(TopicPartition partition, ListOffsetsPartition query, Receiver receiver) {
             this.partition = partition;
             this.query = query;
             this.receiver = receiver;
@@ -49,15 +54,9 @@ final class OffsetLookups {
         this.context = context;
     }
 
-    void start(TopicPartition partition, OffsetQuery query, Receiver receiver) {
-        start(partition, query, receiver, 0);
-    }
-
-    /** @param notBeforeMs earliest send time on the monotonic clock, for retry backoff */
-    void start(TopicPartition partition, OffsetQuery query, Receiver receiver, long notBeforeMs) {
-        Lookup lookup = new Lookup(partition, query, receiver);
-        lookup.notBeforeMs = notBeforeMs;
-        pending.add(lookup);
+    /** @param topicId empty for whichever topic has the name */
+    void start(TopicPartition partition, String topicId, OffsetQuery query, Receiver receiver) {
+        pending.add(new Lookup(partition, query.toProto(partition, topicId), receiver));
     }
 
     /** Cancels this receiver's lookups without notifying it. */
@@ -89,17 +88,17 @@ final class OffsetLookups {
                         .add(lookup);
             }
         }
-        byLeader.forEach((endpoint, lookups) -> send(endpoint, lookups, nowMs));
+        byLeader.forEach((endpoint, lookups) -> Fetcher.split(lookups).forEach(part -> send(endpoint, part, nowMs)));
         return nextMs;
     }
 
     private void send(String endpoint, List<Lookup> lookups, long nowMs) {
         ListOffsetsRequest.Builder request = ListOffsetsRequest.newBuilder()
                 .setNoForward(true)
-                .setClusterId(context.metadata().clusterId());
+                .setClusterId(context.cluster().id());
         for (Lookup lookup : lookups) {
             lookup.inFlight = true;
-            request.addPartitions(lookup.query.toProto(lookup.partition));
+            request.addPartitions(lookup.query);
         }
         context.calls()
                 .start(
@@ -128,7 +127,7 @@ final class OffsetLookups {
         switch (listed.getOutcomeCase()) {
             case OFFSET -> {
                 if (pending.remove(lookup)) {
-                    lookup.receiver.onOffset(listed.getOffset());
+                    lookup.receiver.onOffset(listed);
                 }
             }
             case ERROR -> onFailure(lookup, BrokerFailure.of(listed.getError()));
@@ -148,6 +147,9 @@ final class OffsetLookups {
             pending.remove(lookup);
             lookup.receiver.onFailure(failure.toException(true));
             return;
+        }
+        if (failure.reason() == Reason.REASON_UNKNOWN_TOPIC) {
+            lookup.receiver.onUnknownTopic();
         }
         long nowMs = context.clock().nowMs();
         Leader hint = failure.hint();

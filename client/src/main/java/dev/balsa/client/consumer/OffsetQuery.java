@@ -11,11 +11,12 @@ sealed interface OffsetQuery {
     /** The high watermark. */
     record Latest() implements OffsetQuery {}
 
-    /** The batch with the first record at or after this timestamp, in epoch milliseconds. */
+    /** The first record at or after this timestamp, in epoch milliseconds. */
     record Timestamp(long timestampMs) implements OffsetQuery {}
 
-    default ListOffsetsPartition toProto(TopicPartition partition) {
+    default ListOffsetsPartition toProto(TopicPartition partition, String topicId) {
         ListOffsetsPartition.Builder builder = ListOffsetsPartition.newBuilder()
+                .setTopicId(topicId)
                 .setTarget(dev.balsa.proto.v1.TopicPartition.newBuilder()
                         .setTopic(partition.topic())
                         .setPartition(partition.partition()));

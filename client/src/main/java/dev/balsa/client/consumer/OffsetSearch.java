@@ -4,10 +4,15 @@ import dev.balsa.client.BalsaException;
 import dev.balsa.client.ClientTimeoutException;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.net.BrokerFailure;
+import dev.balsa.client.net.Timeouts;
+import dev.balsa.client.net.TopicNames;
+import dev.balsa.proto.v1.ListedOffset;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
@@ -25,18 +30,28 @@ final class OffsetSearch {
         this.loop = loop;
     }
 
+    /** Returns the start or end offset of each partition. */
+    Map<TopicPartition, Long> findOffsets(Collection<TopicPartition> partitions, OffsetQuery query, Duration timeout) {
+        Map<TopicPartition, OffsetQuery> queries = new HashMap<>();
+        partitions.forEach(partition -> queries.put(partition, query));
+        Map<TopicPartition, Long> offsets = new HashMap<>();
+        find(queries, timeout).forEach((partition, found) -> offsets.put(partition, found.getOffset()));
+        return offsets;
+    }
+
     /** @throws ClientTimeoutException if any lookup times out */
-    Map<TopicPartition, Long> find(Map<TopicPartition, OffsetQuery> queries, Duration timeout) {
-        Map<TopicPartition, Long> found = new HashMap<>();
+    private Map<TopicPartition, ListedOffset> find(Map<TopicPartition, OffsetQuery> queries, Duration timeout) {
+        Map<TopicPartition, ListedOffset> found = new HashMap<>();
         AtomicReference<@Nullable BalsaException> failure = new AtomicReference<>();
         Map<TopicPartition, OffsetLookups.Receiver> receivers = new LinkedHashMap<>();
         Set<String> topics = topics(queries.keySet());
+        topics.forEach(TopicNames::check);
         loop.trackTopics(topics);
         try {
             queries.forEach((partition, query) -> {
                 OffsetLookups.Receiver receiver = collecting(partition, found, failure);
                 receivers.put(partition, receiver);
-                lookups.start(partition, query, receiver);
+                lookups.start(partition, "", query, receiver);
             });
             boolean all = loop.await(timeout, () -> {
                 BalsaException failed = failure.get();
@@ -61,11 +76,11 @@ final class OffsetSearch {
 
     private static OffsetLookups.Receiver collecting(
             TopicPartition partition,
-            Map<TopicPartition, Long> found,
+            Map<TopicPartition, ListedOffset> found,
             AtomicReference<@Nullable BalsaException> failure) {
         return new OffsetLookups.Receiver() {
             @Override
-            public void onOffset(long offset) {
+            public void onOffset(ListedOffset offset) {
                 found.put(partition, offset);
             }
 
@@ -78,31 +93,32 @@ final class OffsetSearch {
 
     /** Returns each partition's first record at or after the timestamp, or null. */
     Map<TopicPartition, @Nullable OffsetAndTimestamp> findTimes(Map<TopicPartition, Long> timesMs, Duration timeout) {
+        Map<TopicPartition, OffsetQuery> queries = new HashMap<>();
         timesMs.forEach((partition, timeMs) -> {
             if (timeMs < 0) {
                 throw new IllegalArgumentException("the time " + timeMs + " for " + partition + " is negative");
             }
+            queries.put(partition, new OffsetQuery.Timestamp(timeMs));
         });
-        TimestampSearch searches = new TimestampSearch(context, lookups, timesMs);
-        Set<String> topics = topics(timesMs.keySet());
-        loop.trackTopics(topics);
-        try {
-            searches.start();
-            if (!loop.await(timeout, searches::isDone)) {
-                throw timedOut("offsets of " + timesMs.keySet(), timeout);
-            }
-            return searches.found();
-        } finally {
-            searches.cancel();
-            loop.untrackTopics(topics);
-        }
+        Map<TopicPartition, @Nullable OffsetAndTimestamp> records = new HashMap<>();
+        find(queries, timeout).forEach((partition, found) -> records.put(partition, record(found)));
+        return records;
+    }
+
+    private static @Nullable OffsetAndTimestamp record(ListedOffset found) {
+        return found.getOffset() < 0
+                ? null
+                : new OffsetAndTimestamp(
+                        found.getOffset(),
+                        found.hasTimestampMs() ? found.getTimestampMs() : ConsumerRecord.NO_TIMESTAMP,
+                        found.hasLeaderEpoch() ? Optional.of(found.getLeaderEpoch()) : Optional.empty());
     }
 
     ClientTimeoutException timedOut(String description, Duration timeout) {
         BrokerFailure failure =
                 context.refresher().lastFailure() != null ? context.refresher().lastFailure() : lookups.lastFailure();
         return new ClientTimeoutException(
-                description + " could not be found within " + timeout.toMillis() + " ms"
+                description + " could not be found within " + Timeouts.toMillis(timeout) + " ms"
                         + (failure == null
                                 ? "; is there such a topic?"
                                 : "; last failure: " + failure.reasonName() + ", " + failure.message()),

@@ -2,12 +2,15 @@ package dev.balsa.client.consumer;
 
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.TopicPartition;
+import dev.balsa.proto.v1.OffsetCommit;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** A queued or in-flight commit. It completes once it has a result and all earlier commits are complete. */
 final class PendingCommit {
     private final Map<TopicPartition, OffsetAndMetadata> offsets;
+    private final List<OffsetCommit> encoded;
     private final @Nullable OffsetCommitCallback callback;
     private final boolean retried;
     private final long sequence;
@@ -21,12 +24,14 @@ final class PendingCommit {
     /** @param retried whether to retry until the deadline */
     PendingCommit(
             Map<TopicPartition, OffsetAndMetadata> offsets,
+            List<OffsetCommit> encoded,
             @Nullable OffsetCommitCallback callback,
             boolean retried,
             long sequence,
             long startedAtMs,
             long deadlineMs) {
         this.offsets = Map.copyOf(offsets);
+        this.encoded = encoded;
         this.callback = callback;
         this.retried = retried;
         this.sequence = sequence;
@@ -34,8 +39,9 @@ final class PendingCommit {
         this.deadlineMs = deadlineMs;
     }
 
-    Map<TopicPartition, OffsetAndMetadata> offsets() {
-        return offsets;
+    /** Returns the offsets, bound to the topic ids that their partitions had when the commit was submitted. */
+    List<OffsetCommit> encoded() {
+        return encoded;
     }
 
     boolean isRetried() {

@@ -7,7 +7,6 @@ import dev.balsa.client.group.MembershipView;
 import dev.balsa.client.group.MembershipView.State;
 import dev.balsa.client.group.Subscription;
 import dev.balsa.client.net.BrokerFailure;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
@@ -34,18 +33,25 @@ final class Rebalancer {
 
     private final ConsumerContext context;
     private final Assignment assignment;
+    private final ConsumerEventLoop loop;
+    private final Committer committer;
     private final AutoCommit autoCommit;
     private final MemberIdentity identity;
     private final Function<Subscription, GroupMember> members;
     private final long revocationCommitMs;
     private ConsumerRebalanceListener listener = NO_OP_LISTENER;
-    private @Nullable Subscription subscribed;
+    private @Nullable TopicSelection selection;
+    private @Nullable Subscription sent;
     private @Nullable Revocation revocation;
     private @Nullable GroupMember leaving;
     private long handledVersion = -1;
     private boolean revokedAny;
     private boolean inListener;
 
+    /** The partitions for which {@code onPartitionsAssigned} has yet to return normally; null if no call is due. */
+    private @Nullable Set<TopicPartition> unannounced;
+
+    /** Waits for a commit: before the listener runs for the partitions, or, with none left, before the acknowledgement. */
     private record Revocation(
             List<AssignedPartition> partitions, @Nullable PendingCommit commit) {
         boolean isCommitted() {
@@ -60,34 +66,48 @@ final class Rebalancer {
     Rebalancer(
             ConsumerContext context,
             Assignment assignment,
+            ConsumerEventLoop loop,
+            Committer committer,
             AutoCommit autoCommit,
             MemberIdentity identity,
             Function<Subscription, GroupMember> members,
             long revocationCommitMs) {
         this.context = context;
         this.assignment = assignment;
+        this.loop = loop;
+        this.committer = committer;
         this.autoCommit = autoCommit;
         this.identity = identity;
         this.members = members;
         this.revocationCommitMs = revocationCommitMs;
     }
 
-    /** Replaces the subscription. Joining is deferred to the next poll. */
-    void subscribe(Subscription subscription, @Nullable ConsumerRebalanceListener newListener) {
-        subscribed = subscription;
+    /** Replaces the subscription, which takes effect in the next poll. */
+    void subscribe(TopicSelection topics, @Nullable ConsumerRebalanceListener newListener) {
+        select(topics);
         listener = newListener == null ? NO_OP_LISTENER : newListener;
         GroupMember member = identity.member();
-        if (member != null && member.view().state() == State.FAILED) {
+        if (member != null && member.view().state() == State.FAILED && assignment.isEmpty()) {
             member.abandon();
             identity.detach();
-        } else if (member != null) {
-            member.subscribe(subscription);
         }
     }
 
-    /** Returns the topics subscribed to by name. */
+    private void select(@Nullable TopicSelection topics) {
+        if (selection != null) {
+            selection.cancel();
+        }
+        selection = topics;
+        identity.subscribed(topics != null);
+    }
+
     Set<String> topics() {
-        return subscribed == null ? Set.of() : subscribed.topics();
+        return selection == null ? Set.of() : selection.topics(assignment);
+    }
+
+    /** Keeps a pattern subscription up to date. Returns the next wakeup time. */
+    long refreshTopics(long nowMs) {
+        return selection == null ? Long.MAX_VALUE : selection.step(nowMs);
     }
 
     /** @throws IllegalStateException inside a listener */
@@ -96,11 +116,6 @@ final class Rebalancer {
             throw new IllegalStateException("a rebalance listener may not poll");
         }
         GroupMember member = identity.member();
-        if (member == null && subscribed != null) {
-            member = members.apply(subscribed);
-            identity.attach(member);
-            handledVersion = -1;
-        }
         if (member != null) {
             member.onPollStart();
         }
@@ -124,25 +139,14 @@ final class Rebalancer {
      * @throws dev.balsa.client.BalsaException on a fatal membership error
      */
     void step() {
-        GroupMember member = identity.member();
+        GroupMember member = sendSubscription();
         if (member == null) {
             return;
         }
         MembershipView view = member.view();
-        Revocation pending = revocation;
-        if (pending != null && view.state() == State.MEMBER) {
-            if (!pending.isCommitted()) {
-                return;
-            }
-            completeRevocation(pending);
-        }
         switch (view.state()) {
             case JOINING, LEFT -> {}
-            case MEMBER -> {
-                if (view.version() != handledVersion) {
-                    reconcile(member, view);
-                }
-            }
+            case MEMBER -> reconcile(member, view);
             case LOST -> {
                 if (view.version() != handledVersion) {
                     handledVersion = view.version();
@@ -158,25 +162,76 @@ final class Rebalancer {
                 }
             }
         }
+        // Last, because a listener may have changed the subscription.
+        for (AssignedPartition partition : assignment.all()) {
+            partition.suspended(selection != null
+                    && (!selection.includes(partition.partition(), view)
+                            || (unannounced != null && unannounced.contains(partition.partition()))));
+        }
+    }
+
+    /** Joins the group or updates the member's subscription. Returns the member, if there is one. */
+    private @Nullable GroupMember sendSubscription() {
+        GroupMember member = identity.member();
+        Subscription subscription = selection == null ? null : selection.subscription();
+        if (subscription != null && member == null) {
+            member = members.apply(subscription);
+            member.onPollStart();
+            identity.attach(member);
+            handledVersion = -1;
+            sent = subscription;
+        } else if (subscription != null && member != null && !subscription.equals(sent)) {
+            member.subscribe(subscription);
+            sent = subscription;
+        }
+        return member;
     }
 
     private void reconcile(GroupMember member, MembershipView view) {
-        List<AssignedPartition> revoked = new ArrayList<>();
-        for (AssignedPartition partition : assignment.all()) {
-            if (!partition.topicId().equals(view.assignment().get(partition.partition()))) {
-                revoked.add(partition);
-            }
+        if (!finishRevocation(member)) {
+            return;
         }
-        if (!revoked.isEmpty()) {
-            revoked.forEach(AssignedPartition::revoke);
-            Revocation created = new Revocation(revoked, autoCommit.commitBeforeRevoke(revoked, revocationCommitMs));
-            revocation = created;
-            if (!created.isCommitted()) {
+        if (view.version() != handledVersion) {
+            List<AssignedPartition> revoked = assignment.all().stream()
+                    .filter(partition ->
+                            !partition.topicId().equals(view.assignment().get(partition.partition())))
+                    .toList();
+            if (!revoked.isEmpty()) {
+                revoked.forEach(AssignedPartition::revoke);
+                revocation = new Revocation(revoked, autoCommit.commitBeforeRevoke(revoked, revocationCommitMs));
+            }
+            if (!finishRevocation(member)) {
                 return;
             }
-            completeRevocation(created);
+            applyAssignment(member, view);
         }
-        applyAssignment(member, view);
+        Set<TopicPartition> added = unannounced;
+        if (added != null) {
+            added.retainAll(assignment.keys());
+            // If the listener throws, the next poll calls it again: it may not have set the positions yet.
+            invokeListener(listener::onPartitionsAssigned, added);
+            unannounced = null;
+        }
+    }
+
+    /** Advances the revocation, if any. Returns false while it waits, or if the listener has left the group. */
+    private boolean finishRevocation(GroupMember member) {
+        for (Revocation pending = revocation; pending != null && pending.isCommitted(); pending = revocation) {
+            revocation = null;
+            if (!pending.partitions().isEmpty()) {
+                LOG.info("Revoking partitions {}", keys(pending.partitions()));
+                revokedAny = true;
+                context.metrics().recordRevoked(pending.partitions().size());
+                try {
+                    release(pending.partitions(), listener::onPartitionsRevoked);
+                } finally {
+                    // Asynchronous commits must arrive while this member still owns the partitions.
+                    revocation =
+                            member.equals(identity.member()) ? new Revocation(List.of(), committer.barrier()) : null;
+                }
+            }
+        }
+        return revocation == null && member.equals(identity.member());
     }
 
     /** Adds the new partitions and acknowledges the assignment. Revocation must be complete. */
@@ -188,6 +243,9 @@ final class Rebalancer {
                 AssignedPartition created = new AssignedPartition(
                         partition, topicId, context.settings().checkCrcs());
                 created.awaitCommitted();
+                if (selection != null && selection.isNew(topicId)) {
+                    created.markNew();
+                }
                 assignment.add(created);
                 added.add(partition);
             }
@@ -199,37 +257,36 @@ final class Rebalancer {
         context.metrics().recordRebalance(added.size());
         if (first || !added.isEmpty()) {
             LOG.info("Assigned partitions {} in epoch {}", added, view.epoch());
-            invokeListener(listener::onPartitionsAssigned, added);
-        }
-    }
-
-    private void completeRevocation(Revocation pending) {
-        revocation = null;
-        Set<TopicPartition> partitions = keys(pending.partitions());
-        LOG.info("Revoking partitions {}", partitions);
-        revokedAny = true;
-        try {
-            invokeListener(listener::onPartitionsRevoked, partitions);
-        } finally {
-            partitions.forEach(assignment::remove);
-            context.metrics().recordRevoked(partitions.size());
+            if (unannounced != null) {
+                added.addAll(unannounced);
+            }
+            unannounced = added;
         }
     }
 
     private void onMembershipLost() {
         revocation = null;
+        unannounced = null;
         revokedAny = false;
         identity.clear();
-        if (assignment.isEmpty()) {
-            return;
+        if (!assignment.isEmpty()) {
+            LOG.warn("Lost partitions {}", keys(assignment.all()));
+            context.metrics().recordLost(assignment.all().size());
+            release(List.copyOf(assignment.all()), listener::onPartitionsLost);
         }
-        Set<TopicPartition> partitions = new TreeSet<>(assignment.keys());
-        LOG.warn("Lost partitions {}", partitions);
-        context.metrics().recordLost(partitions.size());
+    }
+
+    /** Tells the listener and removes the partitions, even if it throws. */
+    private void release(List<AssignedPartition> partitions, ListenerMethod method) {
+        // A listener that unsubscribes or closes the consumer comes here again.
+        Set<TopicPartition> told =
+                keys(partitions.stream().filter(AssignedPartition::release).toList());
         try {
-            invokeListener(listener::onPartitionsLost, partitions);
+            if (!told.isEmpty()) {
+                invokeListener(method, told);
+            }
         } finally {
-            partitions.forEach(assignment::remove);
+            partitions.forEach(partition -> assignment.remove(partition.partition()));
         }
     }
 
@@ -239,42 +296,47 @@ final class Rebalancer {
         return keys;
     }
 
-    private void invokeListener(
-            java.util.function.Consumer<Collection<TopicPartition>> method, Set<TopicPartition> partitions) {
+    private interface ListenerMethod {
+        void call(Collection<TopicPartition> partitions);
+    }
+
+    /** A wakeup waits for the listener, which would otherwise lose its commit or its seek. */
+    private void invokeListener(ListenerMethod method, Set<TopicPartition> partitions) {
         boolean nested = inListener;
         inListener = true;
         try {
-            method.accept(Set.copyOf(partitions));
+            loop.deferringWakeup(() -> method.call(new TreeSet<>(partitions)));
         } finally {
             inListener = nested;
         }
     }
 
-    /** Revokes all partitions and leaves the group asynchronously. */
-    void leave(String cause, GroupMembershipOperation operation, long timeoutMs) {
-        subscribed = null;
+    /** Gives up all partitions of the member, if there is one, in preparation for {@link #leave}. */
+    void releaseAll() {
         revocation = null;
+        unannounced = null;
+        GroupMember member = identity.member();
+        if (member != null) {
+            boolean owner = member.view().state() == State.MEMBER;
+            release(List.copyOf(assignment.all()), owner ? listener::onPartitionsRevoked : listener::onPartitionsLost);
+        }
+    }
+
+    /** Ends the subscription and leaves the group asynchronously. */
+    void leave(String cause, GroupMembershipOperation operation, long timeoutMs) {
+        select(null);
+        listener = NO_OP_LISTENER;
         GroupMember member = identity.member();
         if (member == null) {
             return;
         }
-        Set<TopicPartition> partitions = new TreeSet<>(assignment.keys());
-        try {
-            if (!partitions.isEmpty()) {
-                boolean owner = member.view().state() == State.MEMBER;
-                invokeListener(owner ? listener::onPartitionsRevoked : listener::onPartitionsLost, partitions);
-            }
-        } finally {
-            partitions.forEach(assignment::remove);
-            listener = NO_OP_LISTENER;
-            if (operation == GroupMembershipOperation.REMAIN_IN_GROUP) {
-                member.abandon();
-            } else {
-                member.leave(cause, operation == GroupMembershipOperation.DEFAULT, timeoutMs);
-            }
-            identity.detach();
-            leaving = member;
+        if (operation == GroupMembershipOperation.REMAIN_IN_GROUP) {
+            member.abandon();
+        } else {
+            member.leave(cause, operation == GroupMembershipOperation.DEFAULT, timeoutMs);
         }
+        identity.detach();
+        leaving = member;
     }
 
     /** Waits for LeaveGroup to complete, until the timeout or an interrupt. */

@@ -2,10 +2,11 @@ package dev.balsa.client.consumer;
 
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.CorruptRecordException;
-import dev.balsa.client.Header;
+import dev.balsa.client.Headers;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.config.ConfigException;
 import dev.balsa.client.config.OptionValues;
+import dev.balsa.client.consumer.RecordDeserializationException.DeserializationExceptionOrigin;
 import dev.balsa.client.serialization.Deserializer;
 import dev.balsa.common.record.BatchRecord;
 import dev.balsa.common.record.InvalidBatchException;
@@ -15,10 +16,15 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Deserializes records from fetched batches and advances the positions. */
 final class RecordCollector<K, V> {
+    private static final Logger LOG = LoggerFactory.getLogger(RecordCollector.class);
+
     private final Deserializer<? extends K> keyDeserializer;
     private final Deserializer<? extends V> valueDeserializer;
     private final int maxRecords;
@@ -40,21 +46,43 @@ final class RecordCollector<K, V> {
             OptionValues values,
             @Nullable Deserializer<? extends K> keyDeserializer,
             @Nullable Deserializer<? extends V> valueDeserializer) {
-        return new RecordCollector<>(
-                keyDeserializer != null
-                        ? keyDeserializer
-                        : (Deserializer<? extends K>) configured(values, ConsumerConfig.KEY_DESERIALIZER_CLASS_CONFIG),
-                valueDeserializer != null
-                        ? valueDeserializer
-                        : (Deserializer<? extends V>)
-                                configured(values, ConsumerConfig.VALUE_DESERIALIZER_CLASS_CONFIG),
-                values.intValue(ConsumerConfig.MAX_POLL_RECORDS_CONFIG));
+        Deserializer<? extends K> keys = keyDeserializer != null
+                ? keyDeserializer
+                : (Deserializer<? extends K>) configured(values, ConsumerConfig.KEY_DESERIALIZER_CLASS_CONFIG, true);
+        try {
+            return new RecordCollector<>(
+                    keys,
+                    valueDeserializer != null
+                            ? valueDeserializer
+                            : (Deserializer<? extends V>)
+                                    configured(values, ConsumerConfig.VALUE_DESERIALIZER_CLASS_CONFIG, false),
+                    values.intValue(ConsumerConfig.MAX_POLL_RECORDS_CONFIG));
+        } catch (RuntimeException e) {
+            close(keys);
+            throw e;
+        }
     }
 
-    private static Deserializer<?> configured(OptionValues values, String option) {
-        return values.instance(option, Deserializer.class)
+    private static Deserializer<?> configured(OptionValues values, String option, boolean isKey) {
+        Deserializer<?> deserializer = values.instance(option, Deserializer.class)
                 .orElseThrow(
                         () -> new ConfigException("option " + option + " is missing, and no deserializer was given"));
+        deserializer.configure(values.originals(), isKey);
+        return deserializer;
+    }
+
+    /** Closes the deserializers. */
+    void close() {
+        close(keyDeserializer);
+        close(valueDeserializer);
+    }
+
+    private static void close(Deserializer<?> deserializer) {
+        try {
+            deserializer.close();
+        } catch (RuntimeException e) {
+            LOG.warn("Failed to close {}", deserializer.getClass().getName(), e);
+        }
     }
 
     /**
@@ -66,17 +94,18 @@ final class RecordCollector<K, V> {
         Map<TopicPartition, List<ConsumerRecord<K, V>>> collected = new LinkedHashMap<>();
         int remaining = maxRecords;
         for (AssignedPartition partition : partitions) {
-            if (partition.isPaused() || partition.isRevoked() || remaining == 0) {
+            if (!partition.isReadable() || remaining == 0) {
                 continue;
             }
             List<ConsumerRecord<K, V>> records = new ArrayList<>();
             try {
                 drain(partition, remaining, records);
-            } catch (BalsaException e) {
+            } catch (Throwable e) {
                 if (records.isEmpty() && collected.isEmpty()) {
                     throw e;
                 }
-                // Return the records collected so far; a later poll reports the error.
+                // Positions have moved past the records collected so far, so they must be returned even after an
+                // Error in a deserializer. A later poll meets the same record and reports it.
             }
             if (!records.isEmpty()) {
                 remaining -= records.size();
@@ -96,10 +125,7 @@ final class RecordCollector<K, V> {
                     partition.advance(partition.nextFetchOffset());
                     return;
                 }
-                if (record.timestampMs() >= partition.skipBeforeMs()) {
-                    partition.stopSkipping();
-                    records.add(convert(partition.partition(), record, cursor.leaderEpoch()));
-                }
+                records.add(convert(partition.partition(), record, cursor));
                 cursor.consume();
                 partition.onRecordReturned(record.offset() + 1, cursor.leaderEpoch());
             }
@@ -108,29 +134,55 @@ final class RecordCollector<K, V> {
         }
     }
 
-    private ConsumerRecord<K, V> convert(TopicPartition partition, BatchRecord record, int leaderEpoch) {
-        K key;
-        V value;
+    private ConsumerRecord<K, V> convert(TopicPartition partition, BatchRecord record, BatchCursor cursor) {
+        Headers headers = headers(record.headers());
+        DeserializationExceptionOrigin part = DeserializationExceptionOrigin.KEY;
         try {
-            key = deserialize(keyDeserializer, partition.topic(), record.key());
-            value = deserialize(valueDeserializer, partition.topic(), record.value());
+            K key = deserialize(keyDeserializer, partition.topic(), headers, record.key());
+            part = DeserializationExceptionOrigin.VALUE;
+            V value = deserialize(valueDeserializer, partition.topic(), headers, record.value());
+            return toRecord(partition, record, cursor, key, value, headers);
         } catch (RuntimeException e) {
-            throw new RecordDeserializationException(partition, record.offset(), e);
+            throw new RecordDeserializationException(
+                    part,
+                    toRecord(partition, record, cursor, detach(record.key()), detach(record.value()), headers),
+                    e);
         }
+    }
+
+    private static <A, B> ConsumerRecord<A, B> toRecord(
+            TopicPartition partition,
+            BatchRecord record,
+            BatchCursor cursor,
+            @Nullable A key,
+            @Nullable B value,
+            Headers headers) {
         return new ConsumerRecord<>(
                 partition.topic(),
                 partition.partition(),
                 record.offset(),
                 record.timestampMs(),
+                cursor.timestampType(),
+                size(record.key()),
+                size(record.value()),
                 key,
                 value,
-                headers(record.headers()),
-                leaderEpoch);
+                headers,
+                cursor.leaderEpoch() < 0 ? Optional.empty() : Optional.of(cursor.leaderEpoch()));
+    }
+
+    private static int size(@Nullable ByteBuffer bytes) {
+        return bytes == null ? ConsumerRecord.NULL_SIZE : bytes.remaining();
+    }
+
+    /** Copies the bytes out of the fetch buffer, which is reused. */
+    private static @Nullable ByteBuffer detach(@Nullable ByteBuffer bytes) {
+        return bytes == null ? null : ByteBuffer.wrap(copy(bytes));
     }
 
     private static <T> @Nullable T deserialize(
-            Deserializer<? extends T> deserializer, String topic, @Nullable ByteBuffer bytes) {
-        return bytes == null ? null : deserializer.deserialize(topic, copy(bytes));
+            Deserializer<? extends T> deserializer, String topic, Headers headers, @Nullable ByteBuffer bytes) {
+        return bytes == null ? null : deserializer.deserialize(topic, headers, copy(bytes));
     }
 
     private static byte[] copy(ByteBuffer bytes) {
@@ -139,15 +191,12 @@ final class RecordCollector<K, V> {
         return copy;
     }
 
-    private static List<Header> headers(List<BatchRecord.Header> headers) {
-        if (headers.isEmpty()) {
-            return List.of();
-        }
-        List<Header> copies = new ArrayList<>(headers.size());
+    private static Headers headers(List<BatchRecord.Header> headers) {
+        Headers copies = new Headers();
         for (BatchRecord.Header header : headers) {
             ByteBuffer value = header.value();
-            copies.add(new Header(header.key(), value == null ? null : copy(value)));
+            copies.add(header.key(), value == null ? null : copy(value));
         }
-        return List.copyOf(copies);
+        return copies;
     }
 }

@@ -1,34 +1,70 @@
 package dev.balsa.client.consumer;
 
-import dev.balsa.client.BalsaException;
+import dev.balsa.client.Headers;
+import dev.balsa.client.SerializationException;
+import dev.balsa.client.TimestampType;
 import dev.balsa.client.TopicPartition;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
-/** A record could not be deserialized. Every poll throws this until the application seeks past the record. */
-public final class RecordDeserializationException extends BalsaException {
+/**
+ * A record could not be deserialized. Every poll throws this until the application seeks past the record. Carries the
+ * raw record, for example for a dead letter topic (KIP-1036).
+ */
+public final class RecordDeserializationException extends SerializationException {
     private static final long serialVersionUID = 1L;
 
+    /** The part of the record that failed. */
+    public enum DeserializationExceptionOrigin {
+        KEY,
+        VALUE
+    }
+
+    private final DeserializationExceptionOrigin origin;
+
     @SuppressWarnings("serial") // Exceptions of this library are not serialised.
-    private final TopicPartition partition;
+    private final ConsumerRecord<ByteBuffer, ByteBuffer> raw;
 
-    private final long offset;
-
-    RecordDeserializationException(TopicPartition partition, long offset, RuntimeException cause) {
+    RecordDeserializationException(
+            DeserializationExceptionOrigin origin, ConsumerRecord<ByteBuffer, ByteBuffer> raw, Throwable cause) {
         super(
-                "SERIALIZATION",
-                "the record of " + partition + " at offset " + offset + " cannot be deserialised: " + cause
-                        + "; seek past it to continue",
-                false,
-                true,
+                "the record of " + raw.topic() + "-" + raw.partition() + " at offset " + raw.offset()
+                        + " cannot be deserialized: " + cause + "; seek past it to continue",
                 cause);
-        this.partition = partition;
-        this.offset = offset;
+        this.origin = origin;
+        this.raw = raw;
+    }
+
+    public DeserializationExceptionOrigin origin() {
+        return origin;
     }
 
     public TopicPartition topicPartition() {
-        return partition;
+        return new TopicPartition(raw.topic(), raw.partition());
     }
 
     public long offset() {
-        return offset;
+        return raw.offset();
+    }
+
+    /** Returns the record's timestamp in epoch milliseconds. */
+    public long timestamp() {
+        return raw.timestamp();
+    }
+
+    public TimestampType timestampType() {
+        return raw.timestampType();
+    }
+
+    public @Nullable ByteBuffer keyBuffer() {
+        return raw.key();
+    }
+
+    public @Nullable ByteBuffer valueBuffer() {
+        return raw.value();
+    }
+
+    public Headers headers() {
+        return raw.headers();
     }
 }

@@ -7,8 +7,9 @@
  *       calls
  *   <li>{@code Fetcher}: fetch requests and responses
  *   <li>{@code Assignment}, {@code AssignedPartition}, {@code BatchCursor}: per-partition positions and buffers
- *   <li>{@code Positions}, {@code OffsetSearch}, {@code OffsetLookups}, {@code TimestampSearch}: seeks and offset
+ *   <li>{@code Positions}, {@code OffsetSearch}, {@code OffsetLookups}: seeks and offset
  *       lookups
+ *   <li>{@code TopicSelection}, {@code LocalPattern}, {@code TopicLookups}: subscriptions and topic listings
  *   <li>{@code Rebalancer}: assignment changes
  *   <li>{@code Committer}, {@code AutoCommit}, {@code CommittedOffsets}: group offsets
  * </ul>

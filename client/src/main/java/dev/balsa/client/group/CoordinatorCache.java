@@ -5,9 +5,18 @@ import org.jspecify.annotations.Nullable;
 
 /** Caches the location of the group coordinator. Shared by the application and heartbeat threads. */
 public final class CoordinatorCache {
+    private final ClusterBinding cluster;
     private @Nullable Leader known;
     private int unreachableEpoch = -1;
     private long unreachableUntilMs;
+
+    public CoordinatorCache(ClusterBinding cluster) {
+        this.cluster = cluster;
+    }
+
+    ClusterBinding cluster() {
+        return cluster;
+    }
 
     /** Returns the coordinator, or null if it is unknown or in backoff. */
     synchronized @Nullable Leader reachable(long nowMs) {

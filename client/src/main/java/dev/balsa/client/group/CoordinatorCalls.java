@@ -100,6 +100,11 @@ public final class CoordinatorCalls {
         pending.add(new PendingCall<>(method, request, deadlineMs, holdMs, retry, receiver));
     }
 
+    /** Returns the id of the consumer's cluster; empty while it is unknown. */
+    String clusterId() {
+        return coordinator.cluster().id();
+    }
+
     /** Returns the last discovery failure, or null. */
     public @Nullable BrokerFailure lastFailure() {
         return finder.lastFailure();
@@ -108,14 +113,19 @@ public final class CoordinatorCalls {
     /** Sends, retries and expires requests. Returns the next wakeup time. */
     public long step(long nowMs) {
         long nextMs = Long.MAX_VALUE;
+        BrokerFailure rejection = finder.takeRejection();
         // Iterate over a copy: receivers may start new calls.
         for (PendingCall<?, ?> call : List.copyOf(pending)) {
-            nextMs = Math.min(nextMs, step(call, nowMs));
+            nextMs = Math.min(nextMs, step(call, rejection, nowMs));
         }
         return Math.min(nextMs, finder.step(nowMs));
     }
 
-    private <Q, R> long step(PendingCall<Q, R> call, long nowMs) {
+    private <Q, R> long step(PendingCall<Q, R> call, @Nullable BrokerFailure rejection, long nowMs) {
+        if (rejection != null && call.sentTo == null) {
+            complete(call, new Outcome.Failed<>(rejection));
+            return nowMs;
+        }
         if (nowMs >= call.deadlineMs) {
             complete(call, new Outcome.Failed<>(expired(call)));
             return nowMs;

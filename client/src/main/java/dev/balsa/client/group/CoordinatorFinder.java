@@ -45,6 +45,7 @@ final class CoordinatorFinder {
     private int attempts;
     private long notBeforeMs;
     private @Nullable BrokerFailure lastFailure;
+    private @Nullable BrokerFailure rejection;
 
     /** @param brokers candidates in order of preference */
     CoordinatorFinder(
@@ -71,6 +72,14 @@ final class CoordinatorFinder {
     @Nullable
     BrokerFailure lastFailure() {
         return lastFailure;
+    }
+
+    /** Returns and clears the error that retrying the last lookup cannot fix, or null. */
+    @Nullable
+    BrokerFailure takeRejection() {
+        BrokerFailure taken = rejection;
+        rejection = null;
+        return taken != null ? taken : coordinator.cluster().mismatch();
     }
 
     /** Sends a request if one is due. Returns the next wakeup time. */
@@ -124,7 +133,17 @@ final class CoordinatorFinder {
         notBeforeMs = Math.min(notBeforeMs, sentAtMs + backoffMs());
         if (outcome instanceof Outcome.Failed<FindCoordinatorResponse> failed) {
             lastFailure = failed.failure();
+            // A transport error may come from one wrong address among the bootstrap servers.
+            if (!failed.failure().isRetriable() && !failed.failure().isTransport()) {
+                rejection = failed.failure();
+                lookupRequested = false;
+            }
         } else if (outcome instanceof Outcome.Success<FindCoordinatorResponse> response) {
+            coordinator.cluster().observe(response.value().getClusterId());
+            if (coordinator.cluster().mismatch() != null) {
+                lookupRequested = false;
+                return;
+            }
             LeaderHint hint = response.value().getCoordinator();
             if (hint.getLeaderId() < 0 || hint.getEndpoint().isEmpty()) {
                 return;

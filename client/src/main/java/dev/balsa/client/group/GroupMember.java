@@ -65,7 +65,7 @@ public final class GroupMember {
                 dependencies.brokers(),
                 dependencies.backoff(),
                 dependencies.requestTimeoutMs());
-        this.view = new MembershipView(0, State.JOINING, "", 0, Map.of(), null);
+        this.view = new MembershipView(0, State.JOINING, "", 0, Map.of(), null, null);
         this.membership = new Membership(
                 options,
                 subscription,
@@ -107,6 +107,7 @@ public final class GroupMember {
                         view.memberId(),
                         0,
                         Map.of(),
+                        null,
                         BrokerFailure.ofClient(
                                 Status.Code.INTERNAL, "the heartbeat thread failed unexpectedly: " + e)));
             }

@@ -55,6 +55,7 @@ final class Membership {
     private long version;
 
     private Subscription subscription;
+    private @Nullable Subscription acknowledged;
     private int subscriptionVersion = 1;
     private int knownSubscriptionVersion;
     private @Nullable Map<TopicPartition, String> owned;
@@ -103,7 +104,12 @@ final class Membership {
     }
 
     private void publish() {
-        views.accept(new MembershipView(++version, state, memberId, epoch, assignment, detail));
+        version++;
+        publishSameVersion();
+    }
+
+    private void publishSameVersion() {
+        views.accept(new MembershipView(version, state, memberId, epoch, assignment, acknowledged, detail));
     }
 
     /**
@@ -132,7 +138,8 @@ final class Membership {
     private void heartbeat(long nowMs) {
         dueMs = Long.MAX_VALUE;
         inFlight++;
-        int holdMs = state == State.JOINING ? 0 : Math.min(Math.min(intervalMs, sessionTimeoutMs / 3), MAX_HOLD_MS);
+        boolean isUrgent = state == State.JOINING || knownSubscriptionVersion != subscriptionVersion;
+        int holdMs = isUrgent ? 0 : Math.min(Math.min(intervalMs, sessionTimeoutMs / 3), MAX_HOLD_MS);
         GroupHeartbeatRequest.Builder request = GroupHeartbeatRequest.newBuilder()
                 .setGroup(options.group())
                 .setMemberId(memberId)
@@ -140,6 +147,7 @@ final class Membership {
                 .setInstanceId(options.instanceId())
                 .setMaxWaitMs(holdMs)
                 .setClientId(options.clientId())
+                .setClusterId(calls.clusterId())
                 .setNoForward(true);
         if (epoch == 0) {
             request.setLastEpoch(lastEpoch)
@@ -192,6 +200,8 @@ final class Membership {
         knownOwnedVersion = Math.max(knownOwnedVersion, sent.ownedVersion());
         sessionTimeoutMs = response.getSessionTimeoutMs() > 0 ? response.getSessionTimeoutMs() : sessionTimeoutMs;
         intervalMs = response.getHeartbeatIntervalMs() > 0 ? response.getHeartbeatIntervalMs() : intervalMs;
+        boolean acknowledges = sent.subscriptionVersion() == subscriptionVersion && !subscription.equals(acknowledged);
+        acknowledged = acknowledges ? subscription : acknowledged;
         boolean epochAdvanced = response.getMemberEpoch() > epoch;
         if (epochAdvanced) {
             boolean joined = epoch == 0;
@@ -203,6 +213,8 @@ final class Membership {
             if (joined) {
                 LOG.info("Joined group {} as {} in epoch {}", options.group(), memberId, epoch);
             }
+        } else if (acknowledges) {
+            publishSameVersion();
         }
         if (inFlight > 0) {
             return;
@@ -333,6 +345,7 @@ final class Membership {
                 .setMemberEpoch(lastEpoch)
                 .setKeepPartitions(keepPartitions)
                 .setCause(cause)
+                .setClusterId(calls.clusterId())
                 .setNoForward(true)
                 .build();
         calls.start(GroupServiceGrpc.getLeaveGroupMethod(), request, deadlineMs, 0, Retry.UNTIL_DEADLINE, outcome -> {

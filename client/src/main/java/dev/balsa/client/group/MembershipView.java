@@ -8,10 +8,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * An immutable snapshot of the membership state.
  *
- * @param version increases with every view
+ * @param version increases with every change of the state or the epoch
  * @param memberId changes when the member rejoins after leaving
  * @param epoch from the last heartbeat response; 0 if there is none
  * @param assignment all assigned partitions with their topic ids
+ * @param subscription the latest one that the coordinator has acknowledged; null before joining
  * @param detail the cause if lost or failed, otherwise null
  */
 public record MembershipView(
@@ -20,6 +21,7 @@ public record MembershipView(
         String memberId,
         long epoch,
         Map<TopicPartition, String> assignment,
+        @Nullable Subscription subscription,
         @Nullable BrokerFailure detail) {
     /** The membership lifecycle. */
     public enum State {

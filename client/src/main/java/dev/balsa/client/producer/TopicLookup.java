@@ -8,16 +8,14 @@ import dev.balsa.client.net.ClientClock;
 import dev.balsa.client.net.Inbox;
 import dev.balsa.client.net.MetadataCache;
 import dev.balsa.client.net.MetadataRefresher;
+import dev.balsa.client.net.TopicNames;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Blocks the caller of {@code send} until a partition appears in the metadata. Thread-safe. */
 final class TopicLookup {
-    private static final Pattern LEGAL_NAME = Pattern.compile("(?!__|\\.{1,2}$)[a-zA-Z0-9._-]{1,249}");
-    private static final int MAX_ECHOED_CHARS = 60;
 
     /** A callback delays all other records while it waits. */
     private static final long CALLBACK_WAIT_MS = 3_000;
@@ -60,7 +58,7 @@ final class TopicLookup {
      * @throws ClientTimeoutException on timeout, or if the producer stops
      */
     int await(String topic, int partition, boolean inCallback) throws InterruptedException {
-        checkName(topic);
+        TopicNames.check(topic);
         long timeoutMs = inCallback ? Math.min(maxBlockMs, CALLBACK_WAIT_MS) : maxBlockMs;
         long startNanos = System.nanoTime();
         long startMs = clock.nowMs();
@@ -91,16 +89,6 @@ final class TopicLookup {
                 "partition " + partition + " of topic " + topic + " is not known after " + timeoutMs + " ms"
                         + (inCallback ? " in a callback: " : ": ") + explain(count, attempt),
                 true);
-    }
-
-    private static void checkName(String topic) {
-        if (!LEGAL_NAME.matcher(topic).matches()) {
-            String shown = topic.length() > MAX_ECHOED_CHARS ? topic.substring(0, MAX_ECHOED_CHARS) + "..." : topic;
-            throw new InvalidTopicException(
-                    "topic name '" + shown + "' is illegal; use 1 to 249 of a-z, A-Z, 0-9, '.', '_' and '-', but not"
-                            + " \".\", \"..\" or the prefix __ of internal topics",
-                    true);
-        }
     }
 
     /** The sender cannot refresh metadata while it runs a callback, so this runs a refresher of its own. */

@@ -252,7 +252,6 @@ class KafkaOptionsTest {
                         "security.protocol", "SSL",
                         "interceptor.classes", "org.example.Masking",
                         "config.providers", "file",
-                        "key.deserializer.encoding", "UTF-16",
                         "exclude.internal.topics", "false")
                 .entrySet()) {
             assertRejected(option.getKey(), option.getValue());

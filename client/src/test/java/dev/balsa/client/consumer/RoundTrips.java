@@ -4,12 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import dev.balsa.client.Header;
+import dev.balsa.client.TimestampType;
 import dev.balsa.common.record.BatchRecord;
 import dev.balsa.common.record.ProducerStamp;
 import dev.balsa.common.record.RecordBatchBuilder;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Optional;
 
 /** A batch that covers headers, null keys and tombstones, with the expected consumer records. */
 final class RoundTrips {
@@ -33,12 +35,14 @@ final class RoundTrips {
         ConsumerRecord<String, String> first = records.get(0);
         assertEquals("key", first.key());
         assertEquals("value", first.value());
-        assertEquals(5, first.timestampMs());
+        assertEquals(5, first.timestamp());
         assertEquals(
-                List.of(new Header("a", "1".getBytes(StandardCharsets.UTF_8)), new Header("a", null)), first.headers());
-        assertEquals(1, first.leaderEpoch());
+                List.of(new Header("a", "1".getBytes(StandardCharsets.UTF_8)), new Header("a", null)),
+                first.headers().toList());
+        assertEquals(Optional.of(1), first.leaderEpoch());
+        assertEquals(TimestampType.CREATE_TIME, first.timestampType());
         assertNull(records.get(1).value());
-        assertEquals(3, records.get(1).timestampMs());
+        assertEquals(3, records.get(1).timestamp());
         assertNull(records.get(2).key());
         assertEquals("", records.get(2).value());
     }

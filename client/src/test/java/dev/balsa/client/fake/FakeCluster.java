@@ -31,6 +31,8 @@ public final class FakeCluster implements AutoCloseable {
     private final Map<String, Map<String, String>> configs = new TreeMap<>();
     private WriteFault.Plan plan = (broker, partition, batch) -> WriteFault.none();
     private final FakeGroup group = new FakeGroup(this);
+    private final Map<String, Integer> topicGenerations = new TreeMap<>();
+    private int clusterGeneration;
     private long nextProducerId = 1000;
     private int firstEpoch;
     private boolean losesWrites;
@@ -87,6 +89,28 @@ public final class FakeCluster implements AutoCloseable {
         while (list.size() < partitions) {
             list.add(new FakePartition(ids.get(list.size() % ids.size())));
         }
+    }
+
+    /** Replaces a topic by an empty one with another id and no committed offsets. */
+    public synchronized void recreateTopic(String topic, int partitions) {
+        deleteTopic(topic);
+        topicGenerations.merge(topic, 1, Integer::sum);
+        group.forgetOffsets(topic);
+        createTopic(topic, partitions);
+    }
+
+    synchronized String topicId(String topic) {
+        return "id-of-" + topic + "+".repeat(topicGenerations.getOrDefault(topic, 0));
+    }
+
+    /** Makes the brokers members of another cluster, with a new topic of the given name. */
+    public synchronized void replaceCluster(String topic, int partitions) {
+        clusterGeneration++;
+        recreateTopic(topic, partitions);
+    }
+
+    synchronized String clusterId() {
+        return name + "+".repeat(clusterGeneration);
     }
 
     public FakeGroup group() {
@@ -252,7 +276,7 @@ public final class FakeCluster implements AutoCloseable {
     synchronized GetMetadataResponse metadata(GetMetadataRequest request) {
         metadataCalls++;
         GetMetadataResponse.Builder response =
-                GetMetadataResponse.newBuilder().setClusterId(name).setControllerId(1);
+                GetMetadataResponse.newBuilder().setClusterId(clusterId()).setControllerId(1);
         brokers.forEach((id, broker) -> response.addBrokers(
                 BrokerMetadata.newBuilder().setId(id).setEndpoint(endpoint(id)).setAlive(broker.isRunning())));
         topics.keySet().stream()
@@ -265,7 +289,7 @@ public final class FakeCluster implements AutoCloseable {
     synchronized TopicMetadata topic(String topic) {
         List<FakePartition> partitions = topics.getOrDefault(topic, List.of());
         TopicMetadata.Builder metadata =
-                TopicMetadata.newBuilder().setName(topic).setTopicId("id-of-" + topic);
+                TopicMetadata.newBuilder().setName(topic).setTopicId(topicId(topic));
         for (int i = 0; i < partitions.size(); i++) {
             metadata.addPartitions(PartitionMetadata.newBuilder()
                     .setPartition(i)

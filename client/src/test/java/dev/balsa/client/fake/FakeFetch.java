@@ -1,7 +1,11 @@
 package dev.balsa.client.fake;
 
 import com.google.protobuf.UnsafeByteOperations;
+import dev.balsa.common.compression.Decompressor;
+import dev.balsa.common.record.BatchRecord;
+import dev.balsa.common.record.InvalidBatchException;
 import dev.balsa.common.record.RecordBatch;
+import dev.balsa.common.record.RecordReader;
 import dev.balsa.proto.v1.FetchPartition;
 import dev.balsa.proto.v1.FetchRequest;
 import dev.balsa.proto.v1.FetchResponse;
@@ -14,6 +18,7 @@ import dev.balsa.proto.v1.ListOffsetsResponse;
 import dev.balsa.proto.v1.ListedOffset;
 import dev.balsa.proto.v1.PartitionError;
 import dev.balsa.proto.v1.Reason;
+import dev.balsa.proto.v1.TopicPartition;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +37,9 @@ final class FakeFetch extends FetchServiceGrpc.FetchServiceImplBase {
 
     @Override
     public void fetch(FetchRequest request, StreamObserver<FetchResponse> observer) {
+        if (rejectsSize(request.getPartitionsCount(), observer)) {
+            return;
+        }
         long deadlineNanos = System.nanoTime() + request.getMaxWaitMs() * 1_000_000L;
         cluster.onFetchStart();
         try {
@@ -86,7 +94,8 @@ final class FakeFetch extends FetchServiceGrpc.FetchServiceImplBase {
         FetchedPartition.Builder fetched = FetchedPartition.newBuilder().setTarget(wanted.getTarget());
         FakePartition partition =
                 cluster.find(wanted.getTarget().getTopic(), wanted.getTarget().getPartition());
-        PartitionError error = error(partition, wanted.getOffset());
+        PartitionError error =
+                error(isOtherTopic(wanted.getTarget(), wanted.getTopicId()) ? null : partition, wanted.getOffset());
         if (error != null || partition == null) {
             return fetched.setError(error).build();
         }
@@ -103,6 +112,17 @@ final class FakeFetch extends FetchServiceGrpc.FetchServiceImplBase {
             }
         }
         return fetched.setData(data).build();
+    }
+
+    private boolean isOtherTopic(TopicPartition target, String topicId) {
+        return !topicId.isEmpty() && !topicId.equals(cluster.topicId(target.getTopic()));
+    }
+
+    private static boolean rejectsSize(int partitions, StreamObserver<?> observer) {
+        if (partitions > 1_000) {
+            observer.onError(FakeGroupService.rejection(Reason.REASON_INVALID_REQUEST, null));
+        }
+        return partitions > 1_000;
     }
 
     private @Nullable PartitionError error(@Nullable FakePartition partition, long offset) {
@@ -130,17 +150,21 @@ final class FakeFetch extends FetchServiceGrpc.FetchServiceImplBase {
 
     @Override
     public void listOffsets(ListOffsetsRequest request, StreamObserver<ListOffsetsResponse> observer) {
+        if (rejectsSize(request.getPartitionsCount(), observer)) {
+            return;
+        }
         ListOffsetsResponse.Builder response = ListOffsetsResponse.newBuilder();
         synchronized (cluster) {
             for (ListOffsetsPartition wanted : request.getPartitionsList()) {
                 ListedOffset.Builder listed = ListedOffset.newBuilder().setTarget(wanted.getTarget());
                 FakePartition partition = cluster.find(
                         wanted.getTarget().getTopic(), wanted.getTarget().getPartition());
-                PartitionError error = error(partition, -1);
+                PartitionError error =
+                        error(isOtherTopic(wanted.getTarget(), wanted.getTopicId()) ? null : partition, -1);
                 if (error != null || partition == null) {
                     listed.setError(error);
                 } else {
-                    listed.setOffset(offset(partition, wanted));
+                    find(partition, wanted, listed);
                 }
                 response.addOffsets(listed);
             }
@@ -148,17 +172,28 @@ final class FakeFetch extends FetchServiceGrpc.FetchServiceImplBase {
         }
     }
 
-    private static long offset(FakePartition partition, ListOffsetsPartition wanted) {
-        return switch (wanted.getQueryCase()) {
-            case EARLIEST -> partition.logStartOffset;
-            case LATEST, QUERY_NOT_SET -> partition.nextOffset;
-            case TIMESTAMP_MS ->
-                partition.log().stream()
-                        .filter(batch -> batch.maxTimestampMs() >= wanted.getTimestampMs()
-                                && batch.nextOffset() > partition.logStartOffset)
-                        .mapToLong(batch -> Math.max(batch.baseOffset(), partition.logStartOffset))
-                        .findFirst()
-                        .orElse(-1);
-        };
+    private static void find(FakePartition partition, ListOffsetsPartition wanted, ListedOffset.Builder listed) {
+        if (!wanted.hasTimestampMs()) {
+            listed.setOffset(wanted.hasEarliest() ? partition.logStartOffset : partition.nextOffset);
+            return;
+        }
+        listed.setOffset(-1);
+        try {
+            for (RecordBatch batch : partition.log()) {
+                RecordReader reader = batch.records(new Decompressor(), RecordBatch.MAX_PAYLOAD_BYTES);
+                while (reader.hasNext()) {
+                    BatchRecord record = reader.next();
+                    if (record.offset() >= partition.logStartOffset
+                            && record.timestampMs() >= wanted.getTimestampMs()) {
+                        listed.setOffset(record.offset())
+                                .setTimestampMs(record.timestampMs())
+                                .setLeaderEpoch(batch.leaderEpoch());
+                        return;
+                    }
+                }
+            }
+        } catch (InvalidBatchException e) {
+            throw new AssertionError(e);
+        }
     }
 }

@@ -153,7 +153,7 @@ public final class FakeGroup {
         Map<String, GroupPartitions.Builder> byTopic = new TreeMap<>();
         member.assigned.forEach(partition -> byTopic.computeIfAbsent(
                         partition.topic(),
-                        topic -> GroupPartitions.newBuilder().setTopic(topic).setTopicId("id-of-" + topic))
+                        topic -> GroupPartitions.newBuilder().setTopic(topic).setTopicId(cluster.topicId(topic)))
                 .addPartitions(partition.partition()));
         GroupPartitionsList.Builder list = GroupPartitionsList.newBuilder();
         byTopic.values().forEach(list::addTopics);
@@ -177,6 +177,10 @@ public final class FakeGroup {
     @Nullable
     Long committed(TopicPartition partition) {
         return committed.get(partition);
+    }
+
+    void forgetOffsets(String topic) {
+        committed.keySet().removeIf(partition -> partition.topic().equals(topic));
     }
 
     String metadata(TopicPartition partition) {

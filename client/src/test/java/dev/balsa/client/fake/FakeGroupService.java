@@ -52,10 +52,15 @@ final class FakeGroupService extends GroupServiceGrpc.GroupServiceImplBase {
     @Override
     public void findCoordinator(FindCoordinatorRequest request, StreamObserver<FindCoordinatorResponse> observer) {
         synchronized (cluster) {
+            if (request.getGroup().length() > 249) {
+                observer.onError(rejection(Reason.REASON_INVALID_GROUP_ID, null));
+                return;
+            }
             FakeGroup group = cluster.group();
             broker.respond(
                     observer,
                     FindCoordinatorResponse.newBuilder()
+                            .setClusterId(cluster.clusterId())
                             .setCoordinator(LeaderHint.newBuilder()
                                     .setLeaderId(group.coordinatorId)
                                     .setEndpoint(cluster.endpoint(group.coordinatorId))

@@ -9,7 +9,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records and result of one group request.
+ * The records and result of one group request. Immutable.
  *
  * @param records the records to commit before responding; may be empty
  * @param rebalance the reason to recompute the assignment after the records are applied, or null

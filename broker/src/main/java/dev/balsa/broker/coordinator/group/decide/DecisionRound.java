@@ -117,7 +117,8 @@ public final class DecisionRound {
             return Decision.NO_OP;
         }
         List<GroupRecord> removals = OffsetDecider.removeForDeletedTopics(group, catalog);
-        if (group.members().isEmpty() || new Subscriptions(catalog).subscribedTopics(group).equals(group.topics())) {
+        if (group.members().isEmpty()
+                || new Subscriptions(catalog).subscribedTopics(group).equals(group.topics())) {
             return Decision.of(removals);
         }
         return Decision.of(

@@ -66,7 +66,8 @@ final class Rebalancer {
             }
         }
         // An empty group keeps the partition counts, to recognize the partitions that are added before it resumes.
-        SortedMap<UUID, Integer> topics = members.isEmpty() && before != null ? subscriptions.lastAssignedTopics(before) : covered;
+        SortedMap<UUID, Integer> topics =
+                members.isEmpty() && before != null ? subscriptions.lastAssignedTopics(before) : covered;
         boolean isSame = topics.equals(group.topics()) && assignor.wireName().equals(group.assignor());
         if (!isSame || !records.isEmpty()) {
             records.addFirst(new AssignmentMade(group.name(), epoch, assignor.wireName(), topics));

@@ -1,7 +1,5 @@
 package dev.balsa.broker.coordinator.group.decide;
 
-import java.util.Set;
-import java.util.UUID;
 import static dev.balsa.broker.coordinator.group.decide.TestCoordinator.GROUP;
 import static dev.balsa.broker.coordinator.group.decide.TestCoordinator.beat;
 import static dev.balsa.broker.coordinator.group.decide.TestCoordinator.join;
@@ -28,10 +26,12 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 /** Scenario tests of the group state machine. */
@@ -260,7 +260,9 @@ class GroupDecisionsTest {
         coordinator.handle(new GroupRequest.CheckTopics(GROUP));
         assertEquals(
                 1, coordinator.assigned("a").size() + coordinator.assigned("b").size());
-        assertEquals(Set.of(coordinator.partition("t2", 0)), coordinator.group().offsets().keySet());
+        assertEquals(
+                Set.of(coordinator.partition("t2", 0)),
+                coordinator.group().offsets().keySet());
         coordinator.handle(new GroupRequest.CheckTopics(GROUP));
         assertTrue(coordinator.lastRecords.isEmpty(), "unchanged topics write no records");
     }

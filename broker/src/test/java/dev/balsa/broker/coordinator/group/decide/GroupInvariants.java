@@ -66,7 +66,9 @@ final class GroupInvariants {
         for (Map.Entry<String, Member> entry : group.members().entrySet()) {
             targets += entry.getValue().target().size();
         }
-        int expected = group.members().isEmpty() ? 0 : group.topics().values().stream().mapToInt(Integer::intValue).sum();
+        int expected = group.members().isEmpty()
+                ? 0
+                : group.topics().values().stream().mapToInt(Integer::intValue).sum();
         assertEquals(expected, targets, context + ": partitions missing from the target assignment");
     }
 
