@@ -179,6 +179,9 @@ class Consumer(Client):
         self.records += result["records"]
         return result["records"]
 
+    def values(self, partition):
+        return [text(entry["value"]) for entry in self.records if entry["partition"] == partition]
+
     def read(self, count):
         """Returns the values of the next records, which are at least count."""
         start = len(self.records)

@@ -4,7 +4,7 @@ import contextlib
 import time
 import uuid
 
-from harness import ClientError, PortForward, b64, equal, poll_until, record, text, until
+from harness import ClientError, PortForward, b64, equal, poll_until, record, until
 
 # Kafka's Utils.murmur2 of these keys, as asserted by its UtilsTest (Apache Kafka 4.0).
 KAFKA_HASHES = {
@@ -136,7 +136,7 @@ def test_many_batches_keep_their_order(t):
     consumer = t.reader(partitions=2)
     consumer.read(3000)
     for partition in range(2):
-        equal([text(each["value"]) for each in consumer.records if each["partition"] == partition], values[partition::2])
+        equal(consumer.values(partition), values[partition::2])
 
 
 def test_producer_sends_after_linger_and_on_close(t):
@@ -242,12 +242,8 @@ def test_latest_skips_old_records_but_not_a_new_partition(t):
     until(lambda: producer.write([record(topic, "probe")]) and consumer.step(), "the consumer has its position")
     t.admin.add_partitions(topic=topic, partitions=2)
     t.fill(numbers(0, 5), partition=1)
-
-    def values(partition):
-        return [text(each["value"]) for each in consumer.records if each["partition"] == partition]
-
-    poll_until([consumer], lambda: len(values(1)) >= 5, "the new partition is read")
-    equal((set(values(0)), values(1)), ({"probe"}, numbers(0, 5)))
+    poll_until([consumer], lambda: len(consumer.values(1)) >= 5, "the new partition is read")
+    equal((set(consumer.values(0)), consumer.values(1)), ({"probe"}, numbers(0, 5)))
 
 
 def test_position_does_not_carry_over_to_a_recreated_topic(t):

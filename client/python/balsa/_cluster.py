@@ -187,6 +187,8 @@ class Cluster:
         for name in self._watched.intersection(requested):
             topic = found.get(name)
             known = None if topic is None else Topic(topic.topic_id, len(topic.partitions))
+            if known is None and (name not in self._topics or self._topics[name]):
+                log.warning("The cluster has no topic %s", name)
             self._first_seen.setdefault(name, known)
             self._topics[name] = known
             for partition in () if topic is None else topic.partitions:

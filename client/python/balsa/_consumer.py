@@ -58,7 +58,7 @@ class Consumer:
         if auto_offset_reset not in ("earliest", "latest", "none"):
             raise ValueError(f"auto_offset_reset is {auto_offset_reset!r}; use 'earliest', 'latest' or 'none'")
         if not 0 < heartbeat_interval < session_timeout or max_poll_interval <= 0:
-            raise ValueError("heartbeat_interval and max_poll_interval must be positive, the first below session_timeout")
+            raise ValueError("intervals must be positive, and heartbeat_interval must be below session_timeout")
         self._options = GroupOptions(
             group or "", client_id, assignor, session_timeout, heartbeat_interval, max_poll_interval
         )
@@ -260,7 +260,7 @@ class Consumer:
             self._remove(list(self._cursors), lost=True)
         # Partitions of a deleted topic are lost, because their offsets cannot be committed.
         gone = [name for name, cursor in self._cursors.items() if latest.assignment.get(name) != cursor.topic_id]
-        self._remove(self._of_deleted_topics(gone), lost=True)
+        self._remove([name for name in gone if self._is_deleted(self._cursors[name], latest)], lost=True)
         self._remove([name for name in gone if name in self._cursors], lost=False)
         self._membership = latest
         member.release(latest)
@@ -270,13 +270,11 @@ class Consumer:
         if added:
             self._call(self._on_assign, added)
 
-    def _of_deleted_topics(self, partitions: list[TopicPartition]) -> list[TopicPartition]:
-        return [
-            partition
-            for partition in partitions
-            if self._cluster.knows(partition.topic)
-            and ((topic := self._cluster.topic(partition.topic)) is None or topic.id != self._cursors[partition].topic_id)
-        ]
+    def _is_deleted(self, cursor: Cursor, latest: Membership) -> bool:
+        if cursor.partition in latest.assignment:
+            return latest.assignment[cursor.partition] != cursor.topic_id
+        topic = self._cluster.topic(cursor.partition.topic)
+        return self._cluster.knows(cursor.partition.topic) and (topic is None or topic.id != cursor.topic_id)
 
     def _remove(self, partitions: list[TopicPartition], lost: bool) -> None:
         if not partitions:

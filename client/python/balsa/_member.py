@@ -59,7 +59,7 @@ class Member:
         self._released = False
         self._poll_deadline = 0.0
         self._session_deadline = 0.0
-        self._error: BalsaError | None = None
+        self._error: Exception | None = None
         self._closed = False
         self._thread = threading.Thread(target=self._run, name="balsa-heartbeat", daemon=True)
         self._thread.start()
@@ -115,6 +115,8 @@ class Member:
             except BalsaError as error:
                 coordinator = error.leader if isinstance(error, AttemptError) else ""
                 self._handle(error)
+            except Exception as error:
+                self._fail(error)
         if self._poll_deadline:
             self._leave("closed by the application")
 
@@ -125,10 +127,13 @@ class Member:
             log.warning("Rejoining group %s: %s", self._options.group, error)
             self._reset()
         else:
-            # Heartbeats resume when the application has seen the error and polls again.
-            with self._lock:
-                self._error, self._poll_deadline = error, 0.0
-            self._reset()
+            self._fail(error)
+
+    def _fail(self, error: Exception) -> None:
+        """Heartbeats resume when the application has seen the error and polls again."""
+        with self._lock:
+            self._error, self._poll_deadline = error, 0.0
+        self._reset()
 
     def _heartbeat(self, coordinator: str) -> None:
         if not self._cluster.id:
@@ -194,5 +199,6 @@ class Member:
 def _partition_list(owned: Collection[tuple[TopicPartition, str]]) -> group_pb2.GroupPartitionsList:
     topics: dict[str, group_pb2.GroupPartitions] = {}
     for (topic, partition), topic_id in sorted(owned):
-        topics.setdefault(topic_id, group_pb2.GroupPartitions(topic=topic, topic_id=topic_id)).partitions.append(partition)
+        entry = topics.setdefault(topic_id, group_pb2.GroupPartitions(topic=topic, topic_id=topic_id))
+        entry.partitions.append(partition)
     return group_pb2.GroupPartitionsList(topics=topics.values())

@@ -86,15 +86,18 @@ class Producer:
         record = encode(key, value, headers, time.time_ns() // 1_000_000 if timestamp_ms is None else timestamp_ms)
         size = record.ByteSize() + _RECORD_OVERHEAD
         if size > self._max_record:
-            message = f"the record takes {size} bytes; the limit is {self._max_record}, the lower of buffer_size and 8 MiB"
+            message = f"the record takes {size} bytes, more than buffer_size or the protocol's limit of 8 MiB"
             raise BalsaError("RECORD_TOO_LARGE", message)
         deadline = time.monotonic() + self._max_block
         partitions = self._await_partitions(topic, partition or 0, deadline)
-        if partition is None:
-            partition = self._next_sticky(topic, partitions, size) if key is None else partition_for_key(key, partitions)
+        if partition is None and key is not None:
+            partition = partition_for_key(key, partitions)
+        elif partition is None:
+            partition = self._next_sticky(topic, partitions, size)
         future: Future[RecordMetadata] = Future()
         future.set_running_or_notify_cancel()
-        self._sender.append(TopicPartition(topic, partition), Pending(record, size, future), deadline - time.monotonic())
+        pending = Pending(record, size, future)
+        self._sender.append(TopicPartition(topic, partition), pending, deadline - time.monotonic())
         return future
 
     def flush(self, timeout: float | None = None) -> None:

@@ -283,9 +283,9 @@ public final class Driver {
 
     private static Object failure(BalsaException e) {
         String reason = e instanceof NoOffsetForPartitionException ? "NO_OFFSET" : e.reason();
-        return Map.of(
-                "error",
-                Map.of("reason", reason, "message", e.getMessage(), "definitely_not_written", e.definitelyNotWritten()));
+        Object error =
+                Map.of("reason", reason, "message", e.getMessage(), "definitely_not_written", e.definitelyNotWritten());
+        return Map.of("error", error);
     }
 
     private static TopicPartition partition(JsonObject command) {
