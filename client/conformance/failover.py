@@ -7,15 +7,24 @@ from collections import Counter, defaultdict
 from concurrent.futures import ThreadPoolExecutor
 
 import grpc
-from balsa import Admin, TopicPartition
+from balsa import Admin, TopicPartition, partition_for_key
 from balsa.v1 import fetch_pb2
 from harness import equal, record, text, until
 
 TOPIC = GROUP = "failover"
 PARTITIONS = 6
-KEYS = 24
+KEYS_PER_PARTITION = 2
 # In the order of their ids in a batch's attributes.
 CODECS = ["none", "gzip", "snappy", "lz4", "zstd"]
+
+
+def keys_of(source):
+    """Returns keys that spread evenly over the partitions."""
+    keys = defaultdict(list)
+    for number in range(100):
+        key = f"{source}/{number}"
+        keys[partition_for_key(key.encode(), PARTITIONS)].append(key)
+    return [key for partition in range(PARTITIONS) for key in keys[partition][:KEYS_PER_PARTITION]]
 
 
 class Failover:
@@ -38,10 +47,11 @@ class Failover:
             producers = {codec: driver.create("producer", compression=codec, **options) for codec in CODECS}
         else:
             producers = {driver.language: driver.create("producer", **options)}
+        keys = {source: keys_of(source) for source in producers}
         for turn in itertools.count():
             # Several records per key are in flight, so that a retry could reorder them.
             for source, producer in producers.items():
-                entries = [(f"{source}/{key}", turn * 3 + step) for step in range(3) for key in range(KEYS)]
+                entries = [(key, turn * 3 + step) for step in range(3) for key in keys[source]]
                 positions = producer.write([record(TOPIC, f"{number:<200}", key) for key, number in entries])
                 with self.lock:
                     equal(self.acknowledged.keys() & positions, set())
