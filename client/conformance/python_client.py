@@ -33,7 +33,15 @@ def test_buffer_is_bounded_and_close_tells_sent_from_unsent(t):
     t.topic()
     forward, options = t.port_forward()
     with Producer(**options, buffer_size=10_000, max_block=3) as producer:
-        producer.send(t.name, b"").result(PATIENCE)
+
+        def connect():
+            # max_block also limits the first lookup of the topic.
+            try:
+                return producer.send(t.name, b"").result(PATIENCE)
+            except BalsaError as error:
+                equal((error.reason, error.definitely_not_written), ("TIMEOUT", True))
+
+        until(connect, "the producer knows the topic")
         forward.drop_responses = True
         sent = producer.send(t.name, bytes(4000))
         until(lambda: t.end_offset() == 2, "the batch is in flight")

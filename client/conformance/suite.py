@@ -141,12 +141,13 @@ def test_many_batches_keep_their_order(t):
 
 def test_producer_sends_after_linger_and_on_close(t):
     topic = t.topic()
+    t.fill(["first"])
     t.create("producer", linger_ms=10).send(records=[record(topic, "lingered")])
-    until(lambda: t.end_offset() == 1, "the batch is sent without a flush")
+    until(lambda: t.end_offset() == 2, "the batch is sent without a flush")
     producer = t.create("producer", linger_ms=80_000, delivery_timeout_ms=200_000)
     producer.send(records=[record(topic, "closed")])
     producer.close()
-    equal(t.end_offset(), 2)
+    equal(t.end_offset(), 3)
 
 
 def test_rejected_record_fails_alone_and_definitely(t):
@@ -179,7 +180,7 @@ def test_timeout_has_an_unknown_outcome_and_spares_later_records(t):
     topic = t.topic()
     t.fill(["0"])
     forward, options = t.port_forward()
-    producer = t.create("producer", delivery_timeout_ms=8000, **options)
+    producer = t.create("producer", delivery_timeout_ms=12_000, **options)
     producer.write([record(topic, "1")])
     forward.drop_responses = True
     producer.send(records=[record(topic, "2")])

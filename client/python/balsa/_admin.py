@@ -3,7 +3,7 @@ from dataclasses import dataclass
 from typing import Any, TypeVar
 
 from ._cluster import Cluster
-from ._errors import of_partition
+from ._errors import AttemptError, of_partition
 from ._records import TopicPartition, target
 from .v1 import fetch_pb2, group_pb2, offset_pb2, topic_pb2
 
@@ -122,8 +122,14 @@ class Admin:
 
     def _list_offset(self, query: fetch_pb2.ListOffsetsPartition) -> int:
         def check(response: fetch_pb2.ListOffsetsResponse) -> None:
-            if response.offsets[0].HasField("error"):
-                raise of_partition(response.offsets[0].error)
+            if not response.offsets[0].HasField("error"):
+                return
+            error = of_partition(response.offsets[0].error)
+            # The broker's metadata may lag. The controller knows whether the partition exists.
+            if error.reason in ("UNKNOWN_TOPIC", "UNKNOWN_PARTITION"):
+                if query.target.partition in range(self.describe_topic(query.target.topic).partitions):
+                    raise AttemptError("NO_LEADER", error.message)
+            raise error
 
         request = fetch_pb2.ListOffsetsRequest(partitions=[query])
         response = self._cluster.request(request, fetch_pb2.ListOffsetsResponse, self._timeout, check=check)
