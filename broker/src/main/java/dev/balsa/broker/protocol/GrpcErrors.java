@@ -77,6 +77,12 @@ public final class GrpcErrors {
         return StatusProto.toStatusRuntimeException(status.build(), trailers);
     }
 
+    /** Shortens a description that would exceed the client's limit for trailers, which breaks its connection. */
+    public static Status shorten(Status status) {
+        String description = status.getDescription();
+        return description == null ? status : status.withDescription(shorten(description, MAX_MESSAGE_BYTES));
+    }
+
     private static String shorten(String text, int maxBytes) {
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
         return bytes.length <= maxBytes ? text : new String(bytes, 0, maxBytes, StandardCharsets.UTF_8) + "...";

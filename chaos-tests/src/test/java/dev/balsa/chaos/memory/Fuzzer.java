@@ -41,7 +41,7 @@ final class Fuzzer implements AutoCloseable {
     /** Calls that ask to wait are cancelled after this time. */
     private static final long PATIENCE_MS = 200;
 
-    private static final int SHOWN_BYTES = 400;
+    private static final int SHOWN_BYTES = 120;
 
     /** Keeps only the start of a response. */
     private static final MethodDescriptor.Marshaller<byte[]> BYTES = new MethodDescriptor.Marshaller<>() {
@@ -67,7 +67,8 @@ final class Fuzzer implements AutoCloseable {
     private final Random random;
     private final RequestGenerator generator;
     private final Map<Status.Code, Long> outcomes = new ConcurrentSkipListMap<>();
-    private final Set<String> served = new ConcurrentSkipListSet<>();
+    private final Map<String, Long> slowestMs = new ConcurrentSkipListMap<>();
+private final Set<String> served = new ConcurrentSkipListSet<>();
     private final ConcurrentLinkedQueue<String> violations = new ConcurrentLinkedQueue<>();
     private long requests;
 
@@ -121,6 +122,7 @@ final class Fuzzer implements AutoCloseable {
     private final class Outcome extends ClientCall.Listener<byte[]> {
         private final String method;
         private final List<String> shown;
+private final long startNanos = System.nanoTime();
 
         Outcome(String method, List<byte[]> messages) {
             this.method = method;
@@ -141,6 +143,7 @@ final class Fuzzer implements AutoCloseable {
         @Override
         public void onClose(Status status, Metadata trailers) {
             outcomes.merge(status.getCode(), 1L, Long::sum);
+slowestMs.merge(method.substring(method.indexOf('/') + 1), TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos), Math::max);
             boolean isViolation = switch (status.getCode()) {
                 case INTERNAL, UNKNOWN, DATA_LOSS -> true;
                 // Without a reason, the broker did not respond or dropped the connection.
@@ -148,7 +151,7 @@ final class Fuzzer implements AutoCloseable {
                 default -> false;
             };
             if (isViolation) {
-                violations.add(method + " ended with " + status + "; requests: " + shown);
+                violations.add(method + " ended with " + status.getCode() + ": " + status.getDescription() + "; requests: " + shown);
             }
             permits.release();
         }
@@ -169,7 +172,12 @@ final class Fuzzer implements AutoCloseable {
         return outcomes;
     }
 
-    /** The methods that have sent a response. */
+    /** The longest call by method. */
+Map<String, Long> slowestMs() {
+return slowestMs;
+}
+
+/** The methods that have sent a response. */
     Set<String> served() {
         return served;
     }

@@ -44,7 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
 class RequestFuzzTest {
     private static final long REQUESTS = Long.getLong("balsa.fuzz.requests", 15_000);
     private static final long MAX_LATENCY_MS = 30_000;
-    private static final long PROGRESS_REQUESTS = 100_000;
+    private static final long PROGRESS_REQUESTS = 10_000;
 
     private static final List<ServiceDescriptor> SERVICES = List.of(
             ClusterServiceGrpc.getServiceDescriptor(),
@@ -110,13 +110,14 @@ class RequestFuzzTest {
             while (fuzzer.requests() < until && fuzzer.violations().isEmpty()) {
                 fuzzer.call();
             }
-            fuzzer.finish();
             System.out.printf(
                     "%d requests in %d s: %s%n",
                     fuzzer.requests(),
                     TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos),
                     fuzzer.outcomes());
-        }
+}
+fuzzer.finish();
+System.out.println("slowest calls in ms: " + fuzzer.slowestMs());
     }
 
     /** Returns the log from its first error on, abridged. */

@@ -1,5 +1,6 @@
 package dev.balsa.broker.grpc.limits;
 
+import dev.balsa.broker.protocol.GrpcErrors;
 import com.google.protobuf.MessageLite;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
@@ -67,7 +68,8 @@ final class LimitedCall<Q, R> extends ForwardingServerCall.SimpleForwardingServe
     public synchronized void close(Status status, Metadata trailers) {
         if (!isClosed) {
             isClosed = true;
-            super.close(status, trailers);
+            // gRPC's health service quotes the request in its errors.
+super.close(GrpcErrors.shorten(status), trailers);
         }
     }
 
