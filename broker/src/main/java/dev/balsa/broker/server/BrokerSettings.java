@@ -277,7 +277,8 @@ public final class BrokerSettings {
                 Long.MAX_VALUE);
     }
 
-    GroupSettings groups() {
+    /** Groups may take a quarter of the heap, since a broker may host every partition of the group topic. */
+    GroupSettings groups(long heapBytes) {
         GroupSettings defaults = GroupSettings.DEFAULT;
         int minMs = config.get(BrokerKeys.GROUP_MIN_SESSION_TIMEOUT_MS);
         int maxMs = config.get(BrokerKeys.GROUP_MAX_SESSION_TIMEOUT_MS);
@@ -289,7 +290,8 @@ public final class BrokerSettings {
                 defaults.defaultRebalanceTimeoutMs(),
                 Duration.ofMinutes(config.get(BrokerKeys.OFFSETS_RETENTION_MINUTES))
                         .toMillis(),
-                config.get(BrokerKeys.GROUP_MAX_SIZE));
+                config.get(BrokerKeys.GROUP_MAX_SIZE),
+                heapBytes / 4 / groupTopicPartitions());
     }
 
     int groupTopicPartitions() {

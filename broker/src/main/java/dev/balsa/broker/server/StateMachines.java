@@ -104,7 +104,7 @@ final class StateMachines {
 
     private CoordinatorPorts coordinatorPorts() {
         return new CoordinatorPorts(
-                settings.groups(),
+                settings.groups(context.ports().platform().heapBytes()),
                 topics,
                 group -> new StoredGroups(storage.state(), storage.snapshots(), group),
                 context.threads().state(),

@@ -68,7 +68,7 @@ final class Fuzzer implements AutoCloseable {
     private final RequestGenerator generator;
     private final Map<Status.Code, Long> outcomes = new ConcurrentSkipListMap<>();
     private final Map<String, Long> slowestMs = new ConcurrentSkipListMap<>();
-private final Set<String> served = new ConcurrentSkipListSet<>();
+    private final Set<String> served = new ConcurrentSkipListSet<>();
     private final ConcurrentLinkedQueue<String> violations = new ConcurrentLinkedQueue<>();
     private long requests;
 
@@ -122,7 +122,7 @@ private final Set<String> served = new ConcurrentSkipListSet<>();
     private final class Outcome extends ClientCall.Listener<byte[]> {
         private final String method;
         private final List<String> shown;
-private final long startNanos = System.nanoTime();
+        private final long startNanos = System.nanoTime();
 
         Outcome(String method, List<byte[]> messages) {
             this.method = method;
@@ -143,7 +143,10 @@ private final long startNanos = System.nanoTime();
         @Override
         public void onClose(Status status, Metadata trailers) {
             outcomes.merge(status.getCode(), 1L, Long::sum);
-slowestMs.merge(method.substring(method.indexOf('/') + 1), TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos), Math::max);
+            slowestMs.merge(
+                    method.substring(method.indexOf('/') + 1),
+                    TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos),
+                    Math::max);
             boolean isViolation = switch (status.getCode()) {
                 case INTERNAL, UNKNOWN, DATA_LOSS -> true;
                 // Without a reason, the broker did not respond or dropped the connection.
@@ -151,7 +154,8 @@ slowestMs.merge(method.substring(method.indexOf('/') + 1), TimeUnit.NANOSECONDS.
                 default -> false;
             };
             if (isViolation) {
-                violations.add(method + " ended with " + status.getCode() + ": " + status.getDescription() + "; requests: " + shown);
+                violations.add(method + " ended with " + status.getCode() + ": " + status.getDescription()
+                        + "; requests: " + shown);
             }
             permits.release();
         }
@@ -173,11 +177,11 @@ slowestMs.merge(method.substring(method.indexOf('/') + 1), TimeUnit.NANOSECONDS.
     }
 
     /** The longest call by method. */
-Map<String, Long> slowestMs() {
-return slowestMs;
-}
+    Map<String, Long> slowestMs() {
+        return slowestMs;
+    }
 
-/** The methods that have sent a response. */
+    /** The methods that have sent a response. */
     Set<String> served() {
         return served;
     }

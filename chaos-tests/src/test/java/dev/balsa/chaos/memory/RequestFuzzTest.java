@@ -115,9 +115,9 @@ class RequestFuzzTest {
                     fuzzer.requests(),
                     TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos),
                     fuzzer.outcomes());
-}
-fuzzer.finish();
-System.out.println("slowest calls in ms: " + fuzzer.slowestMs());
+        }
+        fuzzer.finish();
+        System.out.println("slowest calls in ms: " + fuzzer.slowestMs());
     }
 
     /** Returns the log from its first error on, abridged. */

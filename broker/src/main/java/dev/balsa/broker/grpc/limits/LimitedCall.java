@@ -1,9 +1,9 @@
 package dev.balsa.broker.grpc.limits;
 
-import dev.balsa.broker.protocol.GrpcErrors;
 import com.google.protobuf.MessageLite;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.protocol.GrpcErrors;
 import io.grpc.ForwardingServerCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -69,7 +69,7 @@ final class LimitedCall<Q, R> extends ForwardingServerCall.SimpleForwardingServe
         if (!isClosed) {
             isClosed = true;
             // gRPC's health service quotes the request in its errors.
-super.close(GrpcErrors.shorten(status), trailers);
+            super.close(GrpcErrors.shorten(status), trailers);
         }
     }
 

@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 public final class DecisionRound {
     private final MemberDecider members;
     private final OffsetDecider offsets;
+    private final GroupsQuota quota;
     private final TopicCatalog catalog;
     private final long nowMs;
     private final List<GroupRecord> records = new ArrayList<>();
@@ -34,11 +35,13 @@ public final class DecisionRound {
      * @param state includes uncommitted records
      * @param nowMs at least the state's latest timestamp
      */
-    public DecisionRound(GroupSettings settings, GroupsState state, TopicCatalog catalog, long nowMs) {
+    public DecisionRound(
+            GroupSettings settings, GroupsQuota quota, GroupsState state, TopicCatalog catalog, long nowMs) {
         this.members = new MemberDecider(settings);
         this.offsets = new OffsetDecider(settings);
         this.initial = state;
         this.state = state;
+        this.quota = quota;
         this.catalog = catalog;
         this.nowMs = nowMs;
     }
@@ -59,6 +62,7 @@ public final class DecisionRound {
      */
     public Result add(GroupRequest request) throws FailureException {
         Decision decision = decide(request);
+        quota.check(state, decision.records(), nowMs);
         append(decision.records());
         GroupEvent reason = decision.rebalance();
         if (reason != null) {
@@ -134,6 +138,7 @@ public final class DecisionRound {
 
     private void append(List<GroupRecord> more) {
         if (!more.isEmpty()) {
+            quota.add(state, more);
             records.addAll(more);
             state = state.apply(more, nowMs);
         }

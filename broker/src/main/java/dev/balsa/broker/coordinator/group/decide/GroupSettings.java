@@ -6,6 +6,7 @@ package dev.balsa.broker.coordinator.group.decide;
  * @param offsetRetentionMs an empty group's offsets expire this long after the last member left or after their commit,
  *     whichever is later
  * @param maxMembers per group
+ * @param maxStateBytes the heap for the groups of one partition of the group topic
  */
 public record GroupSettings(
         int minSessionTimeoutMs,
@@ -14,7 +15,8 @@ public record GroupSettings(
         int defaultHeartbeatIntervalMs,
         int defaultRebalanceTimeoutMs,
         long offsetRetentionMs,
-        int maxMembers) {
+        int maxMembers,
+        long maxStateBytes) {
     public static final int MAX_OFFSETS_PER_COMMIT = 10_000;
     public static final int MAX_METADATA_BYTES = 4_096;
     /** A commit must fit into one log entry. */
@@ -28,5 +30,5 @@ public record GroupSettings(
     public static final int MAX_PATTERN_STEPS = 1_000;
 
     public static final GroupSettings DEFAULT =
-            new GroupSettings(6_000, 1_800_000, 45_000, 3_000, 300_000, 7L * 24 * 60 * 60 * 1_000, 2_000);
+            new GroupSettings(6_000, 1_800_000, 45_000, 3_000, 300_000, 7L * 24 * 60 * 60 * 1_000, 2_000, 16L << 20);
 }

@@ -2,6 +2,7 @@ package dev.balsa.broker.coordinator.group.host;
 
 import dev.balsa.broker.coordinator.group.decide.DecisionRound;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
+import dev.balsa.broker.coordinator.group.decide.GroupsQuota;
 import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.GroupEvent.Cause;
 import dev.balsa.broker.coordinator.group.state.GroupRecord;
@@ -31,6 +32,7 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
     private final CoordinatorPorts ports;
     private final long termStartMs;
     private final MemberSessions sessions;
+    private final GroupsQuota quota;
     private final DelayedHeartbeats heartbeats = new DelayedHeartbeats();
     private final AbandonedTopics abandoned;
 
@@ -51,6 +53,7 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
         this.ports = ports;
         this.termStartMs = termStartMs;
         this.abandoned = new AbandonedTopics(ports.settings().offsetRetentionMs());
+        this.quota = new GroupsQuota(ports.settings().maxStateBytes());
         this.sessions = new MemberSessions(runtime.state(), ports.clock().nanos());
     }
 
@@ -72,7 +75,7 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
     public StateMachine.Round<GroupsState, CoordinatorRequest, GroupRecord> newRound(GroupsState state) {
         long nowMs = Math.max(ports.wallClock().millis(), state.lastTimeMs());
         DecisionRound round =
-                new DecisionRound(ports.settings(), state, ports.topics().catalog(), nowMs);
+                new DecisionRound(ports.settings(), quota, state, ports.topics().catalog(), nowMs);
         return new StateMachine.Round<>() {
             @Override
             public Consumer<GroupsState> decide(CoordinatorRequest command) throws FailureException {

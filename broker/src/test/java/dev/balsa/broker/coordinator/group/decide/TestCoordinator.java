@@ -30,6 +30,7 @@ final class TestCoordinator {
     final FixedTopics topics;
     GroupsState state = GroupsState.EMPTY;
     GroupsState follower = GroupsState.EMPTY;
+    GroupsQuota quota = new GroupsQuota(GroupSettings.DEFAULT.maxStateBytes());
     long nowMs = 1_000;
     List<GroupRecord> lastRecords = List.of();
 
@@ -42,7 +43,7 @@ final class TestCoordinator {
     }
 
     DecisionRound.Result handle(GroupRequest request) throws FailureException {
-        DecisionRound round = new DecisionRound(GroupSettings.DEFAULT, state, topics, ++nowMs);
+        DecisionRound round = new DecisionRound(GroupSettings.DEFAULT, quota, state, topics, ++nowMs);
         DecisionRound.Result result = round.add(request);
         applyRound(round);
         return result;
@@ -50,7 +51,7 @@ final class TestCoordinator {
 
     /** Handles several requests in one round; none may be rejected. */
     void handleAll(List<? extends GroupRequest> requests) throws FailureException {
-        DecisionRound round = new DecisionRound(GroupSettings.DEFAULT, state, topics, ++nowMs);
+        DecisionRound round = new DecisionRound(GroupSettings.DEFAULT, quota, state, topics, ++nowMs);
         for (GroupRequest request : requests) {
             round.add(request);
         }

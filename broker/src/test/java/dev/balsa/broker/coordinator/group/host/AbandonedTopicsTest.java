@@ -15,8 +15,8 @@ class AbandonedTopicsTest {
     private static final int HOUR_MS = 3_600_000;
     private static final long RETENTION_MS = 90_000;
 
-    private final CoordinatorFixture fixture =
-            new CoordinatorFixture(new GroupSettings(6_000, HOUR_MS, HOUR_MS, 3_000, HOUR_MS, RETENTION_MS, 10));
+    private final CoordinatorFixture fixture = new CoordinatorFixture(
+            new GroupSettings(6_000, HOUR_MS, HOUR_MS, 3_000, HOUR_MS, RETENTION_MS, 10, 1 << 20));
 
     private void submit(GroupRequest request) {
         var reply = fixture.submit(request, 0);
