@@ -107,9 +107,15 @@ final class Fuzzer implements AutoCloseable {
                 random.nextInt(100) == 0 ? CallOptions.DEFAULT.withCompression("gzip") : CallOptions.DEFAULT;
         ManagedChannel channel = channels.get(random.nextInt(CONNECTIONS));
         boolean isAbandoned = random.nextInt(200) == 0;
+        // gRPC frames several messages correctly only if it flushes each, which it does not for a unary method.
+        MethodDescriptor<byte[], byte[]> flushing = isOneMessage
+                ? method
+                : method.toBuilder()
+                        .setType(MethodDescriptor.MethodType.BIDI_STREAMING)
+                        .build();
         permits.acquire();
         ClientCall<byte[], byte[]> call =
-                channel.newCall(method, options.withDeadlineAfter(HANG_SECONDS, TimeUnit.SECONDS));
+                channel.newCall(flushing, options.withDeadlineAfter(HANG_SECONDS, TimeUnit.SECONDS));
         call.start(new Outcome(method.getFullMethodName(), messages), new Metadata());
         call.request(Integer.MAX_VALUE);
         messages.forEach(call::sendMessage);

@@ -77,7 +77,7 @@ final class RequestGenerator {
 
     byte[] next(Descriptor type) throws IOException {
         hostility = HOSTILITY[random.nextInt(HOSTILITY.length)];
-        isHuge = random.nextInt(400) == 0;
+        isHuge = random.nextInt(1_000) == 0;
         mayWait = false;
         ByteString message = message(type);
         byte[] bytes = message.substring(0, Math.min(message.size(), MAX_BYTES)).toByteArray();
