@@ -3,7 +3,7 @@ import dev.balsa.client.producer.ProducerRecord;
 import dev.balsa.client.serialization.StringSerializer;
 import java.util.Map;
 
-/** Sends records and ignores the results, so failed records are lost silently. */
+/** Sends records and ignores the results, so a failed record is only logged. */
 public final class FireAndForgetProducer {
     public static void main(String[] args) {
         Map<String, String> options = Map.of("bootstrap.servers", args[0]);

@@ -2,6 +2,7 @@ package dev.balsa.cli.perf;
 
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
+import dev.balsa.client.net.Timeouts;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -86,7 +87,7 @@ final class LoadOptions {
     }
 
     private static Duration seconds(double seconds) {
-        return Duration.ofNanos((long) (seconds * 1e9));
+        return Duration.ofNanos((long) Math.min(seconds * 1e9, Timeouts.FOREVER_MS * 1e6));
     }
 
     /** Returns the producer configuration with these options applied. */

@@ -4,6 +4,8 @@ import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.Connection;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Terminal;
+import dev.balsa.client.ClientTimeoutException;
+import dev.balsa.client.UnknownTopicOrPartitionException;
 import dev.balsa.client.producer.BalsaProducer;
 import dev.balsa.client.producer.ProducerRecord;
 import dev.balsa.client.serialization.ByteArraySerializer;
@@ -12,7 +14,7 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +34,7 @@ import picocli.CommandLine.Parameters;
         })
 public final class ProduceCommand implements Callable<Integer> {
     private static final int DEFAULT_MAX_RECORD_BYTES = 1 << 20;
+    private static final String CREATION_WAIT_MS = "5000";
 
     @Mixin
     private Terminal terminal = new Terminal();
@@ -52,7 +55,7 @@ public final class ProduceCommand implements Callable<Integer> {
             names = "--acks",
             paramLabel = "0|1|all",
             description = "Wait for no fsync (0), the leader's (1) or a majority's (all) (default: all).")
-    private String acks = "all";
+    private @Nullable String acksOption;
 
     @Option(
             names = "--key-separator",
@@ -69,19 +72,24 @@ public final class ProduceCommand implements Callable<Integer> {
             throw new CommandFailure(ExitCode.USAGE, "the key separator is empty", "for example --key-separator :");
         }
         Map<String, String> options = connection.options();
+        String acks = acksOption != null ? acksOption : options.getOrDefault("acks", "all");
         options.put("acks", acks);
         boolean isWeaker = !acks.equals("all") && !acks.equals("-1");
         if (isWeaker && !options.containsKey("enable.idempotence")) {
             // The user chose weaker acks explicitly, and idempotence requires acks=all.
             options.put("enable.idempotence", "false");
         }
-        var _ = PartitionLookup.find(connection, topic, partition);
+        boolean exists = topicExists();
         ProduceProgress progress = new ProduceProgress(terminal);
         try (InputStream in = file == null ? System.in : Files.newInputStream(file);
                 BalsaProducer<byte[], byte[]> producer =
                         new BalsaProducer<>(options, new ByteArraySerializer(), new ByteArraySerializer())) {
             LineReader lines = new LineReader(in, maxRecordBytes(options));
-            for (byte[] line = lines.next(); line != null && !progress.hasFailed(); line = lines.next()) {
+            byte[] first = lines.next();
+            if (!exists) {
+                requireCreated(options, first != null);
+            }
+            for (byte[] line = first; line != null && !progress.hasFailed(); line = lines.next()) {
                 progress.sent(line.length);
                 // The callback receives every result, so the future is not needed.
                 var _ = producer.send(record(line, lines.lines()), progress);
@@ -90,6 +98,30 @@ public final class ProduceCommand implements Callable<Integer> {
         }
         progress.finish(acks);
         return ExitCode.OK;
+    }
+
+    private boolean topicExists() throws IOException {
+        try {
+            var _ = PartitionLookup.find(connection, topic, partition);
+            return true;
+        } catch (UnknownTopicOrPartitionException e) {
+            return false;
+        }
+    }
+
+    /** Gives brokers with auto.create.topics.enable a moment to create the topic, and fails if they do not. */
+    private void requireCreated(Map<String, String> options, boolean hasRecords) throws IOException {
+        if (hasRecords) {
+            Map<String, String> brief = new HashMap<>(options);
+            brief.put("max.block.ms", CREATION_WAIT_MS);
+            try (var probe = new BalsaProducer<>(brief, new ByteArraySerializer(), new ByteArraySerializer())) {
+                var _ = probe.partitionsFor(topic);
+            } catch (ClientTimeoutException e) {
+                // The lookup below asks the controller, and reports the precise error.
+            }
+        }
+        var _ = PartitionLookup.find(connection, topic, partition);
+        terminal.progress("Created topic " + topic + " with the default settings");
     }
 
     private static int maxRecordBytes(Map<String, String> options) {
@@ -104,7 +136,7 @@ public final class ProduceCommand implements Callable<Integer> {
 
     private ProducerRecord<byte[], byte[]> record(byte[] line, long number) {
         if (keySeparator == null) {
-            return new ProducerRecord<>(topic, partition, null, null, line, List.of());
+            return new ProducerRecord<>(topic, partition, null, line);
         }
         byte[] separator = keySeparator.getBytes(StandardCharsets.UTF_8);
         int at = indexOf(line, separator);
@@ -118,7 +150,7 @@ public final class ProduceCommand implements Callable<Integer> {
         byte[] value = new byte[line.length - at - separator.length];
         System.arraycopy(line, 0, key, 0, at);
         System.arraycopy(line, at + separator.length, value, 0, value.length);
-        return new ProducerRecord<>(topic, partition, null, key, value, List.of());
+        return new ProducerRecord<>(topic, partition, key, value);
     }
 
     private static int indexOf(byte[] line, byte[] wanted) {

@@ -16,11 +16,14 @@ import dev.balsa.proto.v1.OffsetServiceGrpc;
 import dev.balsa.proto.v1.Reason;
 import dev.balsa.proto.v1.ResetOffsetsRequest;
 import io.grpc.MethodDescriptor;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 
 /** Administers consumer groups. Calls block, retry and fail like those of {@link BalsaAdmin}. Thread-safe. */
 public final class GroupAdmin {
@@ -120,9 +123,10 @@ public final class GroupAdmin {
         } else if (target instanceof OffsetTarget.Offset at) {
             request.setOffset(at.offset());
         } else if (target instanceof OffsetTarget.At moment) {
-            request.setTimestampMs(moment.time().toEpochMilli());
+            // Unlike toEpochMilli and toMillis, TimeUnit saturates.
+            request.setTimestampMs(TimeUnit.MILLISECONDS.convert(Duration.between(Instant.EPOCH, moment.time())));
         } else if (target instanceof OffsetTarget.Ago ago) {
-            request.setDurationMs(ago.age().toMillis());
+            request.setDurationMs(TimeUnit.MILLISECONDS.convert(ago.age()));
         } else if (target instanceof OffsetTarget.ShiftBy shift) {
             request.setShiftBy(shift.records());
         } else {

@@ -2,6 +2,7 @@ package dev.balsa.client.serialization;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.balsa.client.SerializationException;
@@ -17,6 +18,8 @@ import org.junit.jupiter.api.Test;
 class SerializationTest {
     private static <T> void sameAsKafka(
             Serde<T> kafka, Serializer<T> ours, Deserializer<T> deserializer, List<T> values) {
+        assertNull(ours.serialize("t", null));
+        assertNull(deserializer.deserialize("t", null));
         for (T value : values) {
             byte[] bytes = ours.serialize("t", value);
             assertArrayEquals(kafka.serializer().serialize("t", value), bytes);
@@ -42,6 +45,8 @@ class SerializationTest {
         sameAsKafka(
                 Serdes.UUID(), new UUIDSerializer(), new UUIDDeserializer(), List.of(new UUID(1, 2), new UUID(-3, 4)));
         sameAsKafka(Serdes.String(), new StringSerializer(), new StringDeserializer(), List.of("", "höher"));
+        sameAsKafka(Serdes.Boolean(), new BooleanSerializer(), new BooleanDeserializer(), List.of(true, false));
+        sameAsKafka(Serdes.Void(), new VoidSerializer(), new VoidDeserializer(), List.of());
         ByteBuffer part = ByteBuffer.wrap(new byte[] {1, 2, 3, 4}, 1, 2);
         assertArrayEquals(new byte[] {2, 3}, new ByteBufferSerializer().serialize("t", part));
         assertEquals(part, new ByteBufferDeserializer().deserialize("t", new byte[] {2, 3}));
