@@ -80,10 +80,6 @@ public final class Meter {
         return measuring;
     }
 
-    long beganNanos() {
-        return beganNanos;
-    }
-
     /** Counts a completed record. */
     public void count(int sizeBytes) {
         if (measuring) {

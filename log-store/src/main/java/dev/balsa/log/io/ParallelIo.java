@@ -1,5 +1,6 @@
 package dev.balsa.log.io;
 
+import java.util.concurrent.CancellationException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -85,6 +86,9 @@ public final class ParallelIo {
         private final Task<T, R> task;
         private final List<CompletableFuture<R>> results;
         private final AtomicInteger next = new AtomicInteger();
+        /** Shared, because {@code cancel} would allocate a stack trace for each remaining item. */
+        private final CancellationException skipped = new CancellationException();
+
         private volatile boolean failed;
 
         Batch(List<T> items, Task<T, R> task) {
@@ -98,7 +102,7 @@ public final class ParallelIo {
             for (int i = next.getAndIncrement(); i < items.size(); i = next.getAndIncrement()) {
                 CompletableFuture<R> result = results.get(i);
                 if (failed) {
-                    result.cancel(false);
+                    result.completeExceptionally(skipped);
                     continue;
                 }
                 try {
