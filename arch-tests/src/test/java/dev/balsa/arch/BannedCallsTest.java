@@ -14,6 +14,7 @@ class BannedCallsTest {
     private static final Set<Path> LAUNCHERS = Set.of(
             Path.of("bench/src/main/java/dev/balsa/bench/compare/Comparison.java"),
             Path.of("cli/src/main/java/dev/balsa/cli/Balsa.java"),
+            Path.of("client/conformance/drivers/java/Driver.java"),
             Path.of("cli/src/main/java/dev/balsa/cli/process/BrokerMain.java"),
             Path.of("chaos-tests/src/main/java/dev/balsa/chaos/command/ChaosMain.java"));
 
