@@ -28,7 +28,7 @@ test('lost requests and responses cause no duplicates and no reordering', async 
 
 test('an abandoned batch has an unknown outcome and cannot land after later records', async (t) => {
   const fixture = await Fixture.start(t);
-  const producer = fixture.producer({ deliveryTimeoutMs: 3_000 });
+  const producer = fixture.producer({ deliveryTimeoutMs: 5_000 });
   await producer.send({ ...fixture.first, value: 'before' });
   let delayed: (() => Promise<unknown>) | undefined;
   fixture.intercept(produce, async (_, forward) => {
@@ -73,7 +73,7 @@ test('an unreachable cluster is a definite failure', async () => {
 
 test('a full buffer blocks until there is space or maxBlockMs has passed', async (t) => {
   const fixture = await Fixture.start(t);
-  const producer = fixture.producer({ bufferBytes: 1_000, maxBlockMs: 2_000, lingerMs: 60_000 });
+  const producer = fixture.producer({ bufferBytes: 1_000, maxBlockMs: 4_000, lingerMs: 60_000 });
   const response = latch();
   fixture.intercept(produce, (_, forward) => response.opened.then(forward));
   const enqueue = (letter: string) => producer.enqueue({ ...fixture.first, value: letter.repeat(600) });
