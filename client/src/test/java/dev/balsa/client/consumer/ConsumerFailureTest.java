@@ -17,6 +17,7 @@ import dev.balsa.common.compression.CompressionLevels;
 import dev.balsa.common.compression.Compressors;
 import dev.balsa.common.record.CompressionType;
 import dev.balsa.common.record.ProducerStamp;
+import dev.balsa.common.record.RecordBatch;
 import dev.balsa.common.record.RecordBatchBuilder;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -180,7 +181,7 @@ class ConsumerFailureTest {
     @Test
     void rejectsDecompressionBomb() throws Exception {
         RecordBatchBuilder builder = new RecordBatchBuilder(0);
-        builder.append(1, null, ByteBuffer.allocate(20 << 20), List.of());
+        builder.append(1, null, ByteBuffer.allocate(RecordBatch.MAX_PAYLOAD_BYTES + 1), List.of());
         ByteBuffer bomb = builder.build(
                 ProducerStamp.NONE,
                 Compressors.of(CompressionType.ZSTD, CompressionLevels.DEFAULT).orElseThrow());
