@@ -12,6 +12,16 @@ import org.jspecify.annotations.Nullable;
 final class AssignedPartition {
     static final long NO_POSITION = -1;
 
+    /**
+     * What the application has asked for since it last assigned, paused or moved the partition. Other calls also run
+     * the event loop, and must not resolve or reset a position as a side effect.
+     */
+    private enum Demand {
+        NONE,
+        POSITION,
+        RECORDS
+    }
+
     private final TopicPartition partition;
     private final BatchCursor cursor;
     private String topicId;
@@ -21,6 +31,7 @@ final class AssignedPartition {
     private long position = NO_POSITION;
     private long nextFetchOffset = NO_POSITION;
     private boolean paused;
+    private Demand demand = Demand.NONE;
     private @Nullable OffsetQuery pendingQuery;
     private OffsetLookups.@Nullable Receiver lookup;
     private @Nullable InFlightFetch call;
@@ -239,6 +250,7 @@ final class AssignedPartition {
 
     boolean isFetchable(int maxBufferedBytes) {
         return position != NO_POSITION
+                && demand == Demand.RECORDS
                 && isReadable()
                 && call == null
                 && failure == null
@@ -274,6 +286,28 @@ final class AssignedPartition {
 
     void paused(boolean value) {
         paused = value;
+        if (paused && demand == Demand.RECORDS) {
+            demand = Demand.POSITION;
+        }
+    }
+
+    /** Suspends lookups and fetches until the next {@code poll} or {@code position}. */
+    void clearDemand() {
+        demand = Demand.NONE;
+    }
+
+    void demandPosition() {
+        if (demand == Demand.NONE) {
+            demand = Demand.POSITION;
+        }
+    }
+
+    void demandRecords() {
+        demand = paused ? Demand.POSITION : Demand.RECORDS;
+    }
+
+    boolean isPositionDemanded() {
+        return demand != Demand.NONE;
     }
 
     @Nullable

@@ -211,11 +211,13 @@ public final class BalsaConsumer<K, V> implements Consumer<K, V> {
     }
 
     private TopicSelection select(Pattern pattern) {
+        requireGroup("subscribe");
         Arguments.requireText(Arguments.require(pattern, "the pattern").pattern(), "the pattern");
         return new LocalPattern(pattern, topicLookups, settings.metadataMaxAgeMs());
     }
 
-    private static TopicSelection select(SubscriptionPattern pattern) {
+    private TopicSelection select(SubscriptionPattern pattern) {
+        requireGroup("subscribe");
         String expression =
                 Arguments.requireText(Arguments.require(pattern, "the pattern").pattern(), "the pattern");
         return new TopicSelection.Remote(new Subscription(Set.of(), expression));
@@ -317,6 +319,7 @@ public final class BalsaConsumer<K, V> implements Consumer<K, V> {
 
     @Override
     public ConsumerRecords<K, V> poll(Duration timeout) {
+        Duration bounded = Duration.ofMillis(Timeouts.toMillis(timeout));
         return get(() -> {
             if (mode == Mode.NONE) {
                 throw new IllegalStateException(
@@ -329,7 +332,7 @@ public final class BalsaConsumer<K, V> implements Consumer<K, V> {
             metrics.onPollStart(clock.nowMs());
             int returned = 0;
             try {
-                ConsumerRecords<K, V> records = collect(timeout);
+                ConsumerRecords<K, V> records = collect(bounded);
                 returned = records.count();
                 return records;
             } finally {
@@ -344,9 +347,11 @@ public final class BalsaConsumer<K, V> implements Consumer<K, V> {
     }
 
     private ConsumerRecords<K, V> collect(Duration timeout) {
+        positions.retryReported();
         Map<TopicPartition, List<ConsumerRecord<K, V>>> records = new LinkedHashMap<>();
         loop.await(timeout, () -> {
             boolean mayRead = prepareToRead();
+            assignment.all().forEach(AssignedPartition::demandRecords);
             // A wakeup during a listener or callback was deferred.
             loop.throwIfWoken();
             if (disconnected || mode == Mode.NONE) {
@@ -452,7 +457,7 @@ public final class BalsaConsumer<K, V> implements Consumer<K, V> {
 
     @Override
     public void seek(TopicPartition partition, long offset) {
-        run(() -> positions.seek(assignment.get(partition), offset));
+        run(() -> positions.seek(partition, offset));
     }
 
     @Override

@@ -66,6 +66,7 @@ final class CommittedOffsets implements ConsumerEventLoop.Task {
         List<AssignedPartition> waiting = new ArrayList<>();
         for (AssignedPartition partition : assignment.all()) {
             if (partition.awaitsCommitted()
+                    && partition.isPositionDemanded()
                     && partition.failure() == null
                     && !partition.topicId().isEmpty()) {
                 waiting.add(partition);

@@ -17,8 +17,8 @@ public interface ConsumerRebalanceListener {
     void onPartitionsRevoked(Collection<TopicPartition> partitions);
 
     /**
-     * Called with newly assigned partitions. Use {@code seek} to override the start position. If it throws, the
-     * partitions return no records, and the next {@code poll} calls it again.
+     * Called with newly assigned partitions, which may be none. Use {@code seek} to override the start position. If it
+     * throws, the partitions return no records, and the next {@code poll} calls it again.
      */
     void onPartitionsAssigned(Collection<TopicPartition> partitions);
 

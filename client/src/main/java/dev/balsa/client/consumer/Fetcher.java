@@ -76,7 +76,7 @@ final class Fetcher {
     long step(long nowMs) {
         long nextMs = Long.MAX_VALUE;
         for (AssignedPartition partition : assigned.all()) {
-            if (bindTopic(partition, nowMs)) {
+            if (bindTopic(partition, nowMs) && partition.isPositionDemanded()) {
                 startLookup(partition);
             }
         }

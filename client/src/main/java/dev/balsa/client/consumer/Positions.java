@@ -116,6 +116,20 @@ final class Positions {
         return partition.lag();
     }
 
+    /** Forgets reported errors that a commit or an append may have resolved. They recur if the cause remains. */
+    void retryReported() {
+        for (AssignedPartition partition : assignment.all()) {
+            BalsaException failure = partition.hasUnreportedFailure() ? null : partition.failure();
+            if (failure instanceof NoOffsetForPartitionException
+                    && context.settings().member() != null) {
+                partition.awaitCommitted();
+            } else if (failure instanceof OffsetOutOfRangeException
+                    && partition.position() != AssignedPartition.NO_POSITION) {
+                partition.seek(partition.position());
+            }
+        }
+    }
+
     void drop(AssignedPartition partition) {
         cancelLookup(partition);
         assignment.remove(partition.partition());
@@ -128,12 +142,14 @@ final class Positions {
         }
     }
 
-    void seek(AssignedPartition partition, long offset) {
+    void seek(TopicPartition target, long offset) {
         if (offset < 0) {
             throw new IllegalArgumentException("offset " + offset + " is negative");
         }
+        AssignedPartition partition = assignment.get(target);
         cancelLookup(partition);
         partition.seek(offset);
+        partition.clearDemand();
     }
 
     /** @param partitions empty for all */
@@ -144,6 +160,7 @@ final class Positions {
             AssignedPartition assigned = assignment.get(partition);
             cancelLookup(assigned);
             assigned.seek(query);
+            assigned.clearDemand();
         }
     }
 
@@ -154,6 +171,11 @@ final class Positions {
      * @throws ClientTimeoutException on timeout
      */
     long await(AssignedPartition partition, boolean manual, Duration timeout) {
+        if (partition.position() == AssignedPartition.NO_POSITION) {
+            retryReported();
+            // One request serves all partitions, whose positions are usually asked for next.
+            assignment.all().forEach(AssignedPartition::demandPosition);
+        }
         boolean known = partition.position() != AssignedPartition.NO_POSITION
                 || loop.await(timeout, () -> {
                     if (manual) {
@@ -161,6 +183,7 @@ final class Positions {
                     }
                     BalsaException failure = partition.failure();
                     if (failure != null) {
+                        partition.markFailureReported();
                         throw failure;
                     }
                     return partition.position() != AssignedPartition.NO_POSITION;

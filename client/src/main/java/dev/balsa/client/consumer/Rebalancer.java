@@ -236,7 +236,8 @@ final class Rebalancer {
 
     /** Adds the new partitions and acknowledges the assignment. Revocation must be complete. */
     private void applyAssignment(GroupMember member, MembershipView view) {
-        boolean first = identity.memberEpoch() == 0;
+        // As in Kafka, onPartitionsAssigned ends every rebalance that the listener has seen, even if nothing was added.
+        boolean mustAnnounce = identity.memberEpoch() == 0 || revokedAny;
         Set<TopicPartition> added = new TreeSet<>();
         view.assignment().forEach((partition, topicId) -> {
             if (assignment.find(partition) == null) {
@@ -255,7 +256,7 @@ final class Rebalancer {
         member.confirm(view.epoch(), view.assignment(), revokedAny);
         revokedAny = false;
         context.metrics().recordRebalance(added.size());
-        if (first || !added.isEmpty()) {
+        if (mustAnnounce || !added.isEmpty()) {
             LOG.info("Assigned partitions {} in epoch {}", added, view.epoch());
             if (unannounced != null) {
                 added.addAll(unannounced);

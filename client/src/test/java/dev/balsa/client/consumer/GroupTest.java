@@ -131,14 +131,14 @@ class GroupTest {
             second.poll(SHORT);
             assertTrue(second.assignment().isEmpty(), "no partition has been revoked yet");
             pollUntil(first, () -> first.assignment().equals(Set.of(P0)));
-            assertEquals(List.of("assigned [logs-0, logs-1]", "revoked [logs-1]"), events);
+            assertEquals(List.of("assigned [logs-0, logs-1]", "revoked [logs-1]", "assigned []"), events);
             assertEquals(3, first.position(P0), "a retained partition keeps its position");
             pollUntil(second, () -> second.assignment().equals(Set.of(P1)));
             ConsumerFixture.write(cluster, P1, 3, 1);
             assertEquals(ConsumerFixture.numbers(3, 3), ConsumerFixture.values(ConsumerFixture.read(second, 3)));
             second.close(LONG);
             pollUntil(first, () -> first.assignment().equals(Set.of(P0, P1)));
-            assertEquals(3, events.size());
+            assertEquals(4, events.size());
         }
     }
 
@@ -166,7 +166,7 @@ class GroupTest {
             assertEquals(Set.of(P0, P1), first.assignment());
             assertEquals(List.of("assigned [logs-0, logs-1]"), events);
             cluster.group().clearCommitFailures();
-            pollUntil(first, () -> events.size() == 2);
+            pollUntil(first, () -> events.size() == 3);
             assertEquals(3, cluster.group().committed().get(P1));
         }
     }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.fake.FakeCluster;
 import java.lang.reflect.Field;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +25,16 @@ class KafkaApiTest {
                                 .map(Class::getSimpleName)
                                 .toList())
                 .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    @Test
+    void reportsTheSameErrorAsKafkaWhenSeveralApply() {
+        try (FakeCluster empty = ConsumerFixture.cluster(1, 1);
+                BalsaConsumer<String, String> idle = ConsumerFixture.consumer(empty, Map.of())) {
+            assertThrows(IllegalArgumentException.class, () -> idle.poll(Duration.ofMillis(-1)));
+            assertThrows(IllegalArgumentException.class, () -> idle.seek(ConsumerFixture.P0, -1));
+            assertThrows(InvalidGroupIdException.class, () -> idle.subscribe(new SubscriptionPattern("")));
+        }
     }
 
     @Test
