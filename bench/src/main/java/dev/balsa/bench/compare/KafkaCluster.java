@@ -23,25 +23,49 @@ import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.Uuid;
 
 /**
- * Three combined broker and controller processes in KRaft mode. Uses Kafka's defaults except as needed for three
- * replicas on one machine.
+ * Combined broker and controller processes in KRaft mode. Uses Kafka's defaults except as needed to replicate to every
+ * broker on one machine.
  */
 public final class KafkaCluster implements Cluster {
-    private static final int BROKERS = 3;
     private static final int CONTROLLER_PORT_OFFSET = 100;
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
+
+    /** The JVM flags of Kafka's start script and the same heap size as Balsa. */
+    private static final List<String> BENCHMARK_JVM_OPTIONS = List.of(
+            "-Xms1g",
+            "-Xmx1g",
+            "-XX:+UseG1GC",
+            "-XX:MaxGCPauseMillis=20",
+            "-XX:InitiatingHeapOccupancyPercent=35",
+            "-XX:+ExplicitGCInvokesConcurrent",
+            "-Djava.awt.headless=true");
 
     private final Path directory;
     private final String classPath;
     private final int port;
+    private final int brokers;
+    private final List<String> configs;
+    private final List<String> jvmOptions;
     private final String clusterId = Uuid.randomUuid().toString();
     private final Map<Integer, Process> processes = new ConcurrentSkipListMap<>();
 
-    /** @param port base port: brokers use the next three ports, controllers the same plus 100 */
+    /** Three brokers for benchmarks; see {@link #KafkaCluster(Path, String, int, int, List, List)}. */
     public KafkaCluster(Path directory, String classPath, int port) {
+        this(directory, classPath, port, 3, List.of(), BENCHMARK_JVM_OPTIONS);
+    }
+
+    /**
+     * @param port base port: brokers use the next ports, controllers the same plus 100
+     * @param configs additional broker options, each as {@code key=value}
+     */
+    public KafkaCluster(
+            Path directory, String classPath, int port, int brokers, List<String> configs, List<String> jvmOptions) {
         this.directory = directory;
         this.classPath = classPath;
         this.port = port;
+        this.brokers = brokers;
+        this.configs = List.copyOf(configs);
+        this.jvmOptions = List.copyOf(jvmOptions);
         // Do not leave broker processes running if the comparison is interrupted.
         Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(this::close));
     }
@@ -49,7 +73,7 @@ public final class KafkaCluster implements Cluster {
     @Override
     public void start() throws IOException {
         new WorkDirectory(directory).close();
-        for (int id = 1; id <= BROKERS; id++) {
+        for (int id = 1; id <= brokers; id++) {
             Path home = directory.resolve("broker-" + id);
             Files.createDirectories(home);
             Path properties = home.resolve("server.properties");
@@ -68,11 +92,11 @@ public final class KafkaCluster implements Cluster {
                 throw new IOException("Kafka's storage cannot be formatted, see " + home.resolve("format.log"));
             }
         }
-        for (int id = 1; id <= BROKERS; id++) {
+        for (int id = 1; id <= brokers; id++) {
             start(id);
         }
         try (Admin admin = admin()) {
-            Await.untilRemote("three Kafka brokers", TIMEOUT, () -> brokersSeenBy(admin) == BROKERS);
+            Await.untilRemote("all Kafka brokers", TIMEOUT, () -> brokersSeenBy(admin) == brokers);
         }
     }
 
@@ -108,7 +132,7 @@ public final class KafkaCluster implements Cluster {
     public void awaitInSync(String topic) throws IOException {
         try (Admin admin = admin()) {
             Await.untilRemote(
-                    "Kafka in sync", TIMEOUT, () -> brokersSeenBy(admin) == BROKERS && hasLeaders(admin, topic));
+                    "Kafka in sync", TIMEOUT, () -> brokersSeenBy(admin) == brokers && hasLeaders(admin, topic));
         }
     }
 
@@ -124,10 +148,10 @@ public final class KafkaCluster implements Cluster {
     }
 
     private List<String> configuration(int id, Path home) {
-        String voters = IntStream.rangeClosed(1, BROKERS)
+        String voters = IntStream.rangeClosed(1, brokers)
                 .mapToObj(voter -> voter + "@127.0.0.1:" + (port + CONTROLLER_PORT_OFFSET + voter))
                 .collect(Collectors.joining(","));
-        return List.of(
+        List<String> defaults = List.of(
                 "process.roles=broker,controller",
                 "node.id=" + id,
                 "controller.quorum.voters=" + voters,
@@ -135,28 +159,21 @@ public final class KafkaCluster implements Cluster {
                         + (port + CONTROLLER_PORT_OFFSET + id),
                 "controller.listener.names=CONTROLLER",
                 "log.dirs=" + home.resolve("data"),
-                "default.replication.factor=3",
-                "min.insync.replicas=2",
-                "offsets.topic.replication.factor=3",
-                "transaction.state.log.replication.factor=3",
+                "default.replication.factor=" + brokers,
+                "min.insync.replicas=" + (brokers / 2 + 1),
+                "offsets.topic.replication.factor=" + brokers,
+                "transaction.state.log.replication.factor=" + brokers,
                 "group.initial.rebalance.delay.ms=0",
                 // By default Kafka deletes gigabytes a minute later, during another measurement.
                 "log.segment.delete.delay.ms=100");
+        return Stream.concat(defaults.stream(), configs.stream()).toList();
     }
 
-    /** Uses the JVM flags of Kafka's start script and the same heap size as Balsa. */
     private ProcessBuilder java(Path home, String name, String... arguments) {
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xms1g",
-                "-Xmx1g",
-                "-XX:+UseG1GC",
-                "-XX:MaxGCPauseMillis=20",
-                "-XX:InitiatingHeapOccupancyPercent=35",
-                "-XX:+ExplicitGCInvokesConcurrent",
-                "-Djava.awt.headless=true",
-                "-cp",
-                classPath));
+        List<String> command = new ArrayList<>();
+        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        command.addAll(jvmOptions);
+        command.addAll(List.of("-cp", classPath));
         command.addAll(List.of(arguments));
         ProcessBuilder builder =
                 new ProcessBuilder(command).directory(home.toFile()).redirectErrorStream(true);
@@ -166,7 +183,7 @@ public final class KafkaCluster implements Cluster {
 
     @Override
     public String bootstrap() {
-        return IntStream.rangeClosed(1, BROKERS)
+        return IntStream.rangeClosed(1, brokers)
                 .mapToObj(id -> "127.0.0.1:" + (port + id))
                 .collect(Collectors.joining(","));
     }
@@ -180,7 +197,7 @@ public final class KafkaCluster implements Cluster {
     public void createTopic(String name, int partitions, Map<String, String> options) throws IOException {
         Map<String, String> configs = new LinkedHashMap<>(options);
         try (Admin admin = admin()) {
-            admin.createTopics(List.of(new NewTopic(name, partitions, (short) BROKERS).configs(configs)))
+            admin.createTopics(List.of(new NewTopic(name, partitions, (short) brokers).configs(configs)))
                     .all()
                     .get(60, TimeUnit.SECONDS);
             Await.untilRemote("leader for every partition of " + name, TIMEOUT, () -> hasLeaders(admin, name));
@@ -191,7 +208,7 @@ public final class KafkaCluster implements Cluster {
         }
     }
 
-    private static boolean hasLeaders(Admin admin, String name) throws IOException {
+    private boolean hasLeaders(Admin admin, String name) throws IOException {
         try {
             TopicDescription topic = admin.describeTopics(List.of(name))
                     .allTopicNames()
@@ -200,7 +217,7 @@ public final class KafkaCluster implements Cluster {
             return topic != null
                     && topic.partitions().stream()
                             .allMatch(partition -> partition.leader() != null
-                                    && partition.isr().size() == BROKERS);
+                                    && partition.isr().size() == brokers);
         } catch (ExecutionException | java.util.concurrent.TimeoutException e) {
             // The metadata has not propagated yet.
             return false;
@@ -210,7 +227,7 @@ public final class KafkaCluster implements Cluster {
     }
 
     private boolean hasFiles(String topic) throws IOException {
-        for (int id = 1; id <= BROKERS; id++) {
+        for (int id = 1; id <= brokers; id++) {
             try (Stream<Path> names =
                     Files.list(directory.resolve("broker-" + id).resolve("data"))) {
                 if (names.anyMatch(path -> path.getFileName().toString().startsWith(topic + "-"))) {
