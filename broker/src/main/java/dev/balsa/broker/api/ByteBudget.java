@@ -75,6 +75,15 @@ public final class ByteBudget {
         return usedBytes.get();
     }
 
+    /** Whether the bytes fit without touching the last {@code keptBytes}. If not, that counts as a shortage. */
+    boolean fitsBefore(long keptBytes, long bytes) {
+        boolean fits = limitBytes - usedBytes.get() - bytes >= keptBytes;
+        if (!fits) {
+            shortage = true;
+        }
+        return fits;
+    }
+
     long limitBytes() {
         return limitBytes;
     }

@@ -18,8 +18,7 @@ public final class MemoryAccount implements AutoCloseable {
         }
 
         private boolean admits(ByteBudget budget, long bytes) {
-            long limitBytes = budget.limitBytes();
-            return this == NORMAL || limitBytes - budget.usedBytes() - bytes >= limitBytes / 8 * eighthsLeftFree;
+            return this == NORMAL || budget.fitsBefore(budget.limitBytes() / 8 * eighthsLeftFree, bytes);
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.balsa.broker.api;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import org.junit.jupiter.api.Test;
 
@@ -21,6 +22,7 @@ class MemoryAccountTest {
     @Test
     void longPollsLeaveRoomForHeartbeatsAndBothForWrites() {
         assertEquals(60, admitted(MemoryAccount.Priority.LONG_POLL));
+        assertTrue(memory.requests().pollShortage(), "stalled clients must be evicted to admit other polls");
         assertEquals(10, admitted(MemoryAccount.Priority.HEARTBEAT));
         assertEquals(10, admitted(MemoryAccount.Priority.NORMAL));
     }
