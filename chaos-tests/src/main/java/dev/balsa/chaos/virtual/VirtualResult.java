@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What came of one seed.
+ * The result of one seed.
  *
  * @param events steps of the simulation
  * @param traceHash equal for two runs of one seed with one set of options, in whichever JVM
