@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.partition.produce.BatchValidator;
+import dev.balsa.broker.partition.produce.ProducePolicy;
 import dev.balsa.common.net.ByteStrings;
 import dev.balsa.common.record.BatchRecord;
 import dev.balsa.common.record.ProducerStamp;
@@ -93,7 +93,7 @@ final class BatchEncoder {
         List<BatchRecord.Header> headers = headers(each);
         long sizeBytes = builder.sizeBytesWith(timestampMs, key, value, headers);
         if (sizeBytes > maxBatchBytes) {
-            throw BatchValidator.tooLarge(sizeBytes, maxBatchBytes).toException();
+            throw ProducePolicy.tooLarge(sizeBytes, maxBatchBytes).toException();
         }
         builder.append(timestampMs, key, value, headers);
     }

@@ -39,7 +39,8 @@ public final class BatchValidator {
      */
     public static RecordBatch parse(ByteBuffer bytes, ProducePolicy policy) throws FailureException {
         if (bytes.remaining() > policy.maxBatchBytes()) {
-            throw tooLarge(bytes.remaining(), policy.maxBatchBytes()).toException();
+            throw ProducePolicy.tooLarge(bytes.remaining(), policy.maxBatchBytes())
+                    .toException();
         }
         try {
             return RecordBatch.of(bytes);
@@ -125,15 +126,6 @@ public final class BatchValidator {
 
     private static RecordBatch withCreateTime(RecordBatch batch, long maxTimestampMs) throws InvalidBatchException {
         return RecordBatch.of(BatchStamp.withTimestamp(batch.bytes(), false, maxTimestampMs));
-    }
-
-    /** Returns the error for a batch above the topic's limit. */
-    public static Failure tooLarge(long sizeBytes, int maxBatchBytes) {
-        return Failure.of(
-                        ErrorReason.RECORD_TOO_LARGE,
-                        "a batch of " + sizeBytes + " bytes exceeds the topic's limit of " + maxBatchBytes
-                                + " bytes; send smaller batches or raise the topic option max.message.bytes")
-                .with("max_message_bytes", Integer.toString(maxBatchBytes));
     }
 
     private static FailureException toFailure(InvalidBatchException e) {

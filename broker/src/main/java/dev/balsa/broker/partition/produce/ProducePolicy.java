@@ -1,5 +1,7 @@
 package dev.balsa.broker.partition.produce;
 
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionAssignment;
@@ -29,5 +31,14 @@ public record ProducePolicy(int maxBatchBytes, TimestampType timestampType, long
                 image.featureLevel() < FeatureLevel.OPERATIONS
                         ? Long.MAX_VALUE
                         : defaults.valueOf(TopicOption.MESSAGE_TIMESTAMP_AFTER_MAX_MS, configs));
+    }
+
+    /** Returns the error for a batch above the topic's limit. */
+    public static Failure tooLarge(long sizeBytes, int maxBatchBytes) {
+        return Failure.of(
+                        ErrorReason.RECORD_TOO_LARGE,
+                        "a batch of " + sizeBytes + " bytes exceeds the topic's limit of " + maxBatchBytes
+                                + " bytes; send smaller batches or raise the topic option max.message.bytes")
+                .with("max_message_bytes", Integer.toString(maxBatchBytes));
     }
 }
