@@ -237,7 +237,7 @@ public final class Driver {
                 fields.put("key", encode(record.key()));
                 fields.put("value", encode(record.value()));
                 fields.put("headers", headers);
-                fields.put("timestamp", record.timestampMs());
+                fields.put("timestamp", record.timestamp());
                 records.add(fields);
             }
             Object result = Map.of("records", records, "events", List.copyOf(events));
