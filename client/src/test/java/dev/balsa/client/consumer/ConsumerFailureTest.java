@@ -16,9 +16,12 @@ import dev.balsa.client.serialization.StringDeserializer;
 import dev.balsa.common.compression.CompressionLevels;
 import dev.balsa.common.compression.Compressors;
 import dev.balsa.common.record.CompressionType;
+import dev.balsa.common.record.PayloadCompressor;
 import dev.balsa.common.record.ProducerStamp;
 import dev.balsa.common.record.RecordBatch;
 import dev.balsa.common.record.RecordBatchBuilder;
+import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -181,10 +184,22 @@ class ConsumerFailureTest {
     @Test
     void rejectsDecompressionBomb() throws Exception {
         RecordBatchBuilder builder = new RecordBatchBuilder(0);
-        builder.append(1, null, ByteBuffer.allocate(RecordBatch.MAX_PAYLOAD_BYTES + 1), List.of());
-        ByteBuffer bomb = builder.build(
-                ProducerStamp.NONE,
-                Compressors.of(CompressionType.ZSTD, CompressionLevels.DEFAULT).orElseThrow());
+        builder.append(1, null, ByteBuffer.allocate(1 << 20), List.of());
+        PayloadCompressor zstd =
+                Compressors.of(CompressionType.ZSTD, CompressionLevels.DEFAULT).orElseThrow();
+        // The builder rejects an oversized payload, so the compressor substitutes one.
+        ByteBuffer bomb = builder.build(ProducerStamp.NONE, new PayloadCompressor() {
+            @Override
+            public CompressionType type() {
+                return zstd.type();
+            }
+
+            @Override
+            public void compress(byte[] bytes, int start, int lengthBytes, OutputStream out) throws IOException {
+                byte[] oversized = new byte[RecordBatch.MAX_PAYLOAD_BYTES + 1];
+                zstd.compress(oversized, 0, oversized.length, out);
+            }
+        });
         assertTrue(bomb.remaining() < 10_000, bomb.remaining() + " bytes");
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 1);
                 BalsaConsumer<String, String> consumer = ConsumerFixture.consumer(cluster, Map.of())) {
