@@ -131,13 +131,13 @@ public final class FetchApi {
 
     private final PartitionRouter router;
     private final MonotonicClock clock;
-    private final Executor executor;
+    private final FairExecutor responses;
     private final AtomicInteger subscriptions = new AtomicInteger();
     /** @param executor runs subscribers; must not reject tasks */
     public FetchApi(PartitionRouter router, MonotonicClock clock, Executor executor) {
         this.router = router;
         this.clock = clock;
-        this.executor = executor;
+        this.responses = new FairExecutor(executor);
     }
     /**
      * Fetches from the partitions that this broker leads, long polling if they hold too little. Cancelling the
@@ -185,6 +185,7 @@ public final class FetchApi {
             Subscriber subscriber,
             RemotePartitions remote)
             throws FailureException {
+        Executor executor = responses.forConnectionOf(context.memory());
         OptionalInt leader = remoteLeader(request.partition());
         if (leader.isPresent()) {
             new ForwardedSubscription(this, router, remote, executor, context, request, stream, subscriber)

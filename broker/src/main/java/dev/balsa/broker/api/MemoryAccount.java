@@ -33,6 +33,12 @@ public final class MemoryAccount implements AutoCloseable {
         this.memory = memory;
         this.shares = shares;
     }
+
+    /** Identifies the connection. */
+    ClientMemory.Shares shares() {
+        return shares;
+    }
+
     /** Batches outlive a cancelled request, so {@link ProduceApi} charges this share directly. */
     ByteBudget.Share produceShare() {
         return shares.produce();

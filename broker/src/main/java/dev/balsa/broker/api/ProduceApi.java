@@ -104,7 +104,7 @@ public final class ProduceApi {
                     .map(write -> write.partition().topic())
                     .toList();
             return topics.ensure(names)
-                    .thenCompose(failures -> write(request, forwarding, deadlineNanos)
+                    .thenCompose(failures -> write(context, request, forwarding, deadlineNanos)
                             .thenApply(results -> explain(results, names, failures)))
                     .whenComplete((_, _) -> budget.release(share, request.sizeBytes()));
         } catch (RuntimeException e) {
@@ -114,9 +114,12 @@ public final class ProduceApi {
     }
 
     private CompletableFuture<List<Result<ProduceOutcome.Appended>>> write(
-            Request request, @Nullable Forwarding<ProduceOutcome.Appended> forwarding, long deadlineNanos) {
+            RequestContext context,
+            Request request,
+            @Nullable Forwarding<ProduceOutcome.Appended> forwarding,
+            long deadlineNanos) {
         Map<PartitionId, WritePipeline> pipelines = new HashMap<>();
-        TaskSequence sequence = validation.newSequence();
+        TaskSequence sequence = validation.newSequence(context);
         return router.fanOut(
                 request.writes(),
                 Write::partition,

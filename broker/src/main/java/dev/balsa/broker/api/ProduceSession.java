@@ -96,7 +96,7 @@ public final class ProduceSession {
             Client client) {
         this.router = router;
         this.validation = validation;
-        this.sequence = validation.newSequence();
+        this.sequence = validation.newSequence(context);
         this.budget = budget;
         this.clock = clock;
         this.context = context;

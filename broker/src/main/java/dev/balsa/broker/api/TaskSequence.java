@@ -2,7 +2,6 @@ package dev.balsa.broker.api;
 
 import java.util.ArrayDeque;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 
 /**
  * Runs one caller's tasks in order: expensive ones on a shared pool, and cheap ones on the calling thread unless an
@@ -36,16 +35,11 @@ final class TaskSequence {
     }
 
     private void schedule() {
-        try {
-            pool.execute(() -> {
-                if (runFirst()) {
-                    schedule();
-                }
-            });
-        } catch (RejectedExecutionException e) {
-            // The broker is shutting down, and each task still owes its caller a result.
-            while (runFirst()) {}
-        }
+        pool.execute(() -> {
+            if (runFirst()) {
+                schedule();
+            }
+        });
     }
 
     /** Returns whether more tasks are waiting. */

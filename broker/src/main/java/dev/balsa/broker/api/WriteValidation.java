@@ -34,19 +34,19 @@ public final class WriteValidation {
     private final ProducerIds producerIds;
     private final BatchValidator validator;
     private final MonotonicClock clock;
-    private final Executor pool;
+    private final FairExecutor pool;
 
-    /** @param pool decompresses; its queue holds one task per request or session with unvalidated batches */
+    /** @param pool decompresses; its queue holds one task per connection with unvalidated batches */
     public WriteValidation(ProducerIds producerIds, WallClock wallClock, MonotonicClock clock, Executor pool) {
         this.producerIds = producerIds;
         this.validator = new BatchValidator(wallClock);
         this.clock = clock;
-        this.pool = pool;
+        this.pool = new FairExecutor(pool);
     }
 
     /** Creates the sequence for one request or session. */
-    TaskSequence newSequence() {
-        return new TaskSequence(pool);
+    TaskSequence newSequence(RequestContext context) {
+        return new TaskSequence(pool.forConnectionOf(context.memory()));
     }
 
     Prepared prepare(ProduceApi.Write write, PartitionReplica replica, Acks acks, long deadlineNanos) {

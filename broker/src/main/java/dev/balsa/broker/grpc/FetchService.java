@@ -2,6 +2,7 @@ package dev.balsa.broker.grpc;
 
 import com.google.protobuf.UnsafeByteOperations;
 import dev.balsa.broker.api.BrokerIdentity;
+import dev.balsa.broker.api.FairExecutor;
 import dev.balsa.broker.api.FetchApi;
 import dev.balsa.broker.api.FetchedRecords;
 import dev.balsa.broker.api.Forwarding;
@@ -48,14 +49,14 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
     private final FetchApi api;
     private final BrokerChannels channels;
     private final RemotePartitions remote;
-    private final Executor executor;
+    private final FairExecutor responses;
     /** @param executor encodes and sends fetch responses, off the event loops; must not reject tasks */
     FetchService(BrokerIdentity identity, FetchApi api, BrokerChannels channels, Executor executor) {
         this.identity = identity;
         this.api = api;
         this.channels = channels;
         this.remote = new FetchClient(identity.clusterId(), channels);
-        this.executor = executor;
+        this.responses = new FairExecutor(executor);
     }
 
     @Override
@@ -75,6 +76,7 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
                 results.forEach(result -> result.match(FetchedRecords::release, _ -> {}));
             };
             var fetched = request.getNoForward() ? api.fetch(call, fetch) : api.fetch(call, fetch, remote);
+            Executor executor = responses.forConnectionOf(call.memory());
             var _ = fetched.thenAcceptAsync(send, executor).exceptionally(error -> {
                 call.fail(error);
                 return null;

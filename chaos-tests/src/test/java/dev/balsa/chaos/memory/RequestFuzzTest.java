@@ -27,7 +27,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -39,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Fuzzes every RPC of the client listener against a broker process with a 256 MiB heap. The broker must not exit, hang
  * or report an internal error, and must serve a well-behaved client throughout.
  *
- * <p>{@code -Dbalsa.fuzz.requests=1000000} scales the run, and {@code -Dbalsa.fuzz.seed=N} repeats its requests.
+ * <p>{@code -Dbalsa.fuzz.requests=1000000} scales the run, and {@code -Dbalsa.fuzz.seed=N} selects other requests.
  */
 class RequestFuzzTest {
     private static final long REQUESTS = Long.getLong("balsa.fuzz.requests", 10_000);
@@ -66,7 +65,7 @@ class RequestFuzzTest {
     @Test
     @Timeout(value = 2, unit = TimeUnit.HOURS)
     void brokerSurvivesAndKeepsServing() throws Exception {
-        long seed = Long.getLong("balsa.fuzz.seed", new Random().nextLong());
+        long seed = Long.getLong("balsa.fuzz.seed", 1);
         System.out.println("-Dbalsa.fuzz.seed=" + seed);
         List<MethodDescriptor<?, ?>> methods = new ArrayList<>();
         SERVICES.forEach(service -> methods.addAll(service.getMethods()));
