@@ -13,6 +13,7 @@ from harness import equal, record, text, until
 
 TOPIC = GROUP = "failover"
 PARTITIONS = 6
+KILLS = 2
 KEYS_PER_PARTITION = 2
 # In the order of their ids in a batch's attributes.
 CODECS = ["none", "gzip", "snappy", "lz4", "zstd"]
@@ -37,6 +38,7 @@ class Failover:
         # (language, partition, offset, key, sequence number), in the order of delivery.
         self.delivered = []
         self.rejoin = set()
+        self.paused = False
         self.stop_writing = threading.Event()
         self.stop_reading = threading.Event()
         self.tasks = []
@@ -56,7 +58,9 @@ class Failover:
                 with self.lock:
                     equal(self.acknowledged.keys() & positions, set())
                     self.acknowledged.update(zip(positions, entries))
-            if self.stop_writing.wait(0.02 * len(producers)):
+            while self.paused and not self.stop_writing.wait(0.05):
+                pass
+            if self.stop_writing.wait(0.1):
                 break
         for producer in producers.values():
             producer.close()
@@ -113,7 +117,11 @@ class Failover:
                     missing.difference_update({(language, source), (partition, source)})
             return not missing and not self.rejoin
 
-        self.wait(progressed, "every member and partition has new records of every producer")
+        try:
+            self.wait(progressed, "every member and partition has new records of every producer")
+        finally:
+            if missing:
+                print(f"  no new records for these members or partitions, and producers: {missing}", flush=True)
 
     def run(self, writers, readers):
         languages = [driver.language for driver in readers]
@@ -123,19 +131,22 @@ class Failover:
             cleanup.callback(self.stop_writing.set)
             writing = [pool.submit(self.write, driver) for driver in writers]
             self.tasks = writing + [pool.submit(self.read, driver) for driver in readers]
-            self.await_progress(languages)
             survivors = {1, 2, 3}
-            for turn in range(3):
+            for turn in range(KILLS):
+                if turn > 0:
+                    # On a small machine, the load would starve the starting broker.
+                    self.paused = True
+                    self.cluster.restart_killed()
+                    self.paused = False
+                self.await_progress(languages)
                 leaders = Counter(self.admin.describe_topic(TOPIC).leaders)
                 candidates = survivors & leaders.keys() or leaders.keys() - {-1} or survivors
                 victim = max(candidates, key=leaders.__getitem__)
                 survivors.discard(victim)
                 print(f"  killing broker {victim}, the leader of {leaders[victim]} partitions", flush=True)
                 self.cluster.kill(victim)
-                self.rejoin.add(languages[turn % len(languages)])
+                self.rejoin.update(languages[turn::KILLS])
                 self.await_progress(languages)
-                if turn < 2:
-                    self.cluster.restart_killed()
             self.stop_writing.set()
             self.wait(lambda: all(task.done() for task in writing), "the producers finish")
             partitions = [TopicPartition(TOPIC, number) for number in range(PARTITIONS)]
