@@ -48,7 +48,8 @@ class Cluster:
         self.bootstrap = ",".join(self.addresses)
 
     def start(self):
-        options = ["group.min.session.timeout.ms=1000", "auto.create.topics.enable=false"]
+        # The long election timeout prevents elections on a starved machine. A killed leader is replaced sooner.
+        options = ["election.timeout.ms=4000", "group.min.session.timeout.ms=1000", "auto.create.topics.enable=false"]
         self._balsa("up", "--port", str(self.port), *(f"--config={option}" for option in options))
 
     def kill(self, broker):
