@@ -77,7 +77,7 @@ class BalsaAdminTest {
             }
             cluster.append(partition, batch.build(ProducerStamp.NONE));
             assertEquals(5, admin.listOffset(partition, new OffsetSpec.Latest()));
-            assertEquals(0, admin.listOffset(partition, new OffsetSpec.Timestamp(1_003)), "base offset of the batch");
+            assertEquals(3, admin.listOffset(partition, new OffsetSpec.Timestamp(1_003)), "exact to the record");
             assertEquals(2, admin.deleteRecords(partition, 2));
             assertEquals(2, admin.listOffset(partition, new OffsetSpec.Earliest()));
             // The client resolves the end offset, so that a retry cannot delete more.
