@@ -338,6 +338,7 @@ public final class PartitionReplica {
             leadership.halt();
             endLeadership();
             produces.onHalt();
+            control.onHalt();
             publish();
             ports.leadership().onLeaderChange(group.id(), leadership.term(), leadership.leaderId());
         }

@@ -185,6 +185,22 @@ class LogRetentionTest {
         return fixture.read(offset).get(ReadOutcome.Failed.class).failure();
     }
 
+    /** The Raft host reports nothing about the proposals of a group that it is stopping. */
+    @Test
+    void deletionFailsIfReplicaStopsInTheSameTurn() {
+        fixture.group.leadReady(1);
+        append(6);
+        Deletion deletion = new Deletion(new ResultCaptor<>(), new ResultCaptor<>());
+        ResultCaptor<Boolean> failedBeforeStop = new ResultCaptor<>();
+        fixture.replica.deleteRecords(4, deletion.done()::accept, deletion.failed());
+        fixture.replicas.stop(
+                fixture.group.id(),
+                () -> failedBeforeStop.accept(deletion.failed().isDone()));
+        fixture.group.run();
+        assertEquals(true, failedBeforeStop.get());
+        assertEquals(ErrorReason.LEADERSHIP_LOST, deletion.failed().get().reason());
+    }
+
     @Test
     void deletionTakesEffectOnCommit() {
         fixture.group.leadReady(1);

@@ -287,7 +287,8 @@ public final class ReadPath {
             }
         };
         Consumer<Exception> broken = problem -> {
-            if (scan.fromOffset() < startOffset()) {
+            // A stopped replica has closed its segments, which is no sign of corruption. The retry reports the stop.
+            if (scan.fromOffset() < startOffset() || leadership.isHalted()) {
                 retry.run();
             } else {
                 Callbacks.complete(failed, unreadable(problem));

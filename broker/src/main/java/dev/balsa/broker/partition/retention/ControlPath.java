@@ -120,6 +120,13 @@ public final class ControlPath implements ControlLog {
         }
     }
 
+    /** Fails the outstanding proposals, since a stopping group no longer reports on them. They may still commit. */
+    public void onHalt() {
+        List<Callback> outstanding = List.copyOf(proposing.values());
+        proposing.clear();
+        outstanding.forEach(callback -> callback.onFailure(leadership.lost()));
+    }
+
     /** Fails the appended entries, which may still commit. Raft reports separately on outstanding proposals. */
     public void onLeadershipLost() {
         for (Appended lost = uncommitted.poll(); lost != null; lost = uncommitted.poll()) {
