@@ -11,8 +11,11 @@ public final class FeatureLevel {
     /** Adds journal format 4, the metadata records for feature levels and cluster recovery, and the topic options for batch size and timestamps. */
     public static final int OPERATIONS = 2;
 
+    /** Adds transaction markers, the transaction state of partitions and groups, and the transaction coordinator. */
+    public static final int TRANSACTIONS = 3;
+
     /** The highest level that this version supports; new clusters start at it. */
-    public static final int LATEST = OPERATIONS;
+    public static final int LATEST = TRANSACTIONS;
 
     private FeatureLevel() {}
 }
