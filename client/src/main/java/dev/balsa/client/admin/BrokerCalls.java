@@ -284,7 +284,16 @@ final class BrokerCalls implements AutoCloseable {
                     REASON_UNSUPPORTED_ASSIGNOR,
                     REASON_INVALID_PATTERN,
                     REASON_OFFSET_METADATA_TOO_LARGE,
-                    REASON_GROUP_SUBSCRIBED_TO_TOPIC -> true;
+                    REASON_GROUP_SUBSCRIBED_TO_TOPIC,
+                    REASON_INVALID_TRANSACTIONAL_ID,
+                    REASON_UNKNOWN_TRANSACTIONAL_ID,
+                    REASON_INVALID_TRANSACTION_TIMEOUT,
+                    REASON_TRANSACTION_ABORTED,
+                    REASON_INVALID_TRANSACTION_STATE,
+                    REASON_TRANSACTION_TOO_LARGE,
+                    REASON_UNSTABLE_OFFSET,
+                    REASON_OFFSET_MISMATCH,
+                    REASON_SEQUENCE_REUSED -> true;
         };
     }
 

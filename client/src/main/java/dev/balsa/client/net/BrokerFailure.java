@@ -131,6 +131,7 @@ public record BrokerFailure(
                     REASON_STREAM_PARTITION_FAILED,
                     REASON_THROTTLED,
                     REASON_DISK_FULL,
+                    REASON_UNSTABLE_OFFSET,
                     // New topics propagate to brokers asynchronously.
                     REASON_UNKNOWN_TOPIC,
                     REASON_UNKNOWN_PARTITION,
@@ -169,7 +170,15 @@ public record BrokerFailure(
                     REASON_UNSUPPORTED_ASSIGNOR,
                     REASON_INVALID_PATTERN,
                     REASON_OFFSET_METADATA_TOO_LARGE,
-                    REASON_GROUP_SUBSCRIBED_TO_TOPIC -> false;
+                    REASON_GROUP_SUBSCRIBED_TO_TOPIC,
+                    REASON_INVALID_TRANSACTIONAL_ID,
+                    REASON_UNKNOWN_TRANSACTIONAL_ID,
+                    REASON_INVALID_TRANSACTION_TIMEOUT,
+                    REASON_TRANSACTION_ABORTED,
+                    REASON_INVALID_TRANSACTION_STATE,
+                    REASON_TRANSACTION_TOO_LARGE,
+                    REASON_OFFSET_MISMATCH,
+                    REASON_SEQUENCE_REUSED -> false;
             case REASON_UNSPECIFIED, UNRECOGNIZED -> isRetriable(code);
         };
     }
