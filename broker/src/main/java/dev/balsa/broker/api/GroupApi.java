@@ -141,10 +141,13 @@ public final class GroupApi {
                 leave.group(), leave.memberId(), leave.memberEpoch(), leave.keepPartitions(), truncate(leave.cause()));
         return router.submit(truncated, sizeBytes, clock.nanos() + context.timeoutNanos());
     }
-    /** Deletes an empty group and its offsets. */
+    /** Deletes an empty group and its offsets. Fails with {@code UNSTABLE_OFFSET} while it has pending offsets. */
     public CompletableFuture<?> delete(RequestContext context, String group) throws FailureException {
         return router.submit(
-                new GroupRequest.RemoveGroup(group), group.length(), clock.nanos() + context.timeoutNanos());
+                new GroupRequest.RemoveGroup(group),
+                pending -> pending.of(group).isEmpty(),
+                group.length(),
+                clock.nanos() + context.timeoutNanos());
     }
     /** Reads a group linearizably. Fails with {@code UNKNOWN_GROUP} if it does not exist. */
     public CompletableFuture<Description> describe(RequestContext context, String group) throws FailureException {

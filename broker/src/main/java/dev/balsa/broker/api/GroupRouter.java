@@ -8,6 +8,7 @@ import dev.balsa.broker.coordinator.group.host.Coordinators;
 import dev.balsa.broker.coordinator.group.host.GroupCoordinator;
 import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.GroupsState;
+import dev.balsa.broker.coordinator.group.state.PendingOffsets;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
@@ -19,6 +20,7 @@ import dev.balsa.broker.metadata.TopicName;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /** Routes consumer group requests to their coordinator, creating the group topic on first use. Thread-safe. */
 public final class GroupRouter {
@@ -77,6 +79,18 @@ public final class GroupRouter {
             throws FailureException {
         return route(request.group(), coordinator -> coordinator.submit(request, sizeBytes, 0, deadlineNanos));
     }
+
+    /** Submits a request after a brief wait for the markers that it depends on. */
+    CompletableFuture<CoordinatorReply> submit(
+            GroupRequest request, Predicate<PendingOffsets> isStable, int sizeBytes, long deadlineNanos)
+            throws FailureException {
+        return route(
+                request.group(),
+                coordinator -> coordinator
+                        .awaitMarkers(isStable, deadlineNanos)
+                        .thenCompose(_ -> coordinator.submit(request, sizeBytes, 0, deadlineNanos)));
+    }
+
     /** Processes the result of a linearizable read, off the event loop. */
     interface Reader<T> {
         CompletableFuture<T> read(GroupCoordinator coordinator, GroupCoordinator.ReadResult snapshot)
@@ -84,10 +98,18 @@ public final class GroupRouter {
     }
 
     <T> CompletableFuture<T> read(String group, long deadlineNanos, Reader<T> reader) throws FailureException {
+        return read(group, _ -> true, deadlineNanos, reader);
+    }
+
+    /** Reads after a brief wait for the markers that the result depends on. */
+    <T> CompletableFuture<T> read(
+            String group, Predicate<PendingOffsets> isStable, long deadlineNanos, Reader<T> reader)
+            throws FailureException {
         return route(
                 group,
                 coordinator -> coordinator
-                        .read(group, deadlineNanos)
+                        .awaitMarkers(isStable, deadlineNanos)
+                        .thenCompose(_ -> coordinator.read(group, deadlineNanos))
                         .thenComposeAsync(
                                 snapshot -> {
                                     try {

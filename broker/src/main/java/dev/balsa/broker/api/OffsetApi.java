@@ -1,5 +1,6 @@
 package dev.balsa.broker.api;
 
+import dev.balsa.broker.coordinator.group.decide.GroupErrors;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
 import dev.balsa.broker.coordinator.group.decide.TopicCatalog;
 import dev.balsa.broker.coordinator.group.host.CoordinatorReply;
@@ -9,9 +10,12 @@ import dev.balsa.broker.coordinator.group.state.CommittedOffset;
 import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.Member;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
+import dev.balsa.broker.coordinator.group.state.PendingOffsets;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.transaction.TransactionIdentity;
+import dev.balsa.broker.transaction.TransactionRegistrar;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -24,8 +28,10 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,6 +45,7 @@ public final class OffsetApi {
     private final GroupRouter router;
     private final KnownTopics topics;
     private final PartitionPositions positions;
+    private final TransactionRegistrar registrar;
     private final InstantSource wallClock;
     private final MonotonicClock clock;
 
@@ -46,11 +53,13 @@ public final class OffsetApi {
             GroupRouter router,
             KnownTopics topics,
             PartitionPositions positions,
+            TransactionRegistrar registrar,
             InstantSource wallClock,
             MonotonicClock clock) {
         this.router = router;
         this.topics = topics;
         this.positions = positions;
+        this.registrar = registrar;
         this.wallClock = wallClock;
         this.clock = clock;
     }
@@ -62,6 +71,23 @@ public final class OffsetApi {
             RequestContext context, GroupRequest.Commit commit, int sizeBytes) throws FailureException {
         checkUnambiguous(commit.offsets());
         return router.submit(commit, sizeBytes, deadlineNanos(context)).thenApply(OffsetApi::errors);
+    }
+
+    /**
+     * Adds offsets to a transaction: all of them, or none. They are committed if the transaction commits (KIP-447).
+     *
+     * @param commit its sequence orders the commits of the transaction
+     * @param sizeBytes as for {@link #commit}
+     */
+    public CompletableFuture<?> commitInTransaction(
+            RequestContext context, TransactionIdentity transaction, GroupRequest.Commit commit, int sizeBytes)
+            throws FailureException {
+        checkUnambiguous(commit.offsets());
+        long deadlineNanos = deadlineNanos(context);
+        return router.route(
+                commit.group(),
+                coordinator ->
+                        coordinator.commitInTransaction(transaction, commit, registrar, sizeBytes, deadlineNanos));
     }
 
     private void checkUnambiguous(List<GroupRequest.Commit.Offset> offsets) throws FailureException {
@@ -80,18 +106,55 @@ public final class OffsetApi {
         Failures.checkDistinct(partitions);
     }
 
-    /** Returns the offsets of the partitions in order, or all of the group's offsets if none are given. */
-    public CompletableFuture<List<GroupOffset>> fetch(RequestContext context, String name, List<PartitionId> partitions)
+    /** @param error {@code UNSTABLE_OFFSET}, in which case {@code offset} has no committed offset; otherwise null */
+    public record Fetched(GroupOffset offset, @Nullable Failure error) {}
+
+    /**
+     * Returns the offsets of the partitions in order, or all of the group's offsets if none are given.
+     *
+     * @param requireStable whether a partition with a pending offset fails, after a brief wait for its marker
+     */
+    public CompletableFuture<List<Fetched>> fetch(
+            RequestContext context, String name, List<PartitionId> partitions, boolean requireStable)
             throws FailureException {
         Failures.checkDistinct(partitions);
-        return router.read(name, deadlineNanos(context), (_, snapshot) -> {
+        Predicate<PendingOffsets> isStable = requireStable ? isStable(name, partitions) : _ -> true;
+        return router.read(name, isStable, deadlineNanos(context), (_, snapshot) -> {
             Group group = snapshot.state().group(name);
-            return CompletableFuture.completedFuture(
-                    partitions.isEmpty() && group != null
-                            ? GroupOffset.of(group, GroupOffset.committedKeys(group), topics.catalog())
-                            : resolve(group, partitions));
+            Set<PartitionKey> unstable =
+                    requireStable ? snapshot.state().pending().of(name).keySet() : Set.of();
+            List<GroupOffset> offsets = partitions.isEmpty() ? all(group, unstable) : resolve(group, partitions);
+            return CompletableFuture.completedFuture(offsets.stream()
+                    .map(offset -> offset.topicId() != null && unstable.contains(offset.key())
+                            ? new Fetched(
+                                    new GroupOffset(offset.partition(), offset.topicId(), null), GroupErrors.unstable())
+                            : new Fetched(offset, null))
+                    .toList());
         });
     }
+
+    private List<GroupOffset> all(@Nullable Group group, Set<PartitionKey> pending) {
+        Set<PartitionKey> keys = new TreeSet<>(pending);
+        if (group != null) {
+            keys.addAll(GroupOffset.committedKeys(group));
+        }
+        return GroupOffset.of(group, keys, topics.catalog());
+    }
+
+    /** Whether the partitions, or all if none are given, have no pending offsets. */
+    private Predicate<PendingOffsets> isStable(String group, List<PartitionId> partitions) {
+        Set<PartitionKey> keys = Set.copyOf(keys(resolve(null, partitions)));
+        return pending -> pending.of(group).keySet().stream()
+                .noneMatch(partition -> partitions.isEmpty() || keys.contains(partition));
+    }
+
+    private static List<PartitionKey> keys(List<GroupOffset> offsets) {
+        return offsets.stream()
+                .filter(offset -> offset.topicId() != null)
+                .map(GroupOffset::key)
+                .toList();
+    }
+
     /**
      * @param sizeBytes as for {@link #commit}
      * @return one element per partition, in order: its error, or empty if its offset was deleted
@@ -100,11 +163,11 @@ public final class OffsetApi {
             RequestContext context, String group, List<PartitionId> partitions, int sizeBytes) throws FailureException {
         Failures.checkDistinct(partitions);
         List<GroupOffset> offsets = resolve(null, partitions);
-        List<PartitionKey> keys = offsets.stream()
-                .filter(offset -> offset.topicId() != null)
-                .map(GroupOffset::key)
-                .toList();
-        return router.submit(new GroupRequest.RemoveOffsets(group, keys), sizeBytes, deadlineNanos(context))
+        return router.submit(
+                        new GroupRequest.RemoveOffsets(group, keys(offsets)),
+                        isStable(group, partitions),
+                        sizeBytes,
+                        deadlineNanos(context))
                 .thenApply(reply -> {
                     Iterator<Optional<Failure>> submitted = errors(reply).iterator();
                     List<Optional<Failure>> errors = new ArrayList<>();
@@ -119,25 +182,28 @@ public final class OffsetApi {
                 });
     }
     /**
-     * Resets the offsets of a group without members, creating the group if necessary.
+     * Resets the offsets of a group without members, creating the group if necessary. Fails with {@code
+     * UNSTABLE_OFFSET} if one of them is pending in a transaction, as does {@link #delete}.
      *
      * @return the changes, sorted by topic name and partition
      */
     public CompletableFuture<List<OffsetReset.Change>> reset(RequestContext context, OffsetReset reset)
             throws FailureException {
         long deadlineNanos = deadlineNanos(context);
-        return router.read(reset.group(), deadlineNanos, (coordinator, snapshot) -> {
-            Group group = snapshot.state().group(reset.group());
-            TopicCatalog catalog = topics.catalog();
-            List<GroupOffset> offsets = GroupOffset.of(group, reset.keys(group, catalog), catalog);
-            OptionalLong timestampMs = reset.timestampMs(wallClock.millis());
-            List<PartitionPositions.Query> queries = offsets.stream()
-                    .map(offset -> new PartitionPositions.Query(offset.partition(), OptionalLong.empty(), timestampMs))
-                    .toList();
-            return positions
-                    .find(queries, deadlineNanos)
-                    .thenCompose(found -> applyReset(coordinator, reset, offsets, found, deadlineNanos));
-        });
+        return router.read(
+                reset.group(), isStable(reset.group(), List.of()), deadlineNanos, (coordinator, snapshot) -> {
+                    Group group = snapshot.state().group(reset.group());
+                    TopicCatalog catalog = topics.catalog();
+                    List<GroupOffset> offsets = GroupOffset.of(group, reset.keys(group, catalog), catalog);
+                    OptionalLong timestampMs = reset.timestampMs(wallClock.millis());
+                    List<PartitionPositions.Query> queries = offsets.stream()
+                            .map(offset ->
+                                    new PartitionPositions.Query(offset.partition(), OptionalLong.empty(), timestampMs))
+                            .toList();
+                    return positions
+                            .find(queries, deadlineNanos)
+                            .thenCompose(found -> applyReset(coordinator, reset, offsets, found, deadlineNanos));
+                });
     }
 
     private static CompletableFuture<List<OffsetReset.Change>> applyReset(

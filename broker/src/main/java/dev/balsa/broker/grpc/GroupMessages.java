@@ -37,6 +37,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -105,7 +106,8 @@ final class GroupMessages {
                     offset.getTarget().getPartition(),
                     offset.getOffset(),
                     offset.hasLeaderEpoch() ? offset.getLeaderEpoch() : CommittedOffset.NO_EPOCH,
-                    offset.getMetadata()));
+                    offset.getMetadata(),
+                    offset.hasExpectedOffset() ? OptionalLong.of(offset.getExpectedOffset()) : OptionalLong.empty()));
         }
         return new GroupRequest.Commit(
                 request.getGroup(),

@@ -4,6 +4,8 @@ import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.GroupOffset;
 import dev.balsa.broker.api.OffsetApi;
 import dev.balsa.broker.api.OffsetReset;
+import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.coordinator.group.decide.GroupRequest;
 import dev.balsa.broker.coordinator.group.state.CommittedOffset;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
@@ -12,6 +14,7 @@ import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.peer.Forwarder;
 import dev.balsa.broker.protocol.CommonMessages;
 import dev.balsa.broker.protocol.GrpcErrors;
+import dev.balsa.broker.transaction.TransactionIdentity;
 import dev.balsa.proto.v1.CommitOffsetsRequest;
 import dev.balsa.proto.v1.CommitOffsetsResponse;
 import dev.balsa.proto.v1.DeleteOffsetsRequest;
@@ -23,9 +26,13 @@ import dev.balsa.proto.v1.OffsetServiceGrpc;
 import dev.balsa.proto.v1.ResetOffset;
 import dev.balsa.proto.v1.ResetOffsetsRequest;
 import dev.balsa.proto.v1.ResetOffsetsResponse;
+import dev.balsa.proto.v1.TransactionalProducer;
 import io.grpc.stub.StreamObserver;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /** Adapts {@link OffsetApi} to gRPC, and forwards requests to the group's coordinator. */
 final class OffsetService extends OffsetServiceGrpc.OffsetServiceImplBase {
@@ -43,17 +50,35 @@ final class OffsetService extends OffsetServiceGrpc.OffsetServiceImplBase {
     public void commitOffsets(CommitOffsetsRequest request, StreamObserver<CommitOffsetsResponse> observer) {
         GrpcCall.serve(observer, forwarder, OffsetServiceGrpc.getCommitOffsetsMethod(), request, call -> {
             identity.checkCluster(request.getClusterId());
-            return api.commit(call, GroupMessages.commit(request), request.getSerializedSize())
-                    .thenApply(errors -> {
-                        CommitOffsetsResponse.Builder response = CommitOffsetsResponse.newBuilder();
-                        for (int i = 0; i < request.getOffsetsCount(); i++) {
-                            var offset = response.addOffsetsBuilder()
-                                    .setTarget(request.getOffsets(i).getTarget());
-                            errors.get(i).ifPresent(GrpcErrors.into(offset::setError));
-                        }
-                        return response.build();
-                    });
+            return commit(call, request).thenApply(errors -> {
+                CommitOffsetsResponse.Builder response = CommitOffsetsResponse.newBuilder();
+                for (int i = 0; i < request.getOffsetsCount(); i++) {
+                    var offset = response.addOffsetsBuilder()
+                            .setTarget(request.getOffsets(i).getTarget());
+                    errors.get(i).ifPresent(GrpcErrors.into(offset::setError));
+                }
+                return response.build();
+            });
         });
+    }
+
+    private CompletableFuture<List<Optional<Failure>>> commit(RequestContext call, CommitOffsetsRequest request)
+            throws FailureException {
+        GroupRequest.Commit commit = GroupMessages.commit(request);
+        if (!request.hasTransaction()) {
+            return api.commit(call, commit, request.getSerializedSize());
+        }
+        return api.commitInTransaction(call, transaction(request.getTransaction()), commit, request.getSerializedSize())
+                .thenApply(_ -> Collections.nCopies(request.getOffsetsCount(), Optional.empty()));
+    }
+
+    private static TransactionIdentity transaction(TransactionalProducer producer) throws FailureException {
+        int epoch = producer.getProducerEpoch();
+        if (epoch < 0 || epoch > Short.MAX_VALUE) {
+            throw Failure.of(ErrorReason.INVALID_REQUEST, "producer_epoch is " + epoch + "; use 0 to 32,767")
+                    .toException();
+        }
+        return new TransactionIdentity(producer.getTransactionalId(), producer.getProducerId(), (short) epoch);
     }
 
     @Override
@@ -64,7 +89,8 @@ final class OffsetService extends OffsetServiceGrpc.OffsetServiceImplBase {
                 forwarder,
                 OffsetServiceGrpc.getFetchOffsetsMethod(),
                 request,
-                call -> api.fetch(call, request.getGroup(), partitions).thenApply(OffsetService::fetchResponse));
+                call -> api.fetch(call, request.getGroup(), partitions, request.getRequireStable())
+                        .thenApply(OffsetService::fetchResponse));
     }
 
     @Override
@@ -92,12 +118,14 @@ final class OffsetService extends OffsetServiceGrpc.OffsetServiceImplBase {
         });
     }
 
-    private static FetchOffsetsResponse fetchResponse(List<GroupOffset> offsets) {
+    private static FetchOffsetsResponse fetchResponse(List<OffsetApi.Fetched> offsets) {
         FetchOffsetsResponse.Builder response = FetchOffsetsResponse.newBuilder();
-        for (GroupOffset offset : offsets) {
+        for (OffsetApi.Fetched fetched : offsets) {
+            GroupOffset offset = fetched.offset();
             FetchedOffset.Builder message = response.addOffsetsBuilder()
                     .setTarget(CommonMessages.target(offset.partition()))
                     .setTopicId(Objects.toString(offset.topicId(), ""));
+            Optional.ofNullable(fetched.error()).ifPresent(GrpcErrors.into(message::setError));
             CommittedOffset committed = offset.committed();
             if (committed != null) {
                 message.setOffset(committed.offset())

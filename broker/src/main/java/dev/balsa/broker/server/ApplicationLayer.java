@@ -23,10 +23,14 @@ import dev.balsa.broker.api.TopicAutoCreator;
 import dev.balsa.broker.api.TopicVisibility;
 import dev.balsa.broker.api.WriteValidation;
 import dev.balsa.broker.coordinator.group.GroupTopic;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.peer.PeerClient;
+import dev.balsa.broker.transaction.TransactionRegistrar;
 import dev.balsa.raft.runtime.MonotonicClock;
 import dev.balsa.raft.runtime.RaftHost;
+import java.util.concurrent.CompletableFuture;
 
 /** Assembles the application layer on top of the state machines and the control plane. */
 record ApplicationLayer(BrokerApi api, ClientMemory memory, PartitionPositions positions) {
@@ -62,12 +66,15 @@ record ApplicationLayer(BrokerApi api, ClientMemory memory, PartitionPositions p
         TopicAutoCreation autoCreation = settings.createsTopicsAutomatically()
                 ? new TopicAutoCreator(metadata, control.controller::autoCreateTopic, visibility)
                 : TopicAutoCreation.DISABLED;
+        TransactionRegistrar registrar = (_, _) -> CompletableFuture.failedFuture(
+                Failure.of(ErrorReason.UNSUPPORTED_VERSION, "this broker has no transaction coordinator")
+                        .toException());
         var api = new BrokerApi(
                 context.identity(),
                 new ProduceApi(partitions, producerIds, validation, autoCreation, memory.produce(), clock),
                 new FetchApi(partitions, clock, threads.responses()),
                 new GroupApi(groups, machines.topics, peers, clock),
-                new OffsetApi(groups, machines.topics, positions, context.wallClock(), clock),
+                new OffsetApi(groups, machines.topics, positions, registrar, context.wallClock(), clock),
                 new MetadataApi(metadata, leaders, control.session::isAlive, autoCreation),
                 new AdminApi(
                         controller,

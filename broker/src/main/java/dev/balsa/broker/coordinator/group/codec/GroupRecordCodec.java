@@ -11,11 +11,14 @@ import dev.balsa.broker.coordinator.group.state.GroupRecord.MemberReplaced;
 import dev.balsa.broker.coordinator.group.state.GroupRecord.MemberStored;
 import dev.balsa.broker.coordinator.group.state.GroupRecord.MetadataSeen;
 import dev.balsa.broker.coordinator.group.state.GroupRecord.OffsetsCommitted;
+import dev.balsa.broker.coordinator.group.state.GroupRecord.OffsetsPending;
 import dev.balsa.broker.coordinator.group.state.GroupRecord.OffsetsRemoved;
 import dev.balsa.broker.coordinator.group.state.GroupRecord.PartitionsChanged;
 import dev.balsa.broker.coordinator.group.state.GroupRecord.RebalanceCompleted;
 import dev.balsa.broker.coordinator.group.state.GroupRecord.RebalanceRecorded;
+import dev.balsa.broker.coordinator.group.state.GroupRecord.TransactionEnded;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
+import dev.balsa.broker.coordinator.group.state.TransactionKey;
 import dev.balsa.proto.internal.v1.GroupOffsetsCommitted;
 import dev.balsa.proto.internal.v1.GroupPartitionsChanged;
 import dev.balsa.proto.internal.v1.GroupRebalanceCompleted;
@@ -62,7 +65,17 @@ final class GroupRecordCodec {
                 message.setRebalanceRecorded(GroupValueCodec.write(recorded.rebalance()));
             case RebalanceCompleted ignored ->
                 message.setRebalanceCompleted(GroupRebalanceCompleted.getDefaultInstance());
-            case OffsetsCommitted committed -> message.setOffsetsCommitted(write(committed));
+            case OffsetsCommitted committed -> message.setOffsetsCommitted(write(committed.offsets()));
+            case OffsetsPending pending ->
+                message.getOffsetsPendingBuilder()
+                        .setProducerId(pending.transaction().producerId())
+                        .setTransactionNumber(pending.transaction().number())
+                        .setOffsets(write(pending.offsets()));
+            case TransactionEnded ended ->
+                message.getTransactionEndedBuilder()
+                        .setProducerId(ended.transaction().producerId())
+                        .setTransactionNumber(ended.transaction().number())
+                        .setCommitted(ended.isCommitted());
             case OffsetsRemoved removed ->
                 message.getOffsetsRemovedBuilder().addAllPartitions(GroupValueCodec.write(removed.partitions()));
             case GroupRemoved ignored ->
@@ -72,9 +85,9 @@ final class GroupRecordCodec {
         return message.build().toByteArray();
     }
 
-    private static GroupOffsetsCommitted write(OffsetsCommitted committed) {
+    private static GroupOffsetsCommitted write(SortedMap<PartitionKey, CommittedOffset> offsets) {
         GroupOffsetsCommitted.Builder message = GroupOffsetsCommitted.newBuilder();
-        committed.offsets().forEach((partition, offset) -> {
+        offsets.forEach((partition, offset) -> {
             // Fields shared by all offsets of the commit are written once.
             message.setWriterEpoch(offset.writerEpoch()).setSequence(offset.sequence());
             message.addOffsets(GroupValueCodec.write(partition, offset).toBuilder()
@@ -121,7 +134,19 @@ final class GroupRecordCodec {
             case REBALANCE_RECORDED ->
                 new RebalanceRecorded(group, GroupValueCodec.read(message.getRebalanceRecorded()));
             case REBALANCE_COMPLETED -> new RebalanceCompleted(group);
-            case OFFSETS_COMMITTED -> read(group, message.getOffsetsCommitted());
+            case OFFSETS_COMMITTED -> new OffsetsCommitted(group, read(message.getOffsetsCommitted()));
+            case OFFSETS_PENDING -> {
+                var pending = message.getOffsetsPending();
+                yield new OffsetsPending(
+                        group,
+                        new TransactionKey(pending.getProducerId(), pending.getTransactionNumber()),
+                        read(pending.getOffsets()));
+            }
+            case TRANSACTION_ENDED -> {
+                var ended = message.getTransactionEnded();
+                yield new TransactionEnded(
+                        new TransactionKey(ended.getProducerId(), ended.getTransactionNumber()), ended.getCommitted());
+            }
             case OFFSETS_REMOVED ->
                 new OffsetsRemoved(
                         group,
@@ -144,7 +169,7 @@ final class GroupRecordCodec {
                 GroupValueCodec.read(message.getAwaitedList()));
     }
 
-    private static OffsetsCommitted read(String group, GroupOffsetsCommitted message) {
+    private static SortedMap<PartitionKey, CommittedOffset> read(GroupOffsetsCommitted message) {
         SortedMap<PartitionKey, CommittedOffset> offsets = new TreeMap<>();
         for (StoredOffset offset : message.getOffsetsList()) {
             offsets.put(
@@ -154,6 +179,6 @@ final class GroupRecordCodec {
                             .setSequence(message.getSequence())
                             .build()));
         }
-        return new OffsetsCommitted(group, offsets);
+        return offsets;
     }
 }

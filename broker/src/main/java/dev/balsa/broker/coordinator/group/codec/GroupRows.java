@@ -6,12 +6,16 @@ import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.GroupsState;
 import dev.balsa.broker.coordinator.group.state.Member;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
+import dev.balsa.broker.coordinator.group.state.PendingOffsets.Pending;
+import dev.balsa.broker.coordinator.group.state.PendingOffsets.Target;
 import dev.balsa.broker.coordinator.group.state.Rebalance;
+import dev.balsa.broker.coordinator.group.state.TransactionKey;
 import dev.balsa.broker.statemachine.MapDiff;
 import dev.balsa.proto.internal.v1.StoredGroup;
 import dev.balsa.proto.internal.v1.StoredGroupCounters;
 import dev.balsa.proto.internal.v1.StoredMember;
 import dev.balsa.proto.internal.v1.StoredOffset;
+import dev.balsa.proto.internal.v1.StoredPendingOffsets;
 import dev.balsa.proto.internal.v1.StoredRebalance;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
@@ -32,6 +36,7 @@ public final class GroupRows {
     private static final byte GROUPS = 3;
     private static final byte MEMBERS = 4;
     private static final byte OFFSETS = 5;
+    private static final byte PENDING = 6;
 
     private GroupRows() {}
 
@@ -46,6 +51,8 @@ public final class GroupRows {
         record OfMember(String group, String memberId) implements Row {}
 
         record OfOffset(String group, PartitionKey partition) implements Row {}
+
+        record OfPendingOffsets(String group, PartitionKey partition) implements Row {}
     }
 
     /** Reports at least the rows in which two states differ. */
@@ -66,6 +73,11 @@ public final class GroupRows {
             MapDiff.changedKeys(older.offsets(), newer.offsets())
                     .forEach(partition -> changed.accept(new Row.OfOffset(name, partition)));
         }
+        for (String name :
+                MapDiff.changedKeys(before.pending().byGroup(), after.pending().byGroup())) {
+            MapDiff.changedKeys(before.pending().of(name), after.pending().of(name))
+                    .forEach(partition -> changed.accept(new Row.OfPendingOffsets(name, partition)));
+        }
     }
 
     public static byte[] key(Row row) {
@@ -74,16 +86,17 @@ public final class GroupRows {
             case Row.OfGroup(String group) -> key(GROUPS, group, new byte[0]);
             case Row.OfMember(String group, String memberId) ->
                 key(MEMBERS, group, memberId.getBytes(StandardCharsets.UTF_8));
-            case Row.OfOffset(String group, PartitionKey partition) ->
-                key(
-                        OFFSETS,
-                        group,
-                        ByteBuffer.allocate(20)
-                                .putLong(partition.topicId().getMostSignificantBits())
-                                .putLong(partition.topicId().getLeastSignificantBits())
-                                .putInt(partition.partition())
-                                .array());
+            case Row.OfOffset(String group, PartitionKey partition) -> key(OFFSETS, group, key(partition));
+            case Row.OfPendingOffsets(String group, PartitionKey partition) -> key(PENDING, group, key(partition));
         };
+    }
+
+    private static byte[] key(PartitionKey partition) {
+        return ByteBuffer.allocate(20)
+                .putLong(partition.topicId().getMostSignificantBits())
+                .putLong(partition.topicId().getLeastSignificantBits())
+                .putInt(partition.partition())
+                .array();
     }
 
     private static byte[] key(byte table, String group, byte[] rest) {
@@ -122,7 +135,22 @@ public final class GroupRows {
                         ? null
                         : GroupValueCodec.write(partition, offset).toByteArray();
             }
+            case Row.OfPendingOffsets(String name, PartitionKey partition) -> {
+                List<Pending> offsets = state.pending().of(name, partition);
+                yield offsets.isEmpty() ? null : write(partition, offsets).toByteArray();
+            }
         };
+    }
+
+    private static StoredPendingOffsets write(PartitionKey partition, List<Pending> offsets) {
+        StoredPendingOffsets.Builder message = StoredPendingOffsets.newBuilder();
+        for (Pending pending : offsets) {
+            message.addOffsetsBuilder()
+                    .setProducerId(pending.transaction().producerId())
+                    .setTransactionNumber(pending.transaction().number())
+                    .setOffset(GroupValueCodec.write(partition, pending.offset()));
+        }
+        return message.build();
     }
 
     private static StoredGroup write(Group group) {
@@ -163,6 +191,7 @@ public final class GroupRows {
                     case GROUPS -> group(name(rest), StoredGroup.parseFrom(value));
                     case MEMBERS -> member(existing(name(rest)), StoredMember.parseFrom(value));
                     case OFFSETS -> offset(existing(name(rest)), StoredOffset.parseFrom(value));
+                    case PENDING -> pending(name(rest), StoredPendingOffsets.parseFrom(value));
                     default -> throw new GroupFormatException("a row belongs to the unknown table " + table);
                 }
             } catch (InvalidProtocolBufferException | BufferUnderflowException e) {
@@ -190,7 +219,11 @@ public final class GroupRows {
 
         private void counters(StoredGroupCounters message) {
             state = new GroupsState(
-                    state.groups(), message.getEpochFloor(), message.getLastTimeMs(), message.getMetadataVersion());
+                    state.groups(),
+                    state.pending(),
+                    message.getEpochFloor(),
+                    message.getLastTimeMs(),
+                    message.getMetadataVersion());
         }
 
         private void group(String name, StoredGroup message) throws GroupFormatException {
@@ -229,12 +262,22 @@ public final class GroupRows {
                     group.offsets().plus(GroupValueCodec.partition(message), GroupValueCodec.read(message))));
         }
 
+        private void pending(String name, StoredPendingOffsets message) throws GroupFormatException {
+            if (message.getOffsetsCount() == 0) {
+                throw new GroupFormatException("a row of pending offsets is empty");
+            }
+            List<Pending> offsets = message.getOffsetsList().stream()
+                    .map(stored -> new Pending(
+                            new TransactionKey(stored.getProducerId(), stored.getTransactionNumber()),
+                            GroupValueCodec.read(stored.getOffset())))
+                    .toList();
+            PartitionKey partition =
+                    GroupValueCodec.partition(message.getOffsets(0).getOffset());
+            state = state.with(state.pending().with(new Target(name, partition), offsets));
+        }
+
         private void put(Group group) {
-            state = new GroupsState(
-                    state.groups().plus(group.name(), group),
-                    state.epochFloor(),
-                    state.lastTimeMs(),
-                    state.metadataVersion());
+            state = state.with(group);
         }
     }
 }

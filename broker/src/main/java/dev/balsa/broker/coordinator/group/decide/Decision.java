@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The records and result of one group request. Immutable.
  *
- * @param records the records to commit before responding; may be empty
+ * @param records the records to commit before responding; empty if the request changes nothing
  * @param rebalance the reason to recompute the assignment after the records are applied, or null
  * @param partFailures for a request with several parts, the error of each part, or null if it succeeded
  */

@@ -88,7 +88,7 @@ public final class DecisionRound {
             if (group != null) {
                 Group before = initial.group(entry.getKey());
                 if (before != null) {
-                    append(NewPartitions.startOffsets(before, group, catalog));
+                    append(NewPartitions.startOffsets(before, group, state.pending(), catalog));
                 }
                 append(new Rebalancer(group, catalog).rebalance(before, entry.getValue(), nowMs));
                 reconcile(entry.getKey());
@@ -106,6 +106,8 @@ public final class DecisionRound {
             case GroupRequest.Leave leave -> MemberDecider.leave(state, leave);
             case GroupRequest.Expire expire -> MemberDecider.expire(state, expire);
             case GroupRequest.Commit commit -> OffsetDecider.commit(state, commit, catalog);
+            case GroupRequest.CommitInTransaction commit -> TransactionDecider.commit(state, commit, catalog);
+            case GroupRequest.EndTransaction end -> TransactionDecider.end(state, end);
             case GroupRequest.SetOffsets set -> OffsetDecider.set(state, set);
             case GroupRequest.RemoveOffsets remove -> OffsetDecider.remove(state, remove, catalog);
             case GroupRequest.RemoveGroup remove -> OffsetDecider.removeGroup(state, remove);

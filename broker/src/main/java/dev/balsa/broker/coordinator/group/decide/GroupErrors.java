@@ -64,6 +64,13 @@ public final class GroupErrors {
                         + group.members().size() + " members; stop them first");
     }
 
+    /** Returns the error for a partition whose committed offset depends on the outcome of a transaction. */
+    public static Failure unstable() {
+        return Failure.of(
+                ErrorReason.UNSTABLE_OFFSET,
+                "the group has offsets in a transaction that has not ended; retry after it commits, aborts or times out");
+    }
+
     static FailureException invalid(String message) {
         return failure(ErrorReason.INVALID_REQUEST, message);
     }

@@ -4,8 +4,10 @@ import dev.balsa.broker.coordinator.group.state.CommittedOffset;
 import dev.balsa.broker.coordinator.group.state.GroupEvent;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import dev.balsa.broker.coordinator.group.state.Subscription;
+import dev.balsa.broker.coordinator.group.state.TransactionKey;
 import java.util.Collections;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -100,9 +102,51 @@ public sealed interface GroupRequest {
             offsets = List.copyOf(offsets);
         }
 
-        /** @param topicId null to resolve the topic by name */
+        /**
+         * @param topicId null to resolve the topic by name
+         * @param expected the committed offset that this one must replace, or {@link #NONE}; empty for any
+         */
         public record Offset(
-                String topic, @Nullable UUID topicId, int partition, long offset, int leaderEpoch, String metadata) {}
+                String topic,
+                @Nullable UUID topicId,
+                int partition,
+                long offset,
+                int leaderEpoch,
+                String metadata,
+                OptionalLong expected) {
+            /** Expects that the group has no offset for the partition. */
+            public static final long NONE = -1;
+
+            public Offset(
+                    String topic,
+                    @Nullable UUID topicId,
+                    int partition,
+                    long offset,
+                    int leaderEpoch,
+                    String metadata) {
+                this(topic, topicId, partition, offset, leaderEpoch, metadata, OptionalLong.empty());
+            }
+
+            public TopicCatalog.@Nullable Topic findTopic(TopicCatalog catalog) {
+                return topicId == null ? catalog.byName(topic) : catalog.byId(topicId);
+            }
+        }
+    }
+
+    /** Offsets that stay pending until the marker. The transaction coordinator must already know of them. */
+    record CommitInTransaction(TransactionKey transaction, Commit commit) implements GroupRequest {
+        @Override
+        public String group() {
+            return commit.group();
+        }
+    }
+
+    /** A transaction's marker, which concerns all groups. Idempotent. */
+    record EndTransaction(TransactionKey transaction, boolean isCommitted) implements GroupRequest {
+        @Override
+        public String group() {
+            return "";
+        }
     }
 
     /** Sets offsets from outside the group, which must have no members. */

@@ -7,6 +7,7 @@ import dev.balsa.broker.coordinator.group.state.GroupsState;
 import dev.balsa.broker.coordinator.group.state.Member;
 import dev.balsa.broker.coordinator.group.state.MemberProfile;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
+import dev.balsa.broker.coordinator.group.state.PendingOffsets.Pending;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.FailureException;
 import java.util.List;
@@ -24,6 +25,9 @@ public final class GroupsQuota {
     private static final long REBALANCE_BYTES = 512;
     /** An offset, an assigned partition or a subscribed topic, without its text. */
     private static final long ENTRY_BYTES = 128;
+
+    /** Pending offsets per committed one that are always admitted, so that running processors keep working. */
+    private static final int EXEMPT_PENDING = 2;
 
     private static final int MEASUREMENTS_PER_LIMIT = 8;
     /** Removals are not tracked, so a full state is measured again after this time. */
@@ -77,18 +81,29 @@ public final class GroupsQuota {
         for (GroupRecord record : records) {
             Group group = state.group(record.group());
             if (record instanceof GroupRecord.OffsetsCommitted committed) {
-                bytes += group == null ? GROUP_BYTES : 0;
+                bytes += growth(group, committed.offsets());
+            } else if (record instanceof GroupRecord.OffsetsPending pending) {
+                bytes += growth(group, pending.offsets());
                 for (Map.Entry<PartitionKey, CommittedOffset> entry :
-                        committed.offsets().entrySet()) {
-                    CommittedOffset before =
-                            group == null ? null : group.offsets().get(entry.getKey());
-                    bytes += Math.max(0, sizeBytes(entry.getValue()) - (before == null ? 0 : sizeBytes(before)));
+                        pending.offsets().entrySet()) {
+                    if (state.pending().of(pending.group(), entry.getKey()).size() >= EXEMPT_PENDING) {
+                        bytes += sizeBytes(entry.getValue());
+                    }
                 }
             } else if (record instanceof GroupRecord.MemberStored stored) {
                 bytes += growth(group, stored.profile().id(), stored.profile());
             } else if (record instanceof GroupRecord.MemberReplaced replaced) {
                 bytes += growth(group, replaced.replacedId(), replaced.profile());
             }
+        }
+        return bytes;
+    }
+
+    private static long growth(@Nullable Group group, Map<PartitionKey, CommittedOffset> offsets) {
+        long bytes = group == null ? GROUP_BYTES : 0;
+        for (Map.Entry<PartitionKey, CommittedOffset> entry : offsets.entrySet()) {
+            CommittedOffset before = group == null ? null : group.offsets().get(entry.getKey());
+            bytes += Math.max(0, sizeBytes(entry.getValue()) - (before == null ? 0 : sizeBytes(before)));
         }
         return bytes;
     }
@@ -100,6 +115,14 @@ public final class GroupsQuota {
 
     private static long sizeBytes(GroupsState state) {
         long bytes = 0;
+        for (Map<PartitionKey, List<Pending>> group : state.pending().byGroup().values()) {
+            bytes += GROUP_BYTES;
+            for (List<Pending> offsets : group.values()) {
+                for (Pending pending : offsets) {
+                    bytes += ENTRY_BYTES + sizeBytes(pending.offset());
+                }
+            }
+        }
         for (Map.Entry<String, Group> entry : state.groups().entrySet()) {
             Group group = entry.getValue();
             bytes += GROUP_BYTES

@@ -5,6 +5,7 @@ import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.GroupRecord;
 import dev.balsa.broker.coordinator.group.state.GroupRecord.OffsetsCommitted;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
+import dev.balsa.broker.coordinator.group.state.PendingOffsets;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
@@ -26,12 +27,13 @@ final class NewPartitions {
      *     only just subscribed to is not new.
      * @param now the group that is about to be rebalanced
      */
-    static List<GroupRecord> startOffsets(Group before, Group now, TopicCatalog catalog) {
+    static List<GroupRecord> startOffsets(Group before, Group now, PendingOffsets pending, TopicCatalog catalog) {
         SortedMap<PartitionKey, CommittedOffset> offsets = new TreeMap<>();
         followedTopics(before, catalog).forEach((topicId, partitions) -> {
             for (int partition = before.topics().getOrDefault(topicId, 0); partition < partitions; partition++) {
                 PartitionKey key = new PartitionKey(topicId, partition);
-                if (!now.offsets().containsKey(key)) {
+                if (!now.offsets().containsKey(key)
+                        && pending.of(now.name(), key).isEmpty()) {
                     offsets.put(key, START);
                 }
             }

@@ -34,10 +34,8 @@ final class OffsetDecider {
 
     static Decision commit(GroupsState state, GroupRequest.Commit commit, TopicCatalog catalog)
             throws FailureException {
-        GroupName.check(commit.group());
-        checkSize(commit);
+        Member member = validate(state, commit);
         Group group = state.group(commit.group());
-        Member member = committer(group, commit);
         List<@Nullable Failure> failures = new ArrayList<>();
         SortedMap<PartitionKey, CommittedOffset> accepted = new TreeMap<>();
         for (GroupRequest.Commit.Offset offset : commit.offsets()) {
@@ -45,6 +43,7 @@ final class OffsetDecider {
                 PartitionKey partition = resolve(offset, catalog);
                 checkOwner(member, commit, partition);
                 if (!isSuperseded(group, member, commit, partition)) {
+                    checkExpected(group, partition, offset, isPending(state, commit.group(), partition));
                     accepted.put(partition, accepted(offset, member, commit));
                 }
                 failures.add(null);
@@ -55,6 +54,13 @@ final class OffsetDecider {
         List<GroupRecord> records =
                 accepted.isEmpty() ? List.of() : List.of(new OffsetsCommitted(commit.group(), accepted));
         return new Decision(records, null, failures);
+    }
+
+    /** Returns the committing member, or null for a commit without group membership. */
+    static @Nullable Member validate(GroupsState state, GroupRequest.Commit commit) throws FailureException {
+        GroupName.check(commit.group());
+        checkSize(commit);
+        return committer(state.group(commit.group()), commit);
     }
 
     private static void checkSize(GroupRequest.Commit commit) throws FailureException {
@@ -74,7 +80,6 @@ final class OffsetDecider {
         }
     }
 
-    /** Returns the committing member, or null for a commit without group membership. */
     private static @Nullable Member committer(@Nullable Group group, GroupRequest.Commit commit)
             throws FailureException {
         if (!commit.memberId().isEmpty()) {
@@ -90,10 +95,9 @@ final class OffsetDecider {
         return null;
     }
 
-    private static PartitionKey resolve(GroupRequest.Commit.Offset offset, TopicCatalog catalog)
-            throws FailureException {
+    static PartitionKey resolve(GroupRequest.Commit.Offset offset, TopicCatalog catalog) throws FailureException {
         UUID id = offset.topicId();
-        TopicCatalog.Topic topic = id == null ? catalog.byName(offset.topic()) : catalog.byId(id);
+        TopicCatalog.Topic topic = offset.findTopic(catalog);
         if (topic == null) {
             throw GroupErrors.failure(
                     ErrorReason.UNKNOWN_TOPIC,
@@ -116,7 +120,7 @@ final class OffsetDecider {
         return new PartitionKey(topic.id(), offset.partition());
     }
 
-    private static void checkOwner(@Nullable Member member, GroupRequest.Commit commit, PartitionKey partition)
+    static void checkOwner(@Nullable Member member, GroupRequest.Commit commit, PartitionKey partition)
             throws FailureException {
         if (member == null) {
             return;
@@ -133,6 +137,34 @@ final class OffsetDecider {
                     "the partition was assigned to this member in epoch " + since + ", but the commit has epoch "
                             + commit.memberEpoch() + ", which is stale");
         }
+    }
+
+    /** @param isUnstable whether another transaction has a pending offset for the partition */
+    static void checkExpected(
+            @Nullable Group group, PartitionKey partition, GroupRequest.Commit.Offset offset, boolean isUnstable)
+            throws FailureException {
+        if (offset.expected().isEmpty()) {
+            return;
+        }
+        long expected = offset.expected().getAsLong();
+        if (expected < GroupRequest.Commit.Offset.NONE) {
+            throw GroupErrors.invalid("the expected offset is " + expected + "; use -1 if none is committed");
+        }
+        if (isUnstable) {
+            throw GroupErrors.unstable().toException();
+        }
+        CommittedOffset present = group == null ? null : group.offsets().get(partition);
+        long actual = present == null ? GroupRequest.Commit.Offset.NONE : present.offset();
+        if (actual != expected) {
+            throw GroupErrors.failure(
+                    ErrorReason.OFFSET_MISMATCH,
+                    "the committed offset is " + actual + ", not " + expected
+                            + "; fetch the committed offsets and continue from there");
+        }
+    }
+
+    private static boolean isPending(GroupsState state, String group, PartitionKey partition) {
+        return state.pending().of(group).containsKey(partition);
     }
 
     /** Whether this commit or a later one from the same member and join epoch is already stored. */
@@ -163,6 +195,9 @@ final class OffsetDecider {
         if (group != null && !group.members().isEmpty()) {
             throw GroupErrors.notEmpty(group);
         }
+        if (set.offsets().keySet().stream().anyMatch(partition -> isPending(state, set.group(), partition))) {
+            throw GroupErrors.unstable().toException();
+        }
         return set.offsets().isEmpty()
                 ? Decision.NO_OP
                 : Decision.of(List.of(new OffsetsCommitted(set.group(), set.offsets())));
@@ -170,6 +205,9 @@ final class OffsetDecider {
 
     static Decision remove(GroupsState state, GroupRequest.RemoveOffsets remove, TopicCatalog catalog)
             throws FailureException {
+        if (remove.partitions().stream().anyMatch(partition -> isPending(state, remove.group(), partition))) {
+            throw GroupErrors.unstable().toException();
+        }
         Group group = state.group(remove.group());
         if (group == null) {
             throw GroupErrors.unknownGroup(remove.group());
@@ -195,11 +233,14 @@ final class OffsetDecider {
 
     static Decision removeGroup(GroupsState state, GroupRequest.RemoveGroup remove) throws FailureException {
         Group group = state.group(remove.group());
+        if (group != null && !group.members().isEmpty()) {
+            throw GroupErrors.notEmpty(group);
+        }
+        if (!state.pending().of(remove.group()).isEmpty()) {
+            throw GroupErrors.unstable().toException();
+        }
         if (group == null) {
             throw GroupErrors.unknownGroup(remove.group());
-        }
-        if (!group.members().isEmpty()) {
-            throw GroupErrors.notEmpty(group);
         }
         return Decision.of(List.of(new GroupRemoved(group.name())));
     }
@@ -222,11 +263,14 @@ final class OffsetDecider {
         long cutoffMs = request.logTimeMs() - settings.offsetRetentionMs();
         SortedSet<PartitionKey> expired = new TreeSet<>();
         for (Map.Entry<PartitionKey, CommittedOffset> entry : group.offsets().entrySet()) {
-            if (Math.max(entry.getValue().committedAtMs(), group.emptySinceMs()) <= cutoffMs) {
+            if (Math.max(entry.getValue().committedAtMs(), group.emptySinceMs()) <= cutoffMs
+                    && !isPending(state, group.name(), entry.getKey())) {
                 expired.add(entry.getKey());
             }
         }
-        if (expired.size() == group.offsets().size() && group.emptySinceMs() <= cutoffMs) {
+        if (expired.size() == group.offsets().size()
+                && group.emptySinceMs() <= cutoffMs
+                && state.pending().of(group.name()).isEmpty()) {
             return Decision.of(List.of(new GroupRemoved(group.name())));
         }
         return Decision.of(removal(group, expired));
@@ -244,7 +288,8 @@ final class OffsetDecider {
         group.offsets().forEach((partition, offset) -> {
             if (request.topicIds().contains(partition.topicId())
                     && !subscribed.containsKey(partition.topicId())
-                    && offset.committedAtMs() <= cutoffMs) {
+                    && offset.committedAtMs() <= cutoffMs
+                    && !isPending(state, group.name(), partition)) {
                 expired.add(partition);
             }
         });

@@ -35,6 +35,7 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
     private final GroupsQuota quota;
     private final DelayedHeartbeats heartbeats = new DelayedHeartbeats();
     private final AbandonedTopics abandoned;
+    private final MarkerWaiters markerWaiters = new MarkerWaiters();
 
     /** Timers pause while their earlier requests are pending, which bounds the queue. */
     private int pendingInternal;
@@ -82,6 +83,7 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
                 if (isObsoleteExpiry(command.request())) {
                     return _ -> command.complete(List.of());
                 }
+                command.checkNotFenced();
                 DecisionRound.Result result = round.add(command.request());
                 if (command.request() instanceof GroupRequest.Heartbeat beat) {
                     return committed -> heartbeats.completeOrDelay(
@@ -117,11 +119,17 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
             heartbeats.onApplied(record, state);
             abandoned.onApplied(record);
         }
+        markerWaiters.onCommit(state);
+    }
+
+    void await(MarkerWaiters.Waiter waiter) {
+        markerWaiters.add(waiter, runtime.state());
     }
 
     @Override
     public void tick(long nowNanos) {
         sessions.tick(nowNanos);
+        markerWaiters.tick(nowNanos);
         heartbeats.tick(runtime.state(), nowNanos);
         if (pendingInternal > 0) {
             return;
@@ -189,5 +197,6 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
     @Override
     public void close(Failure redirect) {
         heartbeats.failAll(redirect);
+        markerWaiters.releaseAll();
     }
 }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * The result of a request, confirmed by a quorum.
  *
  * @param member the member's current state, for heartbeats only
- * @param partFailures one element per part of a multi-part request, null for success
+ * @param partFailures one element per part of a request that can fail in parts, null for success
  */
 public record CoordinatorReply(@Nullable Member member, List<@Nullable Failure> partFailures) {
     public CoordinatorReply {

@@ -3,20 +3,39 @@ package dev.balsa.broker.coordinator.group.host;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
 import dev.balsa.broker.coordinator.group.state.Member;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.statemachine.Request;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** A consumer group request that awaits its response. */
 final class CoordinatorRequest extends Request<CoordinatorReply> {
     private final GroupRequest request;
     private final long maxWaitNanos;
+    private final TransactionFence.@Nullable Watch watch;
 
     /** @param maxWaitNanos how long a heartbeat may long-poll for an assignment change */
     CoordinatorRequest(GroupRequest request, int sizeBytes, long maxWaitNanos, long deadlineNanos) {
         super(sizeBytes, deadlineNanos);
         this.request = request;
         this.maxWaitNanos = maxWaitNanos;
+        this.watch = null;
+    }
+
+    CoordinatorRequest(
+            GroupRequest.CommitInTransaction request, TransactionFence.Watch watch, int sizeBytes, long deadlineNanos) {
+        super(sizeBytes, deadlineNanos);
+        this.request = request;
+        this.maxWaitNanos = 0;
+        this.watch = watch;
+    }
+
+    /** @throws FailureException if this is a transactional commit that may have missed its marker */
+    void checkNotFenced() throws FailureException {
+        if (request instanceof GroupRequest.CommitInTransaction commit) {
+            Objects.requireNonNull(watch).check(commit.transaction());
+        }
     }
 
     GroupRequest request() {

@@ -3,13 +3,21 @@ package dev.balsa.broker.coordinator.group.host;
 import dev.balsa.broker.coordinator.group.codec.GroupFormatException;
 import dev.balsa.broker.coordinator.group.codec.GroupRecordBatch;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
+import dev.balsa.broker.coordinator.group.decide.TopicCatalog;
 import dev.balsa.broker.coordinator.group.state.GroupRecord;
 import dev.balsa.broker.coordinator.group.state.GroupsState;
+import dev.balsa.broker.coordinator.group.state.PartitionKey;
+import dev.balsa.broker.coordinator.group.state.PendingOffsets;
+import dev.balsa.broker.coordinator.group.state.TransactionKey;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.statemachine.StateMachine;
 import dev.balsa.broker.statemachine.StateMachineRuntime;
+import dev.balsa.broker.transaction.TransactionIdentity;
+import dev.balsa.broker.transaction.TransactionMarker;
+import dev.balsa.broker.transaction.TransactionParticipant;
+import dev.balsa.broker.transaction.TransactionRegistrar;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftStatus;
@@ -18,18 +26,22 @@ import dev.balsa.raft.runtime.GroupListener;
 import dev.balsa.raft.runtime.RaftGroup;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * This broker's replica of one partition of the consumer group topic. Thread-safe and non-blocking. Futures complete on
  * the event loop and fail with {@link dev.balsa.broker.error.FailureException}.
  */
-public final class GroupCoordinator {
+public final class GroupCoordinator implements TransactionParticipant {
     private static final int READ_BYTES = 64;
+    private static final long MARKER_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long MAX_MARKER_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final StateMachineRuntime.Options OPTIONS =
             new StateMachineRuntime.Options("group coordinator", 20_000, 1_000, 2, false);
 
@@ -52,6 +64,7 @@ public final class GroupCoordinator {
     private final CoordinatorPorts ports;
     private final StateMachineRuntime<GroupsState, CoordinatorRequest, GroupRecord> runtime;
     private final Runnable topicListener = this::onTopicsChanged;
+    private final TransactionFence fence = new TransactionFence();
     private volatile View view = new View(0, LeaderAddress.UNKNOWN_ID, false);
 
     /** Event loop only. */
@@ -107,6 +120,84 @@ public final class GroupCoordinator {
     }
 
     /**
+     * Registers this coordinator with the transaction, then stores the offsets as pending: all of them, or none. The
+     * other parameters are those of {@link #submit}.
+     */
+    public CompletableFuture<CoordinatorReply> commitInTransaction(
+            TransactionIdentity transaction,
+            GroupRequest.Commit commit,
+            TransactionRegistrar registrar,
+            int sizeBytes,
+            long deadlineNanos) {
+        TransactionFence.Watch watch = fence.watch(transaction.producerId());
+        return registrar
+                .register(transaction, List.of(id()))
+                .thenCompose(number -> {
+                    var request = new GroupRequest.CommitInTransaction(
+                            new TransactionKey(transaction.producerId(), number), commit);
+                    var command = new CoordinatorRequest(request, watch, sizeBytes, deadlineNanos);
+                    return awaitMarkers(pending -> canCompare(request, pending), deadlineNanos)
+                            .thenCompose(_ -> {
+                                runtime.submit(command);
+                                return command.reply();
+                            });
+                })
+                .whenComplete((_, _) -> watch.close());
+    }
+
+    /** Whether no other transaction can still change an offset that the commit compares. */
+    private boolean canCompare(GroupRequest.CommitInTransaction request, PendingOffsets pending) {
+        TopicCatalog catalog = ports.topics().catalog();
+        for (GroupRequest.Commit.Offset offset : request.commit().offsets()) {
+            TopicCatalog.Topic topic = offset.expected().isEmpty() ? null : offset.findTopic(catalog);
+            if (topic != null
+                    && pending.countOthers(
+                                    request.group(),
+                                    new PartitionKey(topic.id(), offset.partition()),
+                                    request.transaction())
+                            > 0) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    @Override
+    public CompletableFuture<Void> writeMarker(TransactionMarker marker) {
+        TransactionKey transaction = new TransactionKey(marker.producerId(), marker.transactionNumber());
+        fence.onMarker(transaction);
+        long deadlineNanos = ports.clock().nanos() + MARKER_TIMEOUT_NANOS;
+        return submit(new GroupRequest.EndTransaction(transaction, marker.isCommit()), 0, 0, deadlineNanos)
+                .thenApply(_ -> null);
+    }
+
+    /**
+     * Waits up to 500 ms for a condition on the pending offsets. A producer learns of its commit before the marker
+     * arrives here, so its next request would otherwise fail and back off. The future never fails, and its completion
+     * does not imply that the condition holds.
+     *
+     * @param deadlineNanos of the request, which keeps at least half of its remaining time
+     */
+    public CompletableFuture<Void> awaitMarkers(Predicate<PendingOffsets> isStable, long deadlineNanos) {
+        if (isStable.test(runtime.state().pending())) {
+            return CompletableFuture.completedFuture(null);
+        }
+        long nowNanos = ports.clock().nanos();
+        var waiter = new MarkerWaiters.Waiter(
+                isStable,
+                nowNanos + Math.min(MAX_MARKER_WAIT_NANOS, (deadlineNanos - nowNanos) / 2),
+                new CompletableFuture<>());
+        group.execute(() -> {
+            if (active == null) {
+                waiter.done().complete(null);
+            } else {
+                active.await(waiter);
+            }
+        });
+        return waiter.done();
+    }
+
+    /**
      * Reads all groups of this partition, including every write acknowledged before this call.
      *
      * @param name the group for which heartbeat ages are returned
@@ -135,6 +226,7 @@ public final class GroupCoordinator {
             active = null;
         }
         view = next;
+        fence.onRoleChange();
         ports.leadership().onLeaderChange(group.id(), next.term(), next.leaderId());
     }
 

@@ -95,6 +95,8 @@ final class MemberSessions {
             case GroupRecord.RebalanceRecorded ignored -> {}
             case GroupRecord.RebalanceCompleted ignored -> {}
             case GroupRecord.OffsetsCommitted ignored -> {}
+            case GroupRecord.OffsetsPending ignored -> {}
+            case GroupRecord.TransactionEnded ignored -> {}
             case GroupRecord.OffsetsRemoved ignored -> {}
             case GroupRecord.GroupRemoved ignored -> {}
             case GroupRecord.MetadataSeen ignored -> {}

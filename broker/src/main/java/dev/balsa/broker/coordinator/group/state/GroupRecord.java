@@ -61,10 +61,30 @@ public sealed interface GroupRecord {
     /** Marks the latest rebalance as complete. */
     record RebalanceCompleted(String group) implements GroupRecord {}
 
-    /** @param offsets their commit time is taken from the log entry */
+    /**
+     * Commits offsets, which supersede the pending offsets of the same partitions.
+     *
+     * @param offsets their commit time is taken from the log entry
+     */
     record OffsetsCommitted(String group, SortedMap<PartitionKey, CommittedOffset> offsets) implements GroupRecord {
         public OffsetsCommitted {
             offsets = Collections.unmodifiableSortedMap(new TreeMap<>(offsets));
+        }
+    }
+
+    /** Stores offsets that take effect only if the transaction commits. The group need not exist. */
+    record OffsetsPending(String group, TransactionKey transaction, SortedMap<PartitionKey, CommittedOffset> offsets)
+            implements GroupRecord {
+        public OffsetsPending {
+            offsets = Collections.unmodifiableSortedMap(new TreeMap<>(offsets));
+        }
+    }
+
+    /** A transaction's marker, which commits or drops its pending offsets in all groups. */
+    record TransactionEnded(TransactionKey transaction, boolean isCommitted) implements GroupRecord {
+        @Override
+        public String group() {
+            return "";
         }
     }
 

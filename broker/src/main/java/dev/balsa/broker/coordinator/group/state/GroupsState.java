@@ -8,10 +8,15 @@ import dev.balsa.broker.coordinator.group.state.GroupRecord.MemberReplaced;
 import dev.balsa.broker.coordinator.group.state.GroupRecord.MemberStored;
 import dev.balsa.broker.coordinator.group.state.GroupRecord.MetadataSeen;
 import dev.balsa.broker.coordinator.group.state.GroupRecord.OffsetsCommitted;
+import dev.balsa.broker.coordinator.group.state.GroupRecord.OffsetsPending;
 import dev.balsa.broker.coordinator.group.state.GroupRecord.OffsetsRemoved;
 import dev.balsa.broker.coordinator.group.state.GroupRecord.PartitionsChanged;
 import dev.balsa.broker.coordinator.group.state.GroupRecord.RebalanceCompleted;
 import dev.balsa.broker.coordinator.group.state.GroupRecord.RebalanceRecorded;
+import dev.balsa.broker.coordinator.group.state.GroupRecord.TransactionEnded;
+import dev.balsa.broker.coordinator.group.state.PendingOffsets.Pending;
+import dev.balsa.broker.coordinator.group.state.PendingOffsets.Target;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -26,8 +31,13 @@ import org.pcollections.TreePMap;
  * @param lastTimeMs the latest record timestamp; never decreases
  * @param metadataVersion the metadata log index that a leader must reach before it handles requests
  */
-public record GroupsState(TreePMap<String, Group> groups, long epochFloor, long lastTimeMs, long metadataVersion) {
-    public static final GroupsState EMPTY = new GroupsState(TreePMap.empty(), 0, 0, 0);
+public record GroupsState(
+        TreePMap<String, Group> groups,
+        PendingOffsets pending,
+        long epochFloor,
+        long lastTimeMs,
+        long metadataVersion) {
+    public static final GroupsState EMPTY = new GroupsState(TreePMap.empty(), PendingOffsets.EMPTY, 0, 0, 0);
 
     public @Nullable Group group(String name) {
         return groups.get(name);
@@ -45,7 +55,7 @@ public record GroupsState(TreePMap<String, Group> groups, long epochFloor, long 
      * @throws IllegalStateException if a record conflicts with the state, which means that the replica has diverged
      */
     public GroupsState apply(Iterable<GroupRecord> records, long timeMs) {
-        GroupsState state = new GroupsState(groups, epochFloor, Math.max(lastTimeMs, timeMs), metadataVersion);
+        GroupsState state = new GroupsState(groups, pending, epochFloor, Math.max(lastTimeMs, timeMs), metadataVersion);
         for (GroupRecord record : records) {
             state = state.apply(record);
         }
@@ -55,14 +65,20 @@ public record GroupsState(TreePMap<String, Group> groups, long epochFloor, long 
     private GroupsState apply(GroupRecord record) {
         return switch (record) {
             case MetadataSeen seen ->
-                new GroupsState(groups, epochFloor, lastTimeMs, Math.max(metadataVersion, seen.version()));
+                new GroupsState(groups, pending, epochFloor, lastTimeMs, Math.max(metadataVersion, seen.version()));
             case GroupRemoved removed -> {
                 Group group = existing(removed);
                 yield new GroupsState(
-                        groups.minus(group.name()), Math.max(epochFloor, group.epoch()), lastTimeMs, metadataVersion);
+                        groups.minus(group.name()),
+                        pending,
+                        Math.max(epochFloor, group.epoch()),
+                        lastTimeMs,
+                        metadataVersion);
             }
             case MemberStored stored -> with(store(groupOrNew(stored.group(), lastTimeMs), stored));
-            case OffsetsCommitted committed -> with(commit(groupOrNew(committed.group(), lastTimeMs), committed));
+            case OffsetsCommitted committed -> commit(committed);
+            case OffsetsPending added -> addPending(added);
+            case TransactionEnded ended -> end(ended);
             case MemberReplaced replaced -> with(replace(existing(replaced), replaced));
             case MemberRemoved removed -> with(remove(existing(removed), removed));
             case MemberAway away -> {
@@ -78,8 +94,12 @@ public record GroupsState(TreePMap<String, Group> groups, long epochFloor, long 
         };
     }
 
-    private GroupsState with(Group group) {
-        return new GroupsState(groups.plus(group.name(), group), epochFloor, lastTimeMs, metadataVersion);
+    public GroupsState with(Group group) {
+        return new GroupsState(groups.plus(group.name(), group), pending, epochFloor, lastTimeMs, metadataVersion);
+    }
+
+    public GroupsState with(PendingOffsets changed) {
+        return new GroupsState(groups, changed, epochFloor, lastTimeMs, metadataVersion);
     }
 
     private Group existing(GroupRecord record) {
@@ -126,10 +146,47 @@ public record GroupsState(TreePMap<String, Group> groups, long epochFloor, long 
                         .withPartitions(changed.epoch(), changed.assigned(), changed.revoking(), changed.awaited()));
     }
 
-    private Group commit(Group group, OffsetsCommitted committed) {
+    private GroupsState commit(OffsetsCommitted committed) {
+        PendingOffsets remaining = pending;
+        for (PartitionKey partition : committed.offsets().keySet()) {
+            remaining = remaining.with(new Target(committed.group(), partition), List.of());
+        }
+        return with(commit(committed.group(), committed.offsets())).with(remaining);
+    }
+
+    private GroupsState addPending(OffsetsPending added) {
+        PendingOffsets changed = pending;
+        for (Map.Entry<PartitionKey, CommittedOffset> entry : added.offsets().entrySet()) {
+            changed = changed.plus(
+                    new Target(added.group(), entry.getKey()), new Pending(added.transaction(), entry.getValue()));
+        }
+        return with(changed);
+    }
+
+    private GroupsState end(TransactionEnded ended) {
+        GroupsState state = this;
+        for (Target target : pending.targets(ended.transaction())) {
+            state = ended.isCommitted()
+                    ? state.commitPending(target, ended.transaction())
+                    : state.with(state.pending.minus(target, ended.transaction()));
+        }
+        return state;
+    }
+
+    /** Also drops the offsets that were written earlier, whose markers must not rewind this one. */
+    private GroupsState commitPending(Target target, TransactionKey transaction) {
+        List<Pending> offsets = pending.of(target.group(), target.partition());
+        int index = offsets.stream().map(Pending::transaction).toList().indexOf(transaction);
+        return with(commit(
+                        target.group(),
+                        Map.of(target.partition(), offsets.get(index).offset())))
+                .with(pending.with(target, offsets.subList(index + 1, offsets.size())));
+    }
+
+    private Group commit(String name, Map<PartitionKey, CommittedOffset> committed) {
+        Group group = groupOrNew(name, lastTimeMs);
         TreePMap<PartitionKey, CommittedOffset> offsets = group.offsets();
-        for (Map.Entry<PartitionKey, CommittedOffset> entry :
-                committed.offsets().entrySet()) {
+        for (Map.Entry<PartitionKey, CommittedOffset> entry : committed.entrySet()) {
             CommittedOffset offset = entry.getValue();
             offsets = offsets.plus(
                     entry.getKey(),
