@@ -181,6 +181,7 @@ def read_segment(path, group, end):
         payload = data[at + ENTRY_HEADER : at + length]
         covered = payload[21:] if kind == 1 else payload
         require(payload_checksum == crc32c(covered), f"{where}: the payload of entry {index} is corrupt")
+        require(kind == 1 or count == 0, f"{where}: entry {index} is no batch, but takes offsets")
         at, index, offset = at + length, index + 1, offset + count
         entries, records = entries + 1, records + count
     return entries, records, index - 1, offset

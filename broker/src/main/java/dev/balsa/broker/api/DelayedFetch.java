@@ -4,6 +4,7 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.fetch.CommitWaiter;
+import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.fetch.ReadOutcome;
 import dev.balsa.broker.partition.fetch.ReadRequest;
 import dev.balsa.raft.runtime.MonotonicClock;
@@ -24,6 +25,9 @@ final class DelayedFetch {
     /** Memory is reserved after a read, so this bounds the work wasted when the reservation fails. */
     private static final int MAX_READ_BYTES = 4 << 20;
 
+    /** Bounds the work of one fetch on aborted batches. The remaining partitions are returned empty. */
+    private static final int MAX_DISCARDED_BYTES = 16 << 20;
+
     private static final class PartitionState {
         private final FetchApi.Partition request;
         private @Nullable PartitionReplica replica;
@@ -33,9 +37,9 @@ final class DelayedFetch {
         PartitionState(FetchApi.Partition request) {
             this.request = request;
         }
-        /** Waiting is pointless after an error, or when a size limit has already truncated the read. */
-        boolean endsLongPoll() {
-            return failure != null || (found != null && found.nextOffset() < found.highWatermark());
+
+        boolean endsLongPoll(Isolation isolation) {
+            return failure != null || (found != null && found.endsLongPoll(request.offset(), isolation));
         }
 
         void discardBatches() {
@@ -55,6 +59,7 @@ final class DelayedFetch {
     private final long waitUntilNanos;
     private final long deadlineNanos;
     private long fetchedBytes;
+    private long discardedBytes;
 
     DelayedFetch(PartitionRouter router, MonotonicClock clock, RequestContext context, FetchApi.Request request) {
         this.router = router;
@@ -122,7 +127,7 @@ final class DelayedFetch {
         long missingBytes = Math.clamp(request.minBytes(), 1, request.maxBytes()) - fetchedBytes;
         if (missingBytes <= 0
                 || clock.nanos() - waitUntilNanos >= 0
-                || partitions.stream().anyMatch(PartitionState::endsLongPoll)) {
+                || partitions.stream().anyMatch(partition -> partition.endsLongPoll(request.isolation()))) {
             results.complete(partitions.stream().map(this::result).toList());
         } else {
             awaitCommits(missingBytes);
@@ -131,10 +136,16 @@ final class DelayedFetch {
 
     private void read(PartitionState partition, PartitionReplica replica, int nextIndex) {
         FetchApi.Partition requested = partition.request;
+        boolean mayRead = discardedBytes < MAX_DISCARDED_BYTES;
         int maxBytes =
                 (int) Math.min(Math.min(requested.maxBytes(), MAX_READ_BYTES), request.maxBytes() - fetchedBytes);
         replica.read(new ReadRequest(
-                requested.offset(), maxBytes, fetchedBytes == 0, requested.leaderEpoch(), outcome -> {
+                requested.offset(),
+                mayRead ? maxBytes : 0,
+                mayRead && fetchedBytes == 0,
+                requested.leaderEpoch(),
+                request.isolation(),
+                outcome -> {
                     switch (outcome) {
                         case ReadOutcome.Found found -> onRead(partition, found);
                         case ReadOutcome.Failed(Failure failure) -> partition.failure = failure;
@@ -145,6 +156,7 @@ final class DelayedFetch {
 
     private void onRead(PartitionState partition, ReadOutcome.Found found) {
         partition.found = found;
+        discardedBytes += found.discardedBytes();
         if (found.sizeBytes() == 0 || context.memory().reserveResponse(found.sizeBytes())) {
             fetchedBytes += found.sizeBytes();
             return;
@@ -159,6 +171,7 @@ final class DelayedFetch {
     private void awaitCommits(long missingBytes) {
         partitions.forEach(PartitionState::discardBatches);
         fetchedBytes = 0;
+        discardedBytes = 0;
         context.memory().releaseResponses();
         CommitWaiter waiter = new CommitWaiter(missingBytes, waitUntilNanos, new CommitWaiter.Listener() {
             @Override
@@ -177,7 +190,8 @@ final class DelayedFetch {
         });
         for (PartitionState partition : partitions) {
             if (partition.replica != null && partition.found != null) {
-                partition.replica.awaitCommit(waiter, partition.found.highWatermark());
+                partition.replica.awaitCommit(
+                        waiter, partition.found.endOffset(request.isolation()), request.isolation());
             }
         }
     }

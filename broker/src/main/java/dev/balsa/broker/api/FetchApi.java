@@ -5,6 +5,7 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.PartitionReplica;
+import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.fetch.TimestampMatch;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.ArrayList;
@@ -18,6 +19,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Reads committed records and looks up offsets. */
@@ -58,7 +60,13 @@ public final class FetchApi {
      * @param maxBytes up to 32 MiB; 0 for 3 MiB. The first batch is returned even if it is larger.
      * @param linearizable confirm leadership with a quorum first, instead of relying on the read lease
      */
-    public record Request(List<Partition> partitions, int maxWaitMs, int minBytes, int maxBytes, boolean linearizable) {
+    public record Request(
+            List<Partition> partitions,
+            int maxWaitMs,
+            int minBytes,
+            int maxBytes,
+            boolean linearizable,
+            Isolation isolation) {
         public Request {
             maxBytes = maxBytes == 0 ? DEFAULT_BYTES : maxBytes;
         }
@@ -82,7 +90,7 @@ public final class FetchApi {
     public enum OffsetKind {
         /** The log start offset. */
         EARLIEST,
-        /** The high watermark, confirmed by a quorum. */
+        /** The high watermark, or with {@code READ_COMMITTED} the last stable offset, confirmed by a quorum. */
         LATEST,
         /** The first offset at or after a timestamp; -1 if there is none. */
         TIMESTAMP,
@@ -92,12 +100,14 @@ public final class FetchApi {
     /**
      * @param timestampMs epoch milliseconds, for {@link OffsetKind#TIMESTAMP}
      * @param topicId the only topic of this name to search, or null for any
+     * @param isolation with {@code READ_COMMITTED}, a timestamp matches neither aborted records nor unstable ones
      */
     public record OffsetQuery(
             PartitionId partition,
             OffsetKind kind,
             long timestampMs,
-            @Nullable UUID topicId) {}
+            @Nullable UUID topicId,
+            Isolation isolation) {}
     /**
      * @param offset -1 if no record matches a timestamp
      * @param match the record, if a {@link OffsetKind#TIMESTAMP} query found one
@@ -114,15 +124,17 @@ public final class FetchApi {
     /**
      * @param offset the first offset; if empty, the log start offset or, with {@code fromLatest}, the high watermark
      * @param untilEnd complete the stream at the high watermark as of the request
+     * @param isolation with {@code READ_COMMITTED}, the last stable offset takes the place of the high watermark
      */
-    public record Subscribe(PartitionId partition, OptionalLong offset, boolean fromLatest, boolean untilEnd) {}
+    public record Subscribe(
+            PartitionId partition, OptionalLong offset, boolean fromLatest, boolean untilEnd, Isolation isolation) {}
     /** The front end's side of a subscription. Calls are never concurrent, and not on an event loop. */
     public interface Subscriber {
         /**
-         * Sends records, or a keep-alive if there are no batches. The subscriber must release {@code records}.
+         * Sends records, or if there are no batches a keep-alive with the next offset. The subscriber must release {@code records}.
          *
          * @param fromOffset the first offset to send; the first batch may start before it
-         * @return the offset after the last record sent, from which the subscription continues; {@code fromOffset}
+         * @return the offset from which the subscription continues, at least that after the last record sent; {@code fromOffset}
          *     if there was no memory to send any
          * @throws FailureException to fail the stream
          */
@@ -132,6 +144,7 @@ public final class FetchApi {
     private final PartitionRouter router;
     private final MonotonicClock clock;
     private final FairExecutor responses;
+    private final TimeLookups timeLookups = new TimeLookups();
     private final AtomicInteger subscriptions = new AtomicInteger();
     /** @param executor runs subscribers; must not reject tasks */
     public FetchApi(PartitionRouter router, MonotonicClock clock, Executor executor) {
@@ -219,7 +232,10 @@ public final class FetchApi {
             throws FailureException {
         Failures.checkRange("the number of partitions", queries.size(), 1, 2 * MAX_PARTITIONS);
         long timeoutNanos = context.timeoutNanos();
-        return router.fanOut(
+        long deadlineNanos = clock.nanos() + timeoutNanos;
+        BooleanSupplier isAbandoned = () -> context.isCancelled() || clock.nanos() - deadlineNanos >= 0;
+        Object connection = context.memory().shares();
+        CompletableFuture<List<Result<FoundOffset>>> results = router.fanOut(
                 queries, OffsetQuery::partition, forwarding, timeoutNanos, (query, replica, onValue, onFailure) -> {
                     Failure otherTopic = PartitionRouter.topicMismatch(replica, query.topicId());
                     if (otherTopic != null) {
@@ -233,19 +249,29 @@ public final class FetchApi {
                         // A stale high watermark would let a consumer stop before an acknowledged record.
                         case LATEST ->
                             replica.awaitBarrier(
-                                    clock.nanos() + timeoutNanos,
+                                    deadlineNanos,
                                     () -> replica.bounds(
-                                            bounds -> onValue.accept(FoundOffset.of(bounds.highWatermark())),
+                                            bounds ->
+                                                    onValue.accept(FoundOffset.of(bounds.endOffset(query.isolation()))),
                                             onFailure),
                                     onFailure);
                         case TIMESTAMP ->
-                            replica.offsetForTimestamp(
-                                    query.timestampMs(), match -> onValue.accept(FoundOffset.of(match)), onFailure);
+                            timeLookups.submit(
+                                    connection,
+                                    new TimeLookups.Lookup(
+                                            replica,
+                                            query.timestampMs(),
+                                            query.isolation(),
+                                            isAbandoned,
+                                            match -> onValue.accept(FoundOffset.of(match)),
+                                            onFailure));
                         case UNSPECIFIED ->
                             onFailure.accept(
                                     Failures.invalid("the query is empty; set earliest, latest or timestamp_ms"));
                     }
                 });
+        context.onCancel(() -> timeLookups.purge(connection));
+        return results;
     }
     /** The error for a failed {@link MemoryAccount#reserveResponse}. */
     public static Failure responseMemoryExhausted() {

@@ -37,11 +37,15 @@ final class ForwardedFetch {
             return results.stream().mapToLong(ForwardedFetch::sizeBytes).sum();
         }
 
-        /** Waiting is pointless after an error, or when a size limit has already truncated the read. */
-        boolean endsLongPoll() {
-            return results.stream()
-                    .anyMatch(result -> !(result instanceof Result.Ok<FetchedRecords>(var records))
-                            || records.nextOffset() < records.highWatermark());
+        boolean endsLongPoll(FetchApi.Request request) {
+            for (int i = 0; i < results.size(); i++) {
+                long offset = request.partitions().get(leader.indexes().get(i)).offset();
+                if (!(results.get(i) instanceof Result.Ok<FetchedRecords>(var records))
+                        || records.endsLongPoll(offset, request.isolation())) {
+                    return true;
+                }
+            }
+            return false;
         }
 
         void release() {
@@ -108,7 +112,7 @@ final class ForwardedFetch {
             if (isLast
                     || missingBytes <= 0
                     || waitMs() == 0
-                    || responses.stream().anyMatch(Response::endsLongPoll)) {
+                    || responses.stream().anyMatch(response -> response.endsLongPoll(request))) {
                 complete(responses);
             } else {
                 responses.forEach(Response::release);
@@ -166,7 +170,8 @@ final class ForwardedFetch {
                 maxWaitMs,
                 minBytes,
                 leader.id() == LOCAL ? shareBytes : Math.min(shareBytes, MAX_REMOTE_BYTES),
-                request.linearizable());
+                request.linearizable(),
+                request.isolation());
         CompletableFuture<Response> response = new CompletableFuture<>();
         CompletableFuture<List<Result<FetchedRecords>>> call;
         if (leader.id() == LOCAL) {
@@ -213,7 +218,9 @@ final class ForwardedFetch {
         long totalBytes = 0;
         for (int i = 0; i < merged.size(); i++) {
             if (merged.get(i) instanceof Result.Ok<FetchedRecords>(var records)) {
-                if (totalBytes == 0 || totalBytes + records.sizeBytes() <= request.maxBytes()) {
+                if (totalBytes == 0
+                        || records.sizeBytes() == 0
+                        || totalBytes + records.sizeBytes() <= request.maxBytes()) {
                     totalBytes += records.sizeBytes();
                 } else {
                     long offset = request.partitions().get(i).offset();

@@ -57,14 +57,14 @@ final class ForwardedSubscription {
         long timeoutNanos = context.timeoutNanos();
         boolean hasOffset = request.offset().isPresent();
         CompletableFuture<Long> end = request.untilEnd() || request.fromLatest()
-                ? remote.highWatermark(leaderId, request.partition(), timeoutNanos)
+                ? remote.endOffset(leaderId, request.partition(), request.isolation(), timeoutNanos)
                 : CompletableFuture.completedFuture(Long.MAX_VALUE);
         CompletableFuture<Long> first = hasOffset
                 ? CompletableFuture.completedFuture(request.offset().getAsLong())
                 : request.fromLatest() ? end : remote.logStartOffset(leaderId, request.partition(), timeoutNanos);
-        orFail(first.thenAcceptBoth(end, (firstOffset, highWatermark) -> {
+        orFail(first.thenAcceptBoth(end, (firstOffset, latestOffset) -> {
             offset = firstOffset;
-            endOffset = request.untilEnd() ? highWatermark : Long.MAX_VALUE;
+            endOffset = request.untilEnd() ? latestOffset : Long.MAX_VALUE;
             fetch();
         }));
     }
@@ -78,7 +78,10 @@ final class ForwardedSubscription {
         List<FetchApi.Partition> partition = List.of(new FetchApi.Partition(request.partition(), offset, 0, 0));
         int maxWaitMs = offset >= endOffset ? 0 : MAX_WAIT_MS;
         try {
-            orFail(api.fetch(context, new FetchApi.Request(partition, maxWaitMs, 1, READ_BYTES, false), remote)
+            orFail(api.fetch(
+                            context,
+                            new FetchApi.Request(partition, maxWaitMs, 1, READ_BYTES, false, request.isolation()),
+                            remote)
                     .thenAcceptAsync(results -> onFetched(results.getFirst()), executor));
         } catch (FailureException e) {
             fail(e);
@@ -101,7 +104,7 @@ final class ForwardedSubscription {
                 if (!isEmpty && nextOffset == offset) {
                     throw FetchApi.responseMemoryExhausted().toException();
                 }
-                offset = isEmpty ? offset : nextOffset;
+                offset = isEmpty ? records.nextOffset() : nextOffset;
             }
         } catch (FailureException e) {
             fail(e);

@@ -3,6 +3,7 @@ package dev.balsa.broker.api;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.PartitionReplica;
+import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.fetch.OffsetBounds;
 import dev.balsa.broker.partition.fetch.ReadOutcome;
 import dev.balsa.broker.partition.fetch.ReadRequest;
@@ -36,6 +37,8 @@ public final class PartitionPositions {
     private final Peers peers;
     private final InstantSource wallClock;
     private final MonotonicClock clock;
+    /** All offset resets share one turn. */
+    private final TimeLookups timeLookups = new TimeLookups();
 
     public PartitionPositions(PartitionRouter router, Peers peers, InstantSource wallClock, MonotonicClock clock) {
         this.router = router;
@@ -57,14 +60,16 @@ public final class PartitionPositions {
 
     private CompletableFuture<List<Result<Position>>> fanOut(
             List<Query> queries, @Nullable Forwarding<Position> forwarding, long timeoutNanos) {
+        long deadlineNanos = clock.nanos() + timeoutNanos;
         return router.fanOut(
                 queries,
                 Query::partition,
                 forwarding,
                 timeoutNanos,
                 (query, replica, onValue, onFailure) -> replica.awaitBarrier(
-                        clock.nanos() + timeoutNanos,
-                        () -> replica.bounds(bounds -> lookUp(query, replica, bounds, onValue, onFailure), onFailure),
+                        deadlineNanos,
+                        () -> replica.bounds(
+                                bounds -> lookUp(query, replica, bounds, deadlineNanos, onValue, onFailure), onFailure),
                         onFailure));
     }
 
@@ -72,22 +77,31 @@ public final class PartitionPositions {
             Query query,
             PartitionReplica replica,
             OffsetBounds bounds,
+            long deadlineNanos,
             Consumer<Position> onValue,
             Consumer<Failure> onFailure) {
         long start = bounds.logStartOffset();
         long end = bounds.highWatermark();
         long ageOffset = Math.max(query.ageFromOffset().orElse(end), start);
         if (query.timestampMs().isPresent()) {
-            replica.offsetForTimestamp(
-                    query.timestampMs().getAsLong(),
-                    match -> onValue.accept(new Position(
-                            start, end, 0, match.map(TimestampMatch::offset).orElse(end))),
-                    onFailure);
+            timeLookups.submit(
+                    this,
+                    new TimeLookups.Lookup(
+                            replica,
+                            query.timestampMs().getAsLong(),
+                            Isolation.READ_UNCOMMITTED,
+                            () -> clock.nanos() - deadlineNanos >= 0,
+                            match -> onValue.accept(new Position(
+                                    start,
+                                    end,
+                                    0,
+                                    match.map(TimestampMatch::offset).orElse(end))),
+                            onFailure));
         } else if (ageOffset >= end) {
             onValue.accept(new Position(start, end, 0, 0));
         } else {
             // A limit of one byte reads exactly one batch.
-            replica.read(new ReadRequest(ageOffset, 1, true, 0, outcome -> {
+            replica.read(new ReadRequest(ageOffset, 1, true, 0, Isolation.READ_UNCOMMITTED, outcome -> {
                 switch (outcome) {
                     case ReadOutcome.Found found -> onValue.accept(new Position(start, end, ageMs(found.batches()), 0));
                     case ReadOutcome.Failed(Failure failure) -> onFailure.accept(failure);

@@ -5,6 +5,7 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.fetch.CommitWaiter;
+import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.fetch.OffsetBounds;
 import dev.balsa.broker.partition.fetch.ReadOutcome;
 import dev.balsa.broker.partition.fetch.ReadRequest;
@@ -41,6 +42,7 @@ final class PartitionSubscription implements CommitWaiter.Listener {
     private final Runnable onClose;
     private final AtomicReference<State> state = new AtomicReference<>(State.ACTIVE);
     private volatile @Nullable CommitWaiter waiter;
+    private Isolation isolation = Isolation.READ_UNCOMMITTED;
     private long offset;
     private long endOffset;
     private long lastSentNanos;
@@ -78,8 +80,10 @@ final class PartitionSubscription implements CommitWaiter.Listener {
     }
 
     private void seek(FetchApi.Subscribe request, OffsetBounds bounds) {
-        offset = request.offset().orElse(request.fromLatest() ? bounds.highWatermark() : bounds.logStartOffset());
-        endOffset = request.untilEnd() ? bounds.highWatermark() : Long.MAX_VALUE;
+        isolation = request.isolation();
+        long latestOffset = bounds.endOffset(isolation);
+        offset = request.offset().orElse(request.fromLatest() ? latestOffset : bounds.logStartOffset());
+        endOffset = request.untilEnd() ? latestOffset : Long.MAX_VALUE;
         read();
     }
 
@@ -108,6 +112,7 @@ final class PartitionSubscription implements CommitWaiter.Listener {
                 READ_BYTES,
                 true,
                 0,
+                isolation,
                 outcome -> executor.execute(() -> {
                     switch (outcome) {
                         case ReadOutcome.Found found -> onRead(found);
@@ -118,7 +123,8 @@ final class PartitionSubscription implements CommitWaiter.Listener {
 
     private void onRead(ReadOutcome.Found found) {
         boolean empty = found.batches().isEmpty();
-        boolean due = !empty || clock.nanos() - lastSentNanos >= KEEP_ALIVE_NANOS;
+        boolean advances = found.nextOffset() > offset;
+        boolean due = advances || clock.nanos() - lastSentNanos >= KEEP_ALIVE_NANOS;
         if (due && offset < endOffset && state.get() != State.CLOSED) {
             long extraBytes = found.sizeBytes() - MIN_RESERVED_BYTES;
             if (extraBytes > 0 && !context.memory().reserveResponse(extraBytes)) {
@@ -133,7 +139,7 @@ final class PartitionSubscription implements CommitWaiter.Listener {
                     awaitMemory();
                     return;
                 }
-                offset = empty ? offset : nextOffset;
+                offset = empty ? found.nextOffset() : nextOffset;
             } catch (FailureException e) {
                 fail(e.failure());
                 return;
@@ -143,22 +149,22 @@ final class PartitionSubscription implements CommitWaiter.Listener {
             complete();
         } else if (!stream.isReady()) {
             awaitClient();
-        } else if (empty) {
-            await(1, found.highWatermark(), lastSentNanos + KEEP_ALIVE_NANOS);
+        } else if (!advances) {
+            await(1, found.endOffset(isolation), isolation, lastSentNanos + KEEP_ALIVE_NANOS);
         } else {
             read();
         }
     }
 
-    private void await(long minBytes, long beyondOffset, long deadlineNanos) {
+    private void await(long minBytes, long beyondOffset, Isolation level, long deadlineNanos) {
         context.memory().releaseResponses();
         CommitWaiter next = new CommitWaiter(minBytes, deadlineNanos, this);
         waiter = next;
-        replica.awaitCommit(next, beyondOffset);
+        replica.awaitCommit(next, beyondOffset, level);
     }
     /** The budget does not signal free memory, so this polls with a waiter that can only time out. */
     private void awaitMemory() {
-        await(Long.MAX_VALUE, Long.MAX_VALUE, clock.nanos() + MEMORY_RETRY_NANOS);
+        await(Long.MAX_VALUE, Long.MAX_VALUE, Isolation.READ_UNCOMMITTED, clock.nanos() + MEMORY_RETRY_NANOS);
     }
 
     private void awaitClient() {

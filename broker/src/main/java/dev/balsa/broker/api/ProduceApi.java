@@ -40,10 +40,27 @@ public final class ProduceApi {
      * @param writes 1 to 4,096; writes to the same partition are appended in order
      * @param timeoutMs 0 for the default
      * @param sizeBytes the decoded size of the request, charged to the produce budget
+     * @param transactionalId if not null, all batches must be transactional and {@code acks} must be all. Each partition
+     *     registers with the transaction coordinator before it appends the first batch of a transaction.
      */
-    public record Request(List<Write> writes, Acks acks, int timeoutMs, long sizeBytes) {
+    public record Request(
+            List<Write> writes,
+            Acks acks,
+            int timeoutMs,
+            long sizeBytes,
+            @Nullable String transactionalId) {
+        /** A request outside any transaction. */
+        public Request(List<Write> writes, Acks acks, int timeoutMs, long sizeBytes) {
+            this(writes, acks, timeoutMs, sizeBytes, null);
+        }
+
         void validate(int maxWrites) throws FailureException {
             Failures.checkRange("the number of writes", writes.size(), 1, maxWrites);
+            if (transactionalId != null && acks != Acks.QUORUM) {
+                throw Failures.invalid(
+                                "a transaction needs acks=all, so that no failover loses a part of it; set acks to QUORUM")
+                        .toException();
+            }
             if (timeoutMs < 0) {
                 throw Failures.invalid("timeout_ms is " + timeoutMs + "; use 0 for the default or a positive number")
                         .toException();
@@ -120,6 +137,7 @@ public final class ProduceApi {
             long deadlineNanos) {
         Map<PartitionId, WritePipeline> pipelines = new HashMap<>();
         TaskSequence sequence = validation.newSequence(context);
+        RequestRegistration registration = validation.newRegistration(request, router);
         return router.fanOut(
                 request.writes(),
                 Write::partition,
@@ -131,7 +149,8 @@ public final class ProduceApi {
                                 new Write(write.partition(), write.payload(), write.leaderEpoch(), false),
                                 replica,
                                 request.acks(),
-                                deadlineNanos)
+                                deadlineNanos,
+                                registration)
                         .start(
                                 sequence,
                                 pipelines.computeIfAbsent(write.partition(), _ -> new WritePipeline()),

@@ -120,8 +120,9 @@ public final class ProduceSession {
         List<WriteValidation.Prepared> prepared =
                 new ArrayList<>(request.writes().size());
         try {
+            RequestRegistration registration = validation.newRegistration(request, router);
             for (ProduceApi.Write write : request.writes()) {
-                prepared.add(prepare(inFlight, write));
+                prepared.add(prepare(inFlight, write, registration));
             }
         } catch (RuntimeException e) {
             release(inFlight);
@@ -148,7 +149,8 @@ public final class ProduceSession {
         });
     }
 
-    private WriteValidation.Prepared prepare(InFlight request, ProduceApi.Write write) {
+    private WriteValidation.Prepared prepare(
+            InFlight request, ProduceApi.Write write, @Nullable RequestRegistration registration) {
         PartitionReplica replica;
         try {
             replica = router.localLeader(write.partition());
@@ -156,7 +158,7 @@ public final class ProduceSession {
             return WriteValidation.misrouted(e.failure());
         }
         return request.charged
-                ? validation.prepare(write, replica, request.acks, request.deadlineNanos)
+                ? validation.prepare(write, replica, request.acks, request.deadlineNanos, registration)
                 : WriteValidation.rejected(replica, ProduceApi.overBudget(), request.deadlineNanos);
     }
 

@@ -1,6 +1,7 @@
 package dev.balsa.broker.api;
 
 import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.partition.fetch.Isolation;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -11,6 +12,6 @@ public interface RemotePartitions {
 
     CompletableFuture<Long> logStartOffset(int leaderId, PartitionId partition, long timeoutNanos);
 
-    /** Returns the high watermark, confirmed by a quorum. */
-    CompletableFuture<Long> highWatermark(int leaderId, PartitionId partition, long timeoutNanos);
+    /** Returns the high watermark or the last stable offset, confirmed by a quorum. */
+    CompletableFuture<Long> endOffset(int leaderId, PartitionId partition, Isolation isolation, long timeoutNanos);
 }

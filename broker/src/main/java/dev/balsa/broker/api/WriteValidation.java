@@ -1,5 +1,6 @@
 package dev.balsa.broker.api;
 
+import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.partition.PartitionReplica;
@@ -12,11 +13,13 @@ import dev.balsa.broker.partition.produce.ProducePolicy;
 import dev.balsa.broker.partition.produce.ProduceWrite;
 import dev.balsa.broker.partition.produce.WallClock;
 import dev.balsa.broker.partition.produce.WritePipeline;
+import dev.balsa.broker.transaction.TransactionRegistrar;
 import dev.balsa.common.record.RecordBatch;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Validates writes and hands them to their replicas in each caller's order. An uncompressed batch costs no more than
@@ -32,13 +35,20 @@ public final class WriteValidation {
     }
 
     private final ProducerIds producerIds;
+    private final TransactionRegistrar registrar;
     private final BatchValidator validator;
     private final MonotonicClock clock;
     private final FairExecutor pool;
 
     /** @param pool decompresses; its queue holds one task per connection with unvalidated batches */
-    public WriteValidation(ProducerIds producerIds, WallClock wallClock, MonotonicClock clock, Executor pool) {
+    public WriteValidation(
+            ProducerIds producerIds,
+            TransactionRegistrar registrar,
+            WallClock wallClock,
+            MonotonicClock clock,
+            Executor pool) {
         this.producerIds = producerIds;
+        this.registrar = registrar;
         this.validator = new BatchValidator(wallClock);
         this.clock = clock;
         this.pool = new FairExecutor(pool);
@@ -49,16 +59,37 @@ public final class WriteValidation {
         return new TaskSequence(pool.forConnectionOf(context.memory()));
     }
 
-    Prepared prepare(ProduceApi.Write write, PartitionReplica replica, Acks acks, long deadlineNanos) {
+    /** Returns null unless the request is transactional. */
+    @Nullable
+    RequestRegistration newRegistration(ProduceApi.Request request, PartitionRouter router) {
+        String transactionalId = request.transactionalId();
+        return transactionalId == null
+                ? null
+                : new RequestRegistration(
+                        registrar,
+                        router,
+                        transactionalId,
+                        request.writes().stream()
+                                .map(ProduceApi.Write::partition)
+                                .distinct()
+                                .toList());
+    }
+
+    Prepared prepare(
+            ProduceApi.Write write,
+            PartitionReplica replica,
+            Acks acks,
+            long deadlineNanos,
+            @Nullable RequestRegistration registration) {
         try {
             ProducePolicy policy = replica.producePolicy();
             RecordBatch batch = BatchValidator.parse(write.payload().batch(policy.maxBatchBytes()), policy);
             if (!batch.isCompressed()) {
-                return accepted(validator.validate(batch, policy), write, replica, acks, deadlineNanos);
+                return accepted(validator.validate(batch, policy), write, replica, acks, deadlineNanos, registration);
             }
             return new Prepared(
                     true,
-                    (pipeline, done) -> decompress(batch, policy, write, replica, acks, deadlineNanos)
+                    (pipeline, done) -> decompress(batch, policy, write, replica, acks, deadlineNanos, registration)
                             .action()
                             .accept(pipeline, done));
         } catch (FailureException e) {
@@ -72,25 +103,46 @@ public final class WriteValidation {
             ProduceApi.Write write,
             PartitionReplica replica,
             Acks acks,
-            long deadlineNanos) {
+            long deadlineNanos,
+            @Nullable RequestRegistration registration) {
         if (clock.nanos() - deadlineNanos >= 0) {
             return rejected(replica, ProducePath.throttled("the batch timed out before its validation"), deadlineNanos);
         }
         try {
-            return accepted(validator.validate(batch, policy), write, replica, acks, deadlineNanos);
+            return accepted(validator.validate(batch, policy), write, replica, acks, deadlineNanos, registration);
         } catch (FailureException | RuntimeException e) {
             return rejected(replica, Futures.failure(e), deadlineNanos);
         }
     }
 
     private Prepared accepted(
-            CheckedBatch batch, ProduceApi.Write write, PartitionReplica replica, Acks acks, long deadlineNanos)
+            CheckedBatch batch,
+            ProduceApi.Write write,
+            PartitionReplica replica,
+            Acks acks,
+            long deadlineNanos,
+            @Nullable RequestRegistration registration)
             throws FailureException {
+        if (batch.isTransactional() != (registration != null)) {
+            throw Failure.of(
+                            ErrorReason.INVALID_RECORD,
+                            batch.isTransactional()
+                                    ? "the batch is transactional, but the request has no transactional_id; set it, or clear that attribute"
+                                    : "the request has a transactional_id, but the batch is not transactional; set that attribute and the producer fields")
+                    .toException();
+        }
         producerIds.check(batch);
         return new Prepared(
                 false,
                 (pipeline, done) -> replica.produce(new ProduceWrite(
-                        batch, acks, write.leaderEpoch(), deadlineNanos, pipeline, write.resume(), done)));
+                        batch,
+                        acks,
+                        write.leaderEpoch(),
+                        deadlineNanos,
+                        pipeline,
+                        write.resume(),
+                        registration == null ? null : registration.of(replica),
+                        done)));
     }
 
     /** The rejection goes through the replica's queue, so that it does not fail earlier writes. */

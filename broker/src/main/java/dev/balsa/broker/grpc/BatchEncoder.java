@@ -30,7 +30,7 @@ final class BatchEncoder {
     }
 
     /** @throws FailureException if the payload is missing, invalid or too large */
-    ByteBuffer batch(PartitionWrite write, int maxBatchBytes) throws FailureException {
+    ByteBuffer batch(PartitionWrite write, boolean isTransactional, int maxBatchBytes) throws FailureException {
         return switch (write.getPayloadCase()) {
             case ENCODED_BATCH -> {
                 if (write.hasProducer()) {
@@ -40,13 +40,18 @@ final class BatchEncoder {
                 }
                 yield ByteStrings.view(write.getEncodedBatch());
             }
-            case RECORDS -> encode(write.getRecords(), stamp(write), maxBatchBytes);
+            case RECORDS -> encode(write.getRecords(), stamp(write, isTransactional), maxBatchBytes);
             case PAYLOAD_NOT_SET ->
                 throw invalid(ErrorReason.INVALID_REQUEST, "a write carries neither records nor an encoded batch");
         };
     }
 
-    private static ProducerStamp stamp(PartitionWrite write) throws FailureException {
+    private static ProducerStamp stamp(PartitionWrite write, boolean isTransactional) throws FailureException {
+        if (isTransactional && !write.hasProducer()) {
+            throw invalid(
+                    ErrorReason.INVALID_REQUEST,
+                    "the request has a transactional_id, but a write does not set producer");
+        }
         if (!write.hasProducer()) {
             return ProducerStamp.NONE;
         }
@@ -58,7 +63,7 @@ final class BatchEncoder {
                     "producer_id, producer_epoch and base_sequence must not be negative, nor the epoch above "
                             + Short.MAX_VALUE);
         }
-        return new ProducerStamp(producer.getProducerId(), (short) epoch, producer.getBaseSequence(), false);
+        return new ProducerStamp(producer.getProducerId(), (short) epoch, producer.getBaseSequence(), isTransactional);
     }
 
     private ByteBuffer encode(RecordList list, ProducerStamp stamp, int maxBatchBytes) throws FailureException {

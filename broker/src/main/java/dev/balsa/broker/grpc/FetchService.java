@@ -11,6 +11,7 @@ import dev.balsa.broker.api.Result;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.fetch.TimestampMatch;
 import dev.balsa.broker.peer.BrokerChannels;
 import dev.balsa.broker.peer.FetchClient;
@@ -22,6 +23,7 @@ import dev.balsa.proto.v1.FetchResponse;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.FetchedData;
 import dev.balsa.proto.v1.FetchedPartition;
+import dev.balsa.proto.v1.IsolationLevel;
 import dev.balsa.proto.v1.ListOffsetsPartition;
 import dev.balsa.proto.v1.ListOffsetsRequest;
 import dev.balsa.proto.v1.ListOffsetsResponse;
@@ -96,23 +98,23 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
                     CommonMessages.partition(request.getTarget()),
                     request.hasOffset() ? OptionalLong.of(request.getOffset()) : OptionalLong.empty(),
                     request.hasLatest(),
-                    request.getUntilEnd());
+                    request.getUntilEnd(),
+                    isolation(request.getIsolationLevel()));
             FetchApi.Subscriber subscriber = (records, fromOffset) -> {
                 try {
                     boolean isKeepAlive = records.batches().isEmpty();
-                    Chunk chunk = encoded || isKeepAlive
+                    FetchedData data = encoded || isKeepAlive
                             ? encoded(records)
                             : decoded(
                                     records,
                                     fromOffset,
                                     MAX_SUBSCRIBE_BYTES,
                                     new RecordDecoder(call.memory(), MAX_SUBSCRIBE_BYTES));
-                    if (isKeepAlive || chunk.nextOffset() > fromOffset) {
-                        observer.onNext(SubscribeResponse.newBuilder()
-                                .setData(chunk.data())
-                                .build());
+                    if (isKeepAlive || data.getNextOffset() > fromOffset) {
+                        observer.onNext(
+                                SubscribeResponse.newBuilder().setData(data).build());
                     }
-                    return chunk.nextOffset();
+                    return data.getNextOffset();
                 } finally {
                     records.release();
                 }
@@ -129,7 +131,7 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
             identity.checkCluster(request.getClusterId());
             List<FetchApi.OffsetQuery> queries = new ArrayList<>();
             for (ListOffsetsPartition partition : request.getPartitionsList()) {
-                queries.add(query(partition));
+                queries.add(query(partition, isolation(request.getIsolationLevel())));
             }
             return api.listOffsets(call, queries, request.getNoForward() ? null : forwarding(request))
                     .thenApply(results -> {
@@ -174,7 +176,7 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
         return new Result.Ok<>(new FetchApi.FoundOffset(message.getOffset(), match));
     }
 
-    private static FetchApi.OffsetQuery query(ListOffsetsPartition query) throws FailureException {
+    private static FetchApi.OffsetQuery query(ListOffsetsPartition query, Isolation isolation) throws FailureException {
         FetchApi.OffsetKind kind = switch (query.getQueryCase()) {
             case EARLIEST -> FetchApi.OffsetKind.EARLIEST;
             case LATEST -> FetchApi.OffsetKind.LATEST;
@@ -185,7 +187,8 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
                 CommonMessages.partition(query.getTarget()),
                 kind,
                 query.getTimestampMs(),
-                GroupMessages.topicId(query.getTopicId()));
+                GroupMessages.topicId(query.getTopicId()),
+                isolation);
     }
 
     private static FetchApi.Request request(FetchRequest request) throws FailureException {
@@ -206,7 +209,24 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
                     GroupMessages.topicId(partition.getTopicId())));
         }
         return new FetchApi.Request(
-                partitions, request.getMaxWaitMs(), request.getMinBytes(), request.getMaxBytes(), linearizable);
+                partitions,
+                request.getMaxWaitMs(),
+                request.getMinBytes(),
+                request.getMaxBytes(),
+                linearizable,
+                isolation(request.getIsolationLevel()));
+    }
+
+    private static Isolation isolation(IsolationLevel level) throws FailureException {
+        return switch (level) {
+            case ISOLATION_LEVEL_UNSPECIFIED, ISOLATION_LEVEL_READ_UNCOMMITTED -> Isolation.READ_UNCOMMITTED;
+            case ISOLATION_LEVEL_READ_COMMITTED -> Isolation.READ_COMMITTED;
+            case UNRECOGNIZED ->
+                throw Failure.of(
+                                ErrorReason.INVALID_REQUEST,
+                                "unknown isolation level; use READ_UNCOMMITTED or READ_COMMITTED")
+                        .toException();
+        };
     }
 
     private static boolean isEncoded(RecordFormat format) throws FailureException {
@@ -233,13 +253,13 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
                     .setTarget(request.getPartitions(i).getTarget());
             try {
                 FetchedRecords records = results.get(i).orThrow();
-                Chunk chunk = encoded
+                FetchedData data = encoded
                         ? encoded(records)
                         : decoded(records, requested.offset(), requested.maxBytes(), decoder);
                 if (!encoded && decoder.isEmpty() && !records.batches().isEmpty()) {
                     throw FetchApi.responseMemoryExhausted().toException();
                 }
-                partition.setData(chunk.data());
+                partition.setData(data);
             } catch (FailureException e) {
                 partition.setError(GrpcErrors.toPartitionError(e.failure()));
             }
@@ -248,26 +268,30 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
         return response.build();
     }
 
-    private record Chunk(FetchedData data, long nextOffset) {}
-
-    private static Chunk encoded(FetchedRecords records) {
+    private static FetchedData encoded(FetchedRecords records) {
         FetchedData.Builder data = bounds(records);
         records.batches().forEach(batch -> data.addEncodedBatches(UnsafeByteOperations.unsafeWrap(batch)));
-        return new Chunk(data.build(), records.nextOffset());
+        return data.setNextOffset(records.nextOffset()).build();
     }
 
-    private static Chunk decoded(FetchedRecords records, long fromOffset, int maxBytes, RecordDecoder decoder)
+    private static FetchedData decoded(FetchedRecords records, long fromOffset, int maxBytes, RecordDecoder decoder)
             throws FailureException {
         RecordList list = decoder.decode(records.batches(), fromOffset, maxBytes);
         int count = list.getRecordsCount();
-        return new Chunk(
-                bounds(records).setRecords(list).build(),
-                count == 0 ? fromOffset : list.getRecords(count - 1).getOffset() + 1);
+        long decodedOffset =
+                count == 0 ? fromOffset : list.getRecords(count - 1).getOffset() + 1;
+        // Aborted batches at the end are passed only if the response holds every record before them.
+        boolean isWhole = decodedOffset == records.endOfBatches(fromOffset);
+        return bounds(records)
+                .setRecords(list)
+                .setNextOffset(isWhole ? records.nextOffset() : decodedOffset)
+                .build();
     }
 
     private static FetchedData.Builder bounds(FetchedRecords records) {
         return FetchedData.newBuilder()
                 .setHighWatermark(records.highWatermark())
+                .setLastStableOffset(records.lastStableOffset())
                 .setLogStartOffset(records.logStartOffset())
                 .setLeaderEpoch(records.leaderEpoch());
     }

@@ -55,8 +55,10 @@ final class ForwardedProduceStream implements StreamObserver<ProduceStreamReques
         isServing = true;
         ProduceStreamResponse.Builder response =
                 ProduceStreamResponse.newBuilder().setCorrelationId(request.getCorrelationId());
-        ProduceRequest.Builder unary =
-                ProduceRequest.newBuilder().setAcks(request.getAcks()).setTimeoutMs(request.getTimeoutMs());
+        ProduceRequest.Builder unary = ProduceRequest.newBuilder()
+                .setAcks(request.getAcks())
+                .setTimeoutMs(request.getTimeoutMs())
+                .setTransactionalId(request.getTransactionalId());
         List<Integer> indexes = new ArrayList<>();
         for (int i = 0; i < request.getWritesCount(); i++) {
             PartitionWrite write = request.getWrites(i);

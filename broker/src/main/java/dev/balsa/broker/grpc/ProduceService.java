@@ -70,8 +70,12 @@ final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplBase {
 
     private CompletableFuture<ProduceResponse> produce(GrpcCall call, ProduceRequest request) throws FailureException {
         identity.checkCluster(request.getClusterId());
-        ProduceApi.Request produce =
-                request(request.getWritesList(), request.getAcks(), request.getTimeoutMs(), call.sizeBytes(request));
+        ProduceApi.Request produce = request(
+                request.getWritesList(),
+                request.getAcks(),
+                request.getTimeoutMs(),
+                call.sizeBytes(request),
+                request.getTransactionalId());
         return api.produce(call, produce, request.getNoForward() ? null : forwarding(request))
                 .thenApply(results -> {
                     ProduceResponse.Builder response = ProduceResponse.newBuilder();
@@ -140,7 +144,8 @@ final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplBase {
                                 request.getWritesList(),
                                 request.getAcks(),
                                 request.getTimeoutMs(),
-                                call.sizeBytes(request)));
+                                call.sizeBytes(request),
+                                request.getTransactionalId()));
             } catch (FailureException | RuntimeException e) {
                 session.abort(e);
             }
@@ -184,21 +189,24 @@ final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplBase {
         }
     }
 
-    private ProduceApi.Request request(List<PartitionWrite> messages, AckLevel level, int timeoutMs, long sizeBytes)
+    private ProduceApi.Request request(
+            List<PartitionWrite> messages, AckLevel level, int timeoutMs, long sizeBytes, String transactionalId)
             throws FailureException {
         if (level == AckLevel.UNRECOGNIZED) {
             throw Failure.of(ErrorReason.INVALID_REQUEST, "unknown acknowledgement level; use NONE, LEADER or QUORUM")
                     .toException();
         }
+        boolean isTransactional = !transactionalId.isEmpty();
         List<ProduceApi.Write> writes = new ArrayList<>(messages.size());
         for (PartitionWrite write : messages) {
             writes.add(new ProduceApi.Write(
                     CommonMessages.partition(write.getTarget()),
-                    maxBatchBytes -> encoder.batch(write, maxBatchBytes),
+                    maxBatchBytes -> encoder.batch(write, isTransactional, maxBatchBytes),
                     write.getLeaderEpoch(),
                     write.getResume()));
         }
-        return new ProduceApi.Request(writes, acks(level), timeoutMs, sizeBytes);
+        return new ProduceApi.Request(
+                writes, acks(level), timeoutMs, sizeBytes, isTransactional ? transactionalId : null);
     }
 
     private static PartitionWriteResult message(TopicPartition target, Result<ProduceOutcome.Appended> result) {

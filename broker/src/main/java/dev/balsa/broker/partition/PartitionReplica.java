@@ -6,10 +6,12 @@ import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.common.Leadership;
 import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.fetch.CommitWaiter;
+import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.fetch.OffsetBounds;
 import dev.balsa.broker.partition.fetch.ReadPath;
 import dev.balsa.broker.partition.fetch.ReadRequest;
 import dev.balsa.broker.partition.fetch.TimestampMatch;
+import dev.balsa.broker.partition.produce.AbortedMemory;
 import dev.balsa.broker.partition.produce.ProduceOutcome;
 import dev.balsa.broker.partition.produce.ProducePath;
 import dev.balsa.broker.partition.produce.ProducePolicy;
@@ -18,6 +20,7 @@ import dev.balsa.broker.partition.produce.UncommittedBytes;
 import dev.balsa.broker.partition.produce.WritePipeline;
 import dev.balsa.broker.partition.produce.WriteQueue;
 import dev.balsa.broker.partition.producerstate.CommittedProducers;
+import dev.balsa.broker.partition.producerstate.OpenTransaction;
 import dev.balsa.broker.partition.producerstate.ProducerSnapshots;
 import dev.balsa.broker.partition.producerstate.ProducerStateSaver;
 import dev.balsa.broker.partition.producerstate.ProducerStateStore;
@@ -26,6 +29,8 @@ import dev.balsa.broker.partition.retention.RecordDeletion;
 import dev.balsa.broker.retention.DerivedState;
 import dev.balsa.broker.retention.LogRetention;
 import dev.balsa.broker.retention.SegmentPin;
+import dev.balsa.broker.transaction.TransactionMarker;
+import dev.balsa.broker.transaction.TransactionParticipant;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.raft.GroupId;
@@ -43,6 +48,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.LongConsumer;
@@ -52,13 +58,15 @@ import java.util.function.LongConsumer;
  * records as soon as their commit is acknowledged. Public methods are thread-safe; everything else runs on the group's
  * event loop.
  */
-public final class PartitionReplica {
+public final class PartitionReplica implements TransactionParticipant {
     private final RaftGroup group;
     private final PartitionLog log;
     private final PartitionId partition;
     private final PartitionPorts ports;
     private final ReplicaId self;
     private final Leadership leadership;
+    private final CommittedProducers producers;
+    private final AbortedMemory.Share abortedMemory;
     private final ProducePath produces;
     private final ReadPath reads;
     private final ProducerStateSaver saver;
@@ -72,6 +80,7 @@ public final class PartitionReplica {
 
     private final PartitionSettings settings;
     private volatile boolean isMember;
+    private volatile long appliedIndex;
 
     private volatile ReplicaView view = ReplicaView.INITIAL;
 
@@ -81,7 +90,8 @@ public final class PartitionReplica {
             PartitionSettings settings,
             PartitionPorts ports,
             ProducerStateStore.Saved saved,
-            UncommittedBytes brokerBudget) {
+            UncommittedBytes brokerBudget,
+            AbortedMemory.Share abortedMemory) {
         GroupDescriptor descriptor = log.descriptor();
         this.group = group;
         this.log = log;
@@ -91,11 +101,13 @@ public final class PartitionReplica {
         this.isMember = group.status().configuration().isMember(self);
         this.settings = settings;
         this.leadership = new Leadership(partition);
-        CommittedProducers producers =
-                new CommittedProducers(settings.maxProducers(), settings.producerExpiryMs(), saved);
-        this.reads = new ReadPath(group, log, partition, leadership, settings, ports.clock(), ports.coldReads());
+        this.producers = new CommittedProducers(settings.maxProducers(), settings.producerExpiryMs(), saved);
+        this.appliedIndex = saved.appliedIndex();
+        this.abortedMemory = abortedMemory;
+        this.reads =
+                new ReadPath(group, log, partition, leadership, producers, settings, ports.clock(), ports.coldReads());
         this.produces = new ProducePath(
-                group, leadership, producers, settings, ports.clock(), reads::startOffset, brokerBudget);
+                group, leadership, producers, settings, ports.clock(), reads::startOffset, brokerBudget, abortedMemory);
         this.saver = new ProducerStateSaver(group.id(), producers, ports.producerStates(), group::execute);
         this.reassignment =
                 new ReassignmentDriver(group, ports.targetAssignments().apply(group.id()));
@@ -133,6 +145,11 @@ public final class PartitionReplica {
         return isMember;
     }
 
+    /** The Raft index of the last committed entry that the producer state reflects. May be stale. */
+    public long appliedIndex() {
+        return appliedIndex;
+    }
+
     /** Appends a batch and responds once it reaches the requested acks level. */
     public void produce(ProduceWrite write) {
         if (!group.offer(write.batch().sizeBytes(), () -> produces.submit(write))) {
@@ -150,14 +167,37 @@ public final class PartitionReplica {
         group.execute(() -> produces.submitFailed(new WriteQueue.Item.Failed(pipeline, failure, deadlineNanos, done)));
     }
 
+    @Override
+    public CompletableFuture<Void> writeMarker(TransactionMarker marker) {
+        CompletableFuture<Void> committed = new CompletableFuture<>();
+        group.execute(() -> produces.submit(marker, committed));
+        return committed;
+    }
+
+    /** Reports the open transactions, oldest first. Fails unless this replica may serve reads. */
+    public void openTransactions(Consumer<List<OpenTransaction>> found, Consumer<Failure> failed) {
+        group.execute(() -> reads.openTransactions(found, failed));
+    }
+
+    /**
+     * Aborts an open transaction in this partition alone, and fences its epoch here. This tears a transaction that its
+     * coordinator commits, so use it only for one that no coordinator knows. Has no effect if it has ended meanwhile.
+     *
+     * @return as {@link #writeMarker}
+     */
+    public CompletableFuture<Void> abortTransaction(OpenTransaction transaction) {
+        return writeMarker(new TransactionMarker(
+                transaction.producerId(), transaction.producerEpoch(), Long.MAX_VALUE, false, true));
+    }
+
     /** Reads committed records without waiting for new ones. */
     public void read(ReadRequest request) {
         group.execute(() -> reads.read(request));
     }
 
-    /** Notifies the waiter when the high watermark exceeds {@code beyondOffset}. */
-    public void awaitCommit(CommitWaiter waiter, long beyondOffset) {
-        group.execute(() -> reads.awaitCommit(waiter, beyondOffset));
+    /** Notifies the waiter when the offset at which reads stop exceeds {@code beyondOffset}. */
+    public void awaitCommit(CommitWaiter waiter, long beyondOffset, Isolation isolation) {
+        group.execute(() -> reads.awaitCommit(waiter, beyondOffset, isolation));
     }
 
     /**
@@ -189,15 +229,15 @@ public final class PartitionReplica {
         group.execute(() -> deletion.delete(beforeOffset, done, failed));
     }
 
-    /** Reports the log start offset and high watermark. */
+    /** Reports the log start offset, high watermark and last stable offset. */
     public void bounds(Consumer<OffsetBounds> found, Consumer<Failure> failed) {
         group.execute(() -> reads.bounds(found, failed));
     }
 
     /** Finds the first record with at least this timestamp. */
     public void offsetForTimestamp(
-            long timestampMs, Consumer<Optional<TimestampMatch>> found, Consumer<Failure> failed) {
-        group.execute(() -> reads.offsetForTimestamp(timestampMs, found, failed));
+            long timestampMs, Isolation isolation, Consumer<Optional<TimestampMatch>> found, Consumer<Failure> failed) {
+        group.execute(() -> reads.offsetForTimestamp(timestampMs, isolation, found, failed));
     }
 
     public GroupListener listener() {
@@ -213,6 +253,9 @@ public final class PartitionReplica {
     }
 
     private void publish() {
+        appliedIndex = producers.appliedIndex();
+        abortedMemory.set(
+                leadership.isHalted() ? 0 : producers.transactions().aborted().sizeBytes());
         view = new ReplicaView(
                 leadership.term(),
                 leadership.leaderId(),

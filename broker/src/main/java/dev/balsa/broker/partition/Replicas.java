@@ -2,6 +2,7 @@ package dev.balsa.broker.partition;
 
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.common.PartitionSettings;
+import dev.balsa.broker.partition.produce.AbortedMemory;
 import dev.balsa.broker.partition.produce.PartitionEntryFactory;
 import dev.balsa.broker.partition.produce.UncommittedBytes;
 import dev.balsa.broker.partition.producerstate.ProducerStateStore;
@@ -20,18 +21,23 @@ public final class Replicas {
     private final RaftHost host;
     private final PartitionPorts ports;
     private final UncommittedBytes uncommitted;
+    private final AbortedMemory aborted;
     private final ConcurrentSkipListMap<GroupId, PartitionReplica> byGroup = new ConcurrentSkipListMap<>();
     private final ConcurrentHashMap<PartitionId, PartitionReplica> byPartition = new ConcurrentHashMap<>();
 
     public Replicas(RaftHost host, PartitionPorts ports) {
-        this(host, ports, UncommittedBytes.LIMIT_BYTES);
+        this(host, ports, UncommittedBytes.LIMIT_BYTES, AbortedMemory.LIMIT_BYTES);
     }
 
-    /** @param maxUncommittedBytes the limit across all partitions that this broker leads */
-    public Replicas(RaftHost host, PartitionPorts ports, long maxUncommittedBytes) {
+    /**
+     * @param maxUncommittedBytes the limit across all partitions that this broker leads
+     * @param maxAbortedBytes the heap for the aborted transactions of all replicas
+     */
+    public Replicas(RaftHost host, PartitionPorts ports, long maxUncommittedBytes, long maxAbortedBytes) {
         this.host = host;
         this.ports = ports;
         this.uncommitted = new UncommittedBytes(maxUncommittedBytes);
+        this.aborted = new AbortedMemory(maxAbortedBytes);
     }
 
     /**
@@ -49,7 +55,8 @@ public final class Replicas {
         log.maintenance().retainFrom(ports.producerStates().durableIndex(group) + 1);
         ReplicaHolder holder = new ReplicaHolder();
         host.start(log, raft, new PartitionEntryFactory(ports.wallClock()), appliedIndex, handle -> {
-            PartitionReplica replica = new PartitionReplica(handle, log, settings, ports, saved, uncommitted);
+            PartitionReplica replica =
+                    new PartitionReplica(handle, log, settings, ports, saved, uncommitted, aborted.new Share());
             holder.replica = replica;
             return replica.listener();
         });

@@ -6,6 +6,8 @@ import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RemotePartitions;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.partition.fetch.Isolation;
+import dev.balsa.broker.partition.fetch.OffsetBounds;
 import dev.balsa.broker.protocol.CommonMessages;
 import dev.balsa.broker.protocol.GrpcErrors;
 import dev.balsa.common.net.ByteStrings;
@@ -15,6 +17,7 @@ import dev.balsa.proto.v1.FetchResponse;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.FetchedData;
 import dev.balsa.proto.v1.FetchedPartition;
+import dev.balsa.proto.v1.IsolationLevel;
 import dev.balsa.proto.v1.ListOffsetsPartition;
 import dev.balsa.proto.v1.ListOffsetsRequest;
 import dev.balsa.proto.v1.ListedOffset;
@@ -41,6 +44,7 @@ public record FetchClient(String clusterId, BrokerChannels channels) implements 
                         request.linearizable()
                                 ? FetchConsistency.FETCH_CONSISTENCY_LINEARIZABLE
                                 : FetchConsistency.FETCH_CONSISTENCY_LEADER)
+                .setIsolationLevel(level(request.isolation()))
                 .setNoForward(true)
                 .setClusterId(clusterId);
         for (FetchApi.Partition partition : request.partitions()) {
@@ -70,32 +74,48 @@ public record FetchClient(String clusterId, BrokerChannels channels) implements 
                                     data.getEncodedBatchesList().stream()
                                             .map(ByteStrings::view)
                                             .toList(),
-                                    requested.offset(),
-                                    data.getHighWatermark(),
-                                    data.getLogStartOffset(),
-                                    data.getLeaderEpoch()))
+                                    data.hasNextOffset() ? data.getNextOffset() : requested.offset(),
+                                    bounds(data)))
                             : GrpcErrors.toResult(partition.getError()));
         }
         return results;
     }
 
-    @Override
-    public CompletableFuture<Long> logStartOffset(int leaderId, PartitionId partition, long timeoutNanos) {
-        return offset(leaderId, query(partition).setEarliest(true), timeoutNanos);
+    /** A broker that reports no last stable offset has no transactions. */
+    private static OffsetBounds bounds(FetchedData data) {
+        return new OffsetBounds(
+                data.getLogStartOffset(),
+                data.getHighWatermark(),
+                data.hasLastStableOffset() ? data.getLastStableOffset() : data.getHighWatermark(),
+                data.getLeaderEpoch());
+    }
+
+    private static IsolationLevel level(Isolation isolation) {
+        return isolation == Isolation.READ_COMMITTED
+                ? IsolationLevel.ISOLATION_LEVEL_READ_COMMITTED
+                : IsolationLevel.ISOLATION_LEVEL_UNSPECIFIED;
     }
 
     @Override
-    public CompletableFuture<Long> highWatermark(int leaderId, PartitionId partition, long timeoutNanos) {
-        return offset(leaderId, query(partition).setLatest(true), timeoutNanos);
+    public CompletableFuture<Long> logStartOffset(int leaderId, PartitionId partition, long timeoutNanos) {
+        return offset(leaderId, query(partition).setEarliest(true), Isolation.READ_UNCOMMITTED, timeoutNanos);
+    }
+
+    @Override
+    public CompletableFuture<Long> endOffset(
+            int leaderId, PartitionId partition, Isolation isolation, long timeoutNanos) {
+        return offset(leaderId, query(partition).setLatest(true), isolation, timeoutNanos);
     }
 
     private static ListOffsetsPartition.Builder query(PartitionId partition) {
         return ListOffsetsPartition.newBuilder().setTarget(CommonMessages.target(partition));
     }
 
-    private CompletableFuture<Long> offset(int leaderId, ListOffsetsPartition.Builder query, long timeoutNanos) {
+    private CompletableFuture<Long> offset(
+            int leaderId, ListOffsetsPartition.Builder query, Isolation isolation, long timeoutNanos) {
         ListOffsetsRequest request = ListOffsetsRequest.newBuilder()
                 .addPartitions(query)
+                .setIsolationLevel(level(isolation))
                 .setNoForward(true)
                 .setClusterId(clusterId)
                 .build();

@@ -7,6 +7,7 @@ import dev.balsa.broker.api.ClientMemory;
 import dev.balsa.broker.api.ClusterApi;
 import dev.balsa.broker.api.ControllerRouter;
 import dev.balsa.broker.api.FetchApi;
+import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.GroupApi;
 import dev.balsa.broker.api.GroupRouter;
 import dev.balsa.broker.api.GroupTopicCreation;
@@ -30,7 +31,6 @@ import dev.balsa.broker.peer.PeerClient;
 import dev.balsa.broker.transaction.TransactionRegistrar;
 import dev.balsa.raft.runtime.MonotonicClock;
 import dev.balsa.raft.runtime.RaftHost;
-import java.util.concurrent.CompletableFuture;
 
 /** Assembles the application layer on top of the state machines and the control plane. */
 record ApplicationLayer(BrokerApi api, ClientMemory memory, PartitionPositions positions) {
@@ -62,13 +62,13 @@ record ApplicationLayer(BrokerApi api, ClientMemory memory, PartitionPositions p
                 new ProducerIdBlocks(control.controller, storage.self()),
                 metadata,
                 context.identity().clusterId());
-        var validation = new WriteValidation(producerIds, context.wallClock()::millis, clock, threads.validation());
+        TransactionRegistrar registrar = (_, _) -> Futures.failed(
+                Failure.of(ErrorReason.UNSUPPORTED_VERSION, "this broker has no transaction coordinator; upgrade it"));
+        var validation =
+                new WriteValidation(producerIds, registrar, context.wallClock()::millis, clock, threads.validation());
         TopicAutoCreation autoCreation = settings.createsTopicsAutomatically()
                 ? new TopicAutoCreator(metadata, control.controller::autoCreateTopic, visibility)
                 : TopicAutoCreation.DISABLED;
-        TransactionRegistrar registrar = (_, _) -> CompletableFuture.failedFuture(
-                Failure.of(ErrorReason.UNSUPPORTED_VERSION, "this broker has no transaction coordinator")
-                        .toException());
         var api = new BrokerApi(
                 context.identity(),
                 new ProduceApi(partitions, producerIds, validation, autoCreation, memory.produce(), clock),

@@ -9,6 +9,7 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.ReplicaFixture;
@@ -33,7 +34,7 @@ class FrontEndTest implements RequestContext, LeaderLookup {
     private final ProduceApi produce = new ProduceApi(
             router,
             ids,
-            new WriteValidation(ids, world.clock, world.clock, Runnable::run),
+            new WriteValidation(ids, world.coordinator, world.clock, world.clock, Runnable::run),
             TopicAutoCreation.DISABLED,
             budgets.produce(),
             world.clock);
@@ -86,7 +87,14 @@ class FrontEndTest implements RequestContext, LeaderLookup {
 
     private CompletableFuture<List<Result<FetchedRecords>>> longPoll() throws FailureException {
         var fetched = fetch.fetch(
-                this, new FetchApi.Request(List.of(new FetchApi.Partition(LOCAL, 0, 0, 0)), 10_000, 1, 0, false));
+                this,
+                new FetchApi.Request(
+                        List.of(new FetchApi.Partition(LOCAL, 0, 0, 0)),
+                        10_000,
+                        1,
+                        0,
+                        false,
+                        Isolation.READ_UNCOMMITTED));
         world.group.run();
         return fetched;
     }

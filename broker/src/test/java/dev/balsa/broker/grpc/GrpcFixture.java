@@ -69,7 +69,8 @@ final class GrpcFixture implements AutoCloseable, LeaderLookup, BrokerChannels {
         ProduceApi produceApi = new ProduceApi(
                 router,
                 ids,
-                new WriteValidation(ids, world.clock, world.clock, task -> validations.execute(task)),
+                new WriteValidation(
+                        ids, world.coordinator, world.clock, world.clock, task -> validations.execute(task)),
                 TopicAutoCreation.DISABLED,
                 budget,
                 world.clock);
@@ -91,6 +92,10 @@ final class GrpcFixture implements AutoCloseable, LeaderLookup, BrokerChannels {
     /** Another broker with these services, which leads nothing by itself. */
     void other(int brokerId, BindableService... services) throws IOException {
         others.put(brokerId, serve(services));
+    }
+
+    void other(int brokerId, Channel other) {
+        others.put(brokerId, other);
     }
 
     Channel serve(BindableService... services) throws IOException {

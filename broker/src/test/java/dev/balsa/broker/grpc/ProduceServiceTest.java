@@ -144,7 +144,7 @@ class ProduceServiceTest {
     }
 
     @Test
-    void transactionalBatchIsRejected() {
+    void transactionalBatchWithoutATransactionalIdIsRejected() {
         ByteBuffer batch = Batches.bytes(new ProducerStamp(5, (short) 0, 0, true), "a");
         assertRejected(encoded(batch), "INVALID_RECORD", Status.Code.INVALID_ARGUMENT);
     }

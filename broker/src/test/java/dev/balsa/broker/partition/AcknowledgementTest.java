@@ -259,7 +259,14 @@ class AcknowledgementTest {
         fixture.group.leadReady(7);
         Produced produced = new Produced();
         fixture.replica.produce(new ProduceWrite(
-                Batches.plain("a"), Acks.QUORUM, 6, fixture.clock.inMs(100), new WritePipeline(), false, produced));
+                Batches.plain("a"),
+                Acks.QUORUM,
+                6,
+                fixture.clock.inMs(100),
+                new WritePipeline(),
+                false,
+                null,
+                produced));
         fixture.group.run();
         assertEquals(ErrorReason.STALE_LEADER_EPOCH, produced.failure().reason());
         assertEquals(7, produced.failure().leader().leaderEpoch());
@@ -296,7 +303,14 @@ class AcknowledgementTest {
     void throwingCallbackDoesNotAffectReplica() {
         fixture.group.leadReady(1);
         fixture.replica.produce(new ProduceWrite(
-                Batches.plain("a"), Acks.QUORUM, 0, fixture.clock.inMs(100), new WritePipeline(), false, outcome -> {
+                Batches.plain("a"),
+                Acks.QUORUM,
+                0,
+                fixture.clock.inMs(100),
+                new WritePipeline(),
+                false,
+                null,
+                outcome -> {
                     throw new IllegalStateException("thrown by the test");
                 }));
         Produced next = fixture.produce(Batches.plain("b"), Acks.QUORUM);
@@ -306,7 +320,14 @@ class AcknowledgementTest {
 
     private ProduceWrite write(Produced produced) {
         return new ProduceWrite(
-                Batches.plain("a"), Acks.QUORUM, 0, fixture.clock.inMs(100), new WritePipeline(), false, produced);
+                Batches.plain("a"),
+                Acks.QUORUM,
+                0,
+                fixture.clock.inMs(100),
+                new WritePipeline(),
+                false,
+                null,
+                produced);
     }
 
     private Entry entry(long index, int term, String value) {

@@ -141,19 +141,19 @@ class IdempotenceTest {
         MemoryProducerStates states = new MemoryProducerStates();
         states.save(
                 fixture.replica.group(),
-                new ProducerStateStore.Change(
-                        0,
-                        List.of(new ProducerState(
-                                PRODUCER,
+                new ProducerStateStore.Saved(
                                 0,
-                                List.of(new WrittenBatch(
-                                        Integer.MAX_VALUE - 3,
-                                        Integer.MAX_VALUE - 2,
+                                List.of(new ProducerState(
+                                        PRODUCER,
                                         0,
-                                        fixture.clock.millis(),
-                                        0,
-                                        1)))),
-                        List.of()),
+                                        List.of(new WrittenBatch(
+                                                Integer.MAX_VALUE - 3,
+                                                Integer.MAX_VALUE - 2,
+                                                0,
+                                                fixture.clock.millis(),
+                                                0,
+                                                1)))))
+                        .asChange(),
                 () -> {});
         ReplicaFixture near = new ReplicaFixture(PartitionSettings.DEFAULT, states, List.of());
         near.group.leadReady(2);
@@ -329,7 +329,7 @@ class IdempotenceTest {
     @Test
     void stateAheadOfTheLogStopsTheReplica() {
         MemoryProducerStates states = new MemoryProducerStates();
-        states.save(fixture.replica.group(), new ProducerStateStore.Change(50, List.of(), List.of()), () -> {});
+        states.save(fixture.replica.group(), new ProducerStateStore.Saved(50, List.of()).asChange(), () -> {});
         ReplicaFixture broken = new ReplicaFixture(PartitionSettings.DEFAULT, states, List.of());
         assertThrows(IllegalStateException.class, () -> broken.group.lead(1));
     }

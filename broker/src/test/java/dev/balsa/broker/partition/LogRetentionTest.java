@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.fetch.ReadOutcome;
 import dev.balsa.broker.partition.fetch.TimestampMatch;
 import dev.balsa.broker.partition.produce.Acks;
@@ -262,6 +263,7 @@ class LogRetentionTest {
         ResultCaptor<Long> result = new ResultCaptor<>();
         fixture.replica.offsetForTimestamp(
                 timestampMs,
+                Isolation.READ_UNCOMMITTED,
                 match -> result.accept(match.map(TimestampMatch::offset).orElse(-1L)),
                 failure -> {
                     throw new AssertionError(failure);

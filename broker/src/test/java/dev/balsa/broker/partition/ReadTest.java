@@ -9,11 +9,14 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.partition.common.Leadership;
 import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.fetch.CommitWaiter;
+import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.fetch.ReadOutcome;
 import dev.balsa.broker.partition.fetch.ReadPath;
 import dev.balsa.broker.partition.fetch.ReadRequest;
 import dev.balsa.broker.partition.fetch.TimestampMatch;
 import dev.balsa.broker.partition.produce.Acks;
+import dev.balsa.broker.partition.producerstate.CommittedProducers;
+import dev.balsa.broker.partition.producerstate.ProducerStateStore;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.broker.testing.ResultCaptor;
@@ -103,7 +106,7 @@ class ReadTest {
         int batchBytes = Batches.plain("a").sizeBytes();
         assertEquals(2, found(fixture.read(0, 2 * batchBytes + 130)).batches().size());
         ResultCaptor<ReadOutcome> nothing = new ResultCaptor<>();
-        fixture.replica.read(new ReadRequest(0, 1, false, 0, nothing));
+        fixture.replica.read(new ReadRequest(0, 1, false, 0, Isolation.READ_UNCOMMITTED, nothing));
         fixture.group.run();
         assertEquals(List.of(), baseOffsets(found(nothing)));
     }
@@ -218,7 +221,7 @@ class ReadTest {
         append("a");
         fixture.group.commitAll();
         List<String> events = new ArrayList<>();
-        fixture.replica.awaitCommit(waiter(1, events), 0);
+        fixture.replica.awaitCommit(waiter(1, events), 0, Isolation.READ_UNCOMMITTED);
         fixture.group.run();
         assertEquals(List.of("ready"), events);
     }
@@ -305,11 +308,12 @@ class ReadTest {
                 full.group.log(),
                 full.replica.partition(),
                 leadership,
+                new CommittedProducers(1, 1, ProducerStateStore.Saved.NONE),
                 PartitionSettings.DEFAULT,
                 full.clock,
                 rejecting);
         full.group.entries().forEach(reads::onCommitted);
-        reads.offsetForTimestamp(0, offset -> {}, failures::add);
+        reads.offsetForTimestamp(0, Isolation.READ_UNCOMMITTED, offset -> {}, failures::add);
         assertEquals(ErrorReason.THROTTLED, failures.getFirst().reason());
     }
 
@@ -321,7 +325,7 @@ class ReadTest {
 
     private void await(long minBytes, List<String> events) {
         fixture.replica.awaitCommit(
-                waiter(minBytes, events), fixture.replica.view().highWatermark());
+                waiter(minBytes, events), fixture.replica.view().highWatermark(), Isolation.READ_UNCOMMITTED);
         fixture.group.run();
     }
 
@@ -343,6 +347,7 @@ class ReadTest {
         ResultCaptor<Long> result = new ResultCaptor<>();
         fixture.replica.offsetForTimestamp(
                 timestampMs,
+                Isolation.READ_UNCOMMITTED,
                 match -> result.accept(match.map(TimestampMatch::offset).orElse(-1L)),
                 failure -> {
                     throw new AssertionError(failure);

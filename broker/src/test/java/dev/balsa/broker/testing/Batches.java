@@ -39,6 +39,13 @@ public final class Batches {
         return checked(bytes(new ProducerStamp(producerId, (short) epoch, baseSequence, false), values));
     }
 
+    /** A transactional batch of one record. */
+    public static CheckedBatch transactional(long producerId, int epoch, int sequence) {
+        return checked(bytes(
+                new ProducerStamp(producerId, (short) epoch, sequence, true),
+                producerId + "/" + epoch + "/" + sequence));
+    }
+
     /** One record of about this many bytes. */
     public static CheckedBatch large(int sizeBytes) {
         return plain("x".repeat(sizeBytes - 80));

@@ -1,7 +1,9 @@
 package dev.balsa.broker.testing;
 
+import dev.balsa.broker.partition.producerstate.AbortedChunk;
 import dev.balsa.broker.partition.producerstate.ProducerState;
 import dev.balsa.broker.partition.producerstate.ProducerStateStore;
+import dev.balsa.broker.partition.producerstate.TransactionState;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.SnapshotChunk;
@@ -16,6 +18,8 @@ import org.jspecify.annotations.Nullable;
 public final class MemoryProducerStates implements ProducerStateStore {
     private static final class Stored {
         private final TreeMap<Long, byte[]> producers = new TreeMap<>();
+        private final TreeMap<Long, byte[]> transactions = new TreeMap<>();
+        private final TreeMap<Long, byte[]> aborted = new TreeMap<>();
         private long appliedIndex;
     }
 
@@ -49,6 +53,12 @@ public final class MemoryProducerStates implements ProducerStateStore {
                         stored.appliedIndex,
                         stored.producers.values().stream()
                                 .map(ProducerState::decode)
+                                .toList(),
+                        stored.transactions.values().stream()
+                                .map(TransactionState::decode)
+                                .toList(),
+                        stored.aborted.values().stream()
+                                .map(AbortedChunk::decode)
                                 .toList());
     }
 
@@ -57,8 +67,12 @@ public final class MemoryProducerStates implements ProducerStateStore {
         saves++;
         Stored stored = groups.computeIfAbsent(group, ignored -> new Stored());
         stored.appliedIndex = change.appliedIndex();
-        change.removed().forEach(stored.producers::remove);
-        change.written().forEach(state -> stored.producers.put(state.producerId(), state.encode()));
+        change.producers().removed().forEach(stored.producers::remove);
+        change.producers().written().forEach(state -> stored.producers.put(state.producerId(), state.encode()));
+        change.transactions().removed().forEach(stored.transactions::remove);
+        change.transactions().written().forEach(state -> stored.transactions.put(state.producerId(), state.encode()));
+        change.aborted().removed().forEach(stored.aborted::remove);
+        change.aborted().written().forEach(chunk -> stored.aborted.put(chunk.key(), chunk.encode()));
         if (holding) {
             held.add(whenSaved);
         } else {
@@ -91,7 +105,7 @@ public final class MemoryProducerStates implements ProducerStateStore {
     public void replace(GroupId group, Saved state) {
         staged.remove(group);
         groups.remove(group);
-        save(group, new Change(state.appliedIndex(), state.producers(), List.of()), () -> {});
+        save(group, state.asChange(), () -> {});
         flushSoon(group);
     }
 

@@ -5,13 +5,17 @@ import dev.balsa.broker.partition.PartitionPorts;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.partition.common.PartitionSettings;
+import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.fetch.ReadOutcome;
 import dev.balsa.broker.partition.fetch.ReadRequest;
+import dev.balsa.broker.partition.produce.AbortedMemory;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.partition.produce.CheckedBatch;
 import dev.balsa.broker.partition.produce.ProducePolicy;
 import dev.balsa.broker.partition.produce.ProduceWrite;
+import dev.balsa.broker.partition.produce.Registration;
 import dev.balsa.broker.partition.produce.WritePipeline;
+import dev.balsa.broker.transaction.TransactionMarker;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
@@ -25,6 +29,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 
 /** A single-threaded replica of orders-0 on broker 1, whose clocks and storage the test drives manually. */
 public final class ReplicaFixture {
@@ -34,6 +39,7 @@ public final class ReplicaFixture {
     public final ManualClock clock = new ManualClock();
     public final TestRetention retention = new TestRetention();
     public final FakeHost host = new FakeHost();
+    public final FakeRegistrar coordinator = new FakeRegistrar();
     public final MemoryProducerStates states;
     public final ArrayDeque<Runnable> coldReads = new ArrayDeque<>();
     public final List<String> leaderships = new ArrayList<>();
@@ -52,16 +58,31 @@ public final class ReplicaFixture {
 
     /** A replica with a broker-wide limit on uncommitted bytes. */
     public ReplicaFixture(long maxUncommittedBytes) {
-        this(PartitionSettings.DEFAULT, new MemoryProducerStates(), List.of(), maxUncommittedBytes);
+        this(
+                PartitionSettings.DEFAULT,
+                new MemoryProducerStates(),
+                List.of(),
+                maxUncommittedBytes,
+                AbortedMemory.LIMIT_BYTES);
+    }
+
+    /** A replica with a broker-wide limit on the heap for aborted transactions. */
+    public static ReplicaFixture withAbortedMemory(long limitBytes) {
+        return new ReplicaFixture(
+                PartitionSettings.DEFAULT, new MemoryProducerStates(), List.of(), Long.MAX_VALUE, limitBytes);
     }
 
     /** A replica that restarts with existing producer state and segments. */
     public ReplicaFixture(PartitionSettings settings, MemoryProducerStates states, List<Entry> stored) {
-        this(settings, states, stored, Long.MAX_VALUE);
+        this(settings, states, stored, Long.MAX_VALUE, AbortedMemory.LIMIT_BYTES);
     }
 
     private ReplicaFixture(
-            PartitionSettings settings, MemoryProducerStates states, List<Entry> stored, long maxUncommittedBytes) {
+            PartitionSettings settings,
+            MemoryProducerStates states,
+            List<Entry> stored,
+            long maxUncommittedBytes,
+            long maxAbortedBytes) {
         this.states = states;
         PartitionPorts ports = new PartitionPorts(
                 clock,
@@ -72,7 +93,7 @@ public final class ReplicaFixture {
                 group -> new NoReassignment(),
                 group -> policy,
                 retention.ports(clock));
-        replicas = new Replicas(host, ports, maxUncommittedBytes);
+        replicas = new Replicas(host, ports, maxUncommittedBytes, maxAbortedBytes);
         FakeLog log = new FakeLog(descriptor(new GroupId(1), "orders", 0));
         log.store(stored);
         try {
@@ -103,8 +124,30 @@ public final class ReplicaFixture {
     /** Submits without running the event loop, so that several writes can be batched. */
     public Produced submit(CheckedBatch batch, Acks acks, WritePipeline pipeline, boolean resume) {
         Produced produced = new Produced();
-        replica.produce(new ProduceWrite(batch, acks, 0, clock.inMs(TIMEOUT_MS), pipeline, resume, produced));
+        Registration registration = batch.isTransactional() ? coordinator.forWrite(replica) : null;
+        replica.produce(
+                new ProduceWrite(batch, acks, 0, clock.inMs(TIMEOUT_MS), pipeline, resume, registration, produced));
         return produced;
+    }
+
+    /** Appends the marker that ends a transaction and its epoch, without committing it. */
+    public CompletableFuture<Void> mark(long producerId, int epoch, boolean isCommit) {
+        return mark(new TransactionMarker(producerId, (short) epoch, FakeRegistrar.numberOf(epoch), isCommit, true));
+    }
+
+    public CompletableFuture<Void> mark(TransactionMarker marker) {
+        CompletableFuture<Void> committed = replica.writeMarker(marker);
+        group.run();
+        return committed;
+    }
+
+    /** Reads committed transactions from memory or segments. */
+    public ReadOutcome.Found readCommitted(long offset, int maxBytes) {
+        ResultCaptor<ReadOutcome> result = new ResultCaptor<>();
+        replica.read(new ReadRequest(offset, maxBytes, true, 0, Isolation.READ_COMMITTED, result));
+        group.run();
+        runColdReads();
+        return result.get(ReadOutcome.Found.class);
     }
 
     public ResultCaptor<ReadOutcome> read(long offset) {
@@ -113,7 +156,7 @@ public final class ReplicaFixture {
 
     public ResultCaptor<ReadOutcome> read(long offset, int maxBytes) {
         ResultCaptor<ReadOutcome> result = new ResultCaptor<>();
-        replica.read(new ReadRequest(offset, maxBytes, true, 0, result));
+        replica.read(new ReadRequest(offset, maxBytes, true, 0, Isolation.READ_UNCOMMITTED, result));
         group.run();
         return result;
     }

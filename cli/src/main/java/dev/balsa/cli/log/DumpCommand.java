@@ -1,5 +1,7 @@
 package dev.balsa.cli.log;
 
+import dev.balsa.broker.partition.producerstate.MarkerPayload;
+import dev.balsa.broker.transaction.TransactionMarker;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Terminal;
 import dev.balsa.common.compression.Decompressor;
@@ -117,16 +119,24 @@ final class DumpCommand implements Callable<Integer> {
             return;
         }
         try {
-            segments.entries(segment, (entry, position) -> entry(EntryFrame.header(entry), position));
+            segments.entries(segment, (entry, position) -> entry(entry, position));
         } catch (CorruptEntryException e) {
             terminal.line("    corrupt: " + e.getMessage());
         }
     }
 
-    private void entry(EntryHeader entry, long position) {
+    private void entry(Entry stored, long position) {
+        EntryHeader entry = EntryFrame.header(stored);
         terminal.line("    byte " + position + ": index " + entry.index() + " term " + entry.term() + " "
                 + entry.kind() + " offset " + entry.baseOffset() + " records " + entry.recordCount() + " bytes "
-                + entry.lengthBytes() + " appended " + entry.appendTimeMs());
+                + entry.lengthBytes() + " appended " + entry.appendTimeMs() + marker(MarkerPayload.decode(stored)));
+    }
+
+    private static String marker(@Nullable TransactionMarker marker) {
+        return marker == null
+                ? ""
+                : (marker.isCommit() ? " commits" : " aborts") + " producer " + marker.producerId() + " epoch "
+                        + marker.producerEpoch() + " transaction " + marker.transactionNumber();
     }
 
     private void records(Replica replica, Entry entry) throws IOException {

@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.partition.producerstate.MarkerPayload;
+import dev.balsa.broker.transaction.TransactionMarker;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.common.record.ProducerStamp;
 import dev.balsa.common.record.RecordBatchBuilder;
@@ -103,6 +105,10 @@ class LogCommandTest {
 
     /** A marker entry accepts any payload and consumes no offset. */
     private static Entry entry(long index) {
+        if (index == 2) {
+            byte[] marker = MarkerPayload.encode(new TransactionMarker(7, (short) 3, 9, false, true));
+            return EntryFrame.control(EntryKind.MARKER, index, 1, 0, 1_000 + index, marker);
+        }
         return EntryFrame.control(EntryKind.MARKER, index, 1, 0, 1_000 + index, new byte[ENTRY_BYTES - 64]);
     }
 
@@ -150,6 +156,7 @@ class LogCommandTest {
         String dump = runs.get(1).output();
         assertTrue(dump.contains("broker 4 of cluster c1"), dump);
         assertTrue(dump.contains("index 1 term 1 MARKER offset 0"), dump);
+        assertTrue(dump.contains("appended 1002 aborts producer 7 epoch 3 transaction 9"), dump);
         assertTrue(dump.contains("checkpoint: frames before"), dump);
         // The write path depends on how many entries were batched.
         boolean isInJournal = dump.contains(" entries: MARKER " + ENTRIES) || dump.contains(" to MARKER " + ENTRIES);

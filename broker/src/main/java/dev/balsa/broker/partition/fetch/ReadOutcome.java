@@ -10,7 +10,8 @@ public sealed interface ReadOutcome {
     /**
      * @param batches whole batches in offset order, shared with the store and not to be modified; the first may start
      *     before the requested offset
-     * @param nextOffset the offset for the next read
+     * @param nextOffset the offset for the next read; it also passes aborted batches
+     * @param discardedBytes the bytes that a read of committed transactions examined but did not return
      * @param highWatermark every batch ends at or below it
      * @param memory backs the batches; close it after sending, or it is left to the garbage collector
      */
@@ -18,14 +19,38 @@ public sealed interface ReadOutcome {
             List<ByteBuffer> batches,
             long sizeBytes,
             long nextOffset,
+            long discardedBytes,
             long highWatermark,
+            long lastStableOffset,
             long logStartOffset,
             int leaderEpoch,
             StoredEntries memory)
             implements ReadOutcome {
         /** Returns a copy without batches, for when they exceed the response budget. */
         public Found withoutBatches(long offset) {
-            return new Found(List.of(), 0, offset, highWatermark, logStartOffset, leaderEpoch, StoredEntries.NONE);
+            return new Found(
+                    List.of(),
+                    0,
+                    offset,
+                    0,
+                    highWatermark,
+                    lastStableOffset,
+                    logStartOffset,
+                    leaderEpoch,
+                    StoredEntries.NONE);
+        }
+
+        /** Returns the offset at which reads stop. */
+        public long endOffset(Isolation isolation) {
+            return isolation.endOffset(highWatermark, lastStableOffset);
+        }
+
+        /**
+         * Whether waiting for more records is pointless: a size limit has truncated the read, or it has passed only aborted
+         * records, which the reader must learn to reach the end of the partition.
+         */
+        public boolean endsLongPoll(long requestedOffset, Isolation isolation) {
+            return nextOffset < endOffset(isolation) || (batches.isEmpty() && nextOffset > requestedOffset);
         }
     }
 

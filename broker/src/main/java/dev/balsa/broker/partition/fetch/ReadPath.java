@@ -6,6 +6,9 @@ import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.common.Callbacks;
 import dev.balsa.broker.partition.common.Leadership;
 import dev.balsa.broker.partition.common.PartitionSettings;
+import dev.balsa.broker.partition.producerstate.AbortedBatches;
+import dev.balsa.broker.partition.producerstate.CommittedProducers;
+import dev.balsa.broker.partition.producerstate.OpenTransaction;
 import dev.balsa.log.entry.AppendState;
 import dev.balsa.log.entry.ControlPayload;
 import dev.balsa.log.entry.EntryFrame;
@@ -31,13 +34,16 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Serves committed records: recent ones from memory, older ones from segments on the cold-read pool. Every read checks
- * that this replica may still serve as leader and that no batch exceeds the high watermark. Event loop only.
+ * that this replica may still serve as leader and that no batch exceeds the high watermark. A read of committed
+ * transactions stops at the last stable offset and omits aborted batches. Event loop only.
  */
 public final class ReadPath {
     private static final Logger LOG = LoggerFactory.getLogger(ReadPath.class);
     private static final long THROTTLE_RETRY_MS = 100;
     private static final int SEARCH_BYTES = 1 << 20;
     private static final int MAX_SEARCHES = 3;
+    /** Read at least this much where batches may be aborted, so that a small limit does not crawl through them. */
+    private static final int MIN_SCAN_BYTES = 64 << 10;
 
     private final RaftGroup group;
     private final PartitionLog log;
@@ -45,9 +51,10 @@ public final class ReadPath {
     private final Leadership leadership;
     private final MonotonicClock clock;
     private final Executor coldReads;
+    private final CommittedProducers producers;
     private final ReadBarriers barriers;
     private final RecentOffsets recent = new RecentOffsets();
-    private final List<CommitWaiter> waiters = new ArrayList<>();
+    private final CommitWaiters waiters = new CommitWaiters();
 
     private final PartitionSettings settings;
     private long appliedIndex;
@@ -61,6 +68,7 @@ public final class ReadPath {
             PartitionLog log,
             PartitionId partition,
             Leadership leadership,
+            CommittedProducers producers,
             PartitionSettings settings,
             MonotonicClock clock,
             Executor coldReads) {
@@ -68,6 +76,7 @@ public final class ReadPath {
         this.log = log;
         this.partition = partition;
         this.leadership = leadership;
+        this.producers = producers;
         this.clock = clock;
         this.coldReads = coldReads;
         this.barriers = new ReadBarriers(group, () -> appliedIndex);
@@ -77,6 +86,15 @@ public final class ReadPath {
 
     public long highWatermark() {
         return highWatermark;
+    }
+
+    /** Valid only while this replica may serve reads: until then, the transactions may be ahead of the reads or behind. */
+    private long lastStableOffset() {
+        return Math.max(startOffset(), producers.transactions().stableOffset(highWatermark));
+    }
+
+    private long endOffset(Isolation isolation) {
+        return isolation == Isolation.READ_COMMITTED ? lastStableOffset() : highWatermark;
     }
 
     /** Offset of the oldest record. */
@@ -113,24 +131,18 @@ public final class ReadPath {
     /** @param bytes the record bytes in this batch of committed entries */
     public void afterCommit(long bytes) {
         barriers.check(clock.nanos());
-        if (bytes > 0) {
-            waiters.forEach(waiter -> waiter.onCommitted(bytes));
-            waiters.removeIf(CommitWaiter::isDone);
-        }
+        waiters.afterCommit(bytes, highWatermark, lastStableOffset());
     }
 
     /** Wakes all waiters, whose next read returns a leader hint. */
     public void onLeadershipLost() {
         barriers.failAll(leadership.notLeader());
-        List<CommitWaiter> woken = List.copyOf(waiters);
-        waiters.clear();
-        woken.forEach(CommitWaiter::wake);
+        waiters.wakeAll();
     }
 
     public void tick(long nowNanos) {
         barriers.check(nowNanos);
-        waiters.forEach(waiter -> waiter.expire(nowNanos));
-        waiters.removeIf(CommitWaiter::isDone);
+        waiters.expire(nowNanos);
         recent.evictStored(log.storedOffset());
     }
 
@@ -144,7 +156,8 @@ public final class ReadPath {
         Failure rejection = checkReadable(request);
         if (rejection != null) {
             fail(request, rejection);
-        } else if (request.offset() == highWatermark || (request.maxBytes() <= 0 && !request.minOneBatch())) {
+        } else if (request.offset() >= endOffset(request.isolation())
+                || (request.maxBytes() <= 0 && !request.minOneBatch())) {
             complete(request, StoredEntries.NONE);
         } else {
             List<StoredEntry> entries = fromMemory(request);
@@ -162,13 +175,13 @@ public final class ReadPath {
         }
     }
 
-    public void awaitCommit(CommitWaiter waiter, long beyondOffset) {
-        if (!leadership.isLeader() || highWatermark > beyondOffset) {
+    public void awaitCommit(CommitWaiter waiter, long beyondOffset, Isolation isolation) {
+        if (!leadership.isLeader() || endOffset(isolation) > beyondOffset) {
             waiter.wake();
         } else if (waiterCount() >= settings.maxFetchWaiters()) {
             waiter.reject(tooManyWaiters());
         } else {
-            waiters.add(waiter);
+            waiters.add(waiter, isolation);
         }
     }
 
@@ -188,8 +201,13 @@ public final class ReadPath {
         if (rejection != null) {
             Callbacks.complete(failed, rejection);
         } else {
-            Callbacks.complete(found, new OffsetBounds(startOffset(), highWatermark, leadership.term()));
+            Callbacks.complete(
+                    found, new OffsetBounds(startOffset(), highWatermark, lastStableOffset(), leadership.term()));
         }
+    }
+
+    public void openTransactions(Consumer<List<OpenTransaction>> found, Consumer<Failure> failed) {
+        bounds(_ -> found.accept(producers.transactions().open()), failed);
     }
 
     /** Returns the error that prevents deleting records before this offset, or null. */
@@ -204,8 +222,8 @@ public final class ReadPath {
 
     /** Finds the first record with at least this timestamp. */
     public void offsetForTimestamp(
-            long timestampMs, Consumer<Optional<TimestampMatch>> found, Consumer<Failure> failed) {
-        searchTimestamp(timestampMs, MAX_SEARCHES, found, failed);
+            long timestampMs, Isolation isolation, Consumer<Optional<TimestampMatch>> found, Consumer<Failure> failed) {
+        searchTimestamp(timestampMs, isolation, 0, MAX_SEARCHES, found, failed);
     }
 
     // Reading
@@ -215,15 +233,25 @@ public final class ReadPath {
         long index = recent.indexOf(request.offset());
         return index < 0
                 ? List.of()
-                : group.inMemory(index, appliedIndex, Math.max(request.maxBytes(), 1)).stream()
+                : group.inMemory(index, appliedIndex, scanBytes(request)).stream()
                         .map(StoredEntry::of)
                         .toList();
     }
 
+    private int scanBytes(ReadRequest request) {
+        return Math.max(request.maxBytes(), mayMeetAborted(request) ? MIN_SCAN_BYTES : 1);
+    }
+
+    private boolean mayMeetAborted(ReadRequest request) {
+        return request.isolation() == Isolation.READ_COMMITTED
+                && request.offset() < producers.transactions().aborted().endOffset();
+    }
+
     private void readCold(ReadRequest request) {
+        int scanBytes = scanBytes(request);
         inBackground(
                 () -> {
-                    StoredEntries entries = log.readFromOffset(request.offset(), Math.max(request.maxBytes(), 1));
+                    StoredEntries entries = log.readFromOffset(request.offset(), scanBytes);
                     group.execute(() -> onColdRead(request, entries));
                 },
                 problem -> {
@@ -245,6 +273,15 @@ public final class ReadPath {
     }
 
     private void complete(ReadRequest request, StoredEntries entries) {
+        long endOffset = endOffset(request.isolation());
+        AbortedBatches aborted = mayMeetAborted(request) && !entries.list().isEmpty()
+                ? producers
+                        .transactions()
+                        .aborted()
+                        .between(
+                                request.offset(),
+                                entries.list().getLast().header().nextOffset())
+                : AbortedBatches.NONE;
         List<ByteBuffer> batches = new ArrayList<>();
         long sizeBytes = 0;
         long nextOffset = request.offset();
@@ -253,32 +290,74 @@ public final class ReadPath {
             if (entry.header().kind() != EntryKind.DATA || entryEnd <= request.offset()) {
                 continue;
             }
-            ByteBuffer batch = entry.payload();
-            boolean fits =
-                    sizeBytes + batch.remaining() <= request.maxBytes() || (batches.isEmpty() && request.minOneBatch());
-            if (!fits || entryEnd > highWatermark) {
+            if (entryEnd > endOffset) {
                 break;
             }
-            batches.add(batch);
-            sizeBytes += batch.remaining();
+            if (!aborted.contains(entry)) {
+                ByteBuffer batch = entry.payload();
+                if (sizeBytes + batch.remaining() > request.maxBytes()
+                        && !(batches.isEmpty() && request.minOneBatch())) {
+                    break;
+                }
+                batches.add(batch);
+                sizeBytes += batch.remaining();
+            }
             nextOffset = entryEnd;
+        }
+        long discardedBytes = request.isolation() == Isolation.READ_COMMITTED ? payloadBytes(entries) - sizeBytes : 0;
+        StoredEntries memory = entries;
+        if (discardedBytes > sizeBytes) {
+            // Only the returned batches are charged to the reader, so they must not keep much larger buffers alive.
+            batches.replaceAll(ReadPath::copy);
+            entries.close();
+            memory = StoredEntries.NONE;
         }
         Callbacks.complete(
                 request.done(),
                 new ReadOutcome.Found(
-                        batches, sizeBytes, nextOffset, highWatermark, startOffset(), leadership.term(), entries));
+                        batches,
+                        sizeBytes,
+                        nextOffset,
+                        discardedBytes,
+                        highWatermark,
+                        lastStableOffset(),
+                        startOffset(),
+                        leadership.term(),
+                        memory));
+    }
+
+    private static long payloadBytes(StoredEntries entries) {
+        return entries.list().stream()
+                .mapToLong(entry -> entry.payload().remaining())
+                .sum();
+    }
+
+    private static ByteBuffer copy(ByteBuffer batch) {
+        return ByteBuffer.allocate(batch.remaining()).put(batch.duplicate()).flip();
     }
 
     /** Searches the segments, then the entries that were not yet in segments when the search began. */
     private void searchTimestamp(
-            long timestampMs, int searchesLeft, Consumer<Optional<TimestampMatch>> found, Consumer<Failure> failed) {
+            long timestampMs,
+            Isolation isolation,
+            long fromOffset,
+            int searchesLeft,
+            Consumer<Optional<TimestampMatch>> found,
+            Consumer<Failure> failed) {
         Failure rejection = searchesLeft == 0 ? tooManyColdReads() : checkReadable();
         if (rejection != null) {
             Callbacks.complete(failed, rejection);
             return;
         }
-        TimestampScan scan = new TimestampScan(timestampMs, startOffset());
-        Runnable retry = () -> searchTimestamp(timestampMs, searchesLeft - 1, found, failed);
+        long startOffset = Math.max(fromOffset, startOffset());
+        TimestampScan scan = isolation == Isolation.READ_COMMITTED
+                ? new TimestampScan(
+                        timestampMs,
+                        startOffset,
+                        lastStableOffset(),
+                        producers.transactions().aborted())
+                : new TimestampScan(timestampMs, startOffset, Long.MAX_VALUE, null);
+        Runnable retry = () -> searchTimestamp(timestampMs, isolation, fromOffset, searchesLeft - 1, found, failed);
         Consumer<Optional<TimestampMatch>> complete = match -> {
             if (scan.fromOffset() < startOffset()) {
                 retry.run();
@@ -304,10 +383,12 @@ public final class ReadPath {
         inBackground(
                 () -> {
                     long storedIndex = log.storedIndex();
-                    Optional<TimestampMatch> stored = scan.inSegments(log);
+                    TimestampScan.Progress stored = scan.inSegments(log);
                     group.execute(() -> {
-                        if (stored.isPresent()) {
-                            complete.accept(stored);
+                        if (stored.match().isPresent()) {
+                            complete.accept(stored.match());
+                        } else if (stored.resumeOffset() >= 0) {
+                            searchTimestamp(timestampMs, isolation, stored.resumeOffset(), MAX_SEARCHES, found, failed);
                         } else {
                             candidatesInMemory(scan, storedIndex + 1).ifPresentOrElse(scanMemory, retry);
                         }

@@ -12,4 +12,9 @@ import java.util.function.Consumer;
  * @param done called exactly once, on the event loop; must not block
  */
 public record ReadRequest(
-        long offset, int maxBytes, boolean minOneBatch, int leaderEpoch, Consumer<ReadOutcome> done) {}
+        long offset,
+        int maxBytes,
+        boolean minOneBatch,
+        int leaderEpoch,
+        Isolation isolation,
+        Consumer<ReadOutcome> done) {}

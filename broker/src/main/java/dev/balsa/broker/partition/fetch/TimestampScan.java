@@ -1,5 +1,6 @@
 package dev.balsa.broker.partition.fetch;
 
+import dev.balsa.broker.partition.producerstate.AbortedTransactions;
 import dev.balsa.common.compression.Decompressor;
 import dev.balsa.common.record.InvalidBatchException;
 import dev.balsa.common.record.RecordBatch;
@@ -13,25 +14,47 @@ import dev.balsa.raft.log.EntryKind;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the first record at or after {@code fromOffset} with at least a timestamp. A batch's maximum timestamp only makes
  * it a candidate, since its matching records may be deleted. Scans read and decompress, so they do not run on an event
  * loop.
+ *
+ * @param stableOffset records from here on do not match
+ * @param aborted records of these transactions do not match; null to find them too
  */
-record TimestampScan(long timestampMs, long fromOffset) {
+record TimestampScan(
+        long timestampMs,
+        long fromOffset,
+        long stableOffset,
+        @Nullable AbortedTransactions aborted) {
+    /** Bounds the time for which a scan over aborted batches occupies a thread. */
+    private static final int MAX_CANDIDATES = 128;
+
     private static final int WINDOW_BYTES = 16 << 10;
+
+    /**
+     * The result of scanning segments.
+     *
+     * @param resumeOffset where to continue an unfinished scan, or -1
+     */
+    record Progress(Optional<TimestampMatch> match, long resumeOffset) {}
 
     /** Reads the entry's header only. */
     boolean isCandidate(Entry entry) {
         return entry.kind() == EntryKind.DATA
                 && EntryFrame.maxTimestampMs(entry) >= timestampMs
-                && EntryFrame.nextOffset(entry) > fromOffset;
+                && EntryFrame.nextOffset(entry) > fromOffset
+                && EntryFrame.baseOffset(entry) < stableOffset;
     }
 
-    Optional<TimestampMatch> inSegments(PartitionLog log) throws IOException {
+    Progress inSegments(PartitionLog log) throws IOException {
         long offset = log.offsetForTimestamp(timestampMs, fromOffset);
-        while (offset >= 0) {
+        for (int candidates = 0; offset >= 0 && offset < stableOffset; candidates++) {
+            if (candidates == MAX_CANDIDATES) {
+                return new Progress(Optional.empty(), offset);
+            }
             try (StoredEntries entries = log.readFromOffset(offset, 1)) {
                 if (entries.list().isEmpty()) {
                     throw new IOException("the batch at offset " + offset + " was deleted during the search");
@@ -39,12 +62,12 @@ record TimestampScan(long timestampMs, long fromOffset) {
                 StoredEntry candidate = entries.list().getFirst();
                 Optional<TimestampMatch> match = inBatch(candidate);
                 if (match.isPresent()) {
-                    return match;
+                    return new Progress(match, -1);
                 }
                 offset = log.offsetForTimestamp(timestampMs, candidate.header().nextOffset());
             }
         }
-        return Optional.empty();
+        return new Progress(Optional.empty(), -1);
     }
 
     Optional<TimestampMatch> inEntries(List<Entry> candidates) {
@@ -58,6 +81,11 @@ record TimestampScan(long timestampMs, long fromOffset) {
     }
 
     private Optional<TimestampMatch> inBatch(StoredEntry entry) {
+        if (aborted != null
+                && aborted.between(entry.header().baseOffset(), entry.header().nextOffset())
+                        .contains(entry)) {
+            return Optional.empty();
+        }
         int leaderEpoch = entry.header().term();
         try (RecordReader reader = new Decompressor().stream(RecordBatch.of(entry.payload()), new byte[WINDOW_BYTES])) {
             while (reader.hasNext()) {

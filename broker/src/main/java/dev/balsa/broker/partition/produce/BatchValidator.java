@@ -58,9 +58,9 @@ public final class BatchValidator {
         try {
             received.verifyChecksum();
             received.verifyHeader();
-            if (received.isTransactional() || received.isControl()) {
-                throw invalid("the batch is marked as " + (received.isControl() ? "a control batch" : "transactional")
-                        + ", which this broker does not accept from clients; clear that attribute");
+            if (received.isControl()) {
+                throw invalid(
+                        "the batch is marked as a control batch, which this broker does not accept from clients; clear that attribute");
             }
             RecordBatch batch = received.hasLogAppendTime() || received.hasUnusedAttributes()
                     ? withCreateTime(received, received.maxTimestampMs())
@@ -80,7 +80,8 @@ public final class BatchValidator {
                     batch.producerId(),
                     batch.producerEpoch(),
                     batch.baseSequence(),
-                    batch.lastSequence());
+                    batch.lastSequence(),
+                    batch.isTransactional());
         } catch (InvalidBatchException e) {
             throw toFailure(e);
         }

@@ -18,7 +18,8 @@ public record CheckedBatch(
         long producerId,
         int producerEpoch,
         int baseSequence,
-        int lastSequence) {
+        int lastSequence,
+        boolean isTransactional) {
     public int sizeBytes() {
         return bytes.remaining();
     }

@@ -7,10 +7,14 @@ import dev.balsa.broker.partition.common.Callbacks;
 import dev.balsa.broker.partition.common.Leadership;
 import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.producerstate.CommittedProducers;
+import dev.balsa.broker.partition.producerstate.MarkerPayload;
 import dev.balsa.broker.partition.producerstate.ProducerStateStore;
 import dev.balsa.broker.partition.producerstate.WrittenBatch;
+import dev.balsa.broker.retention.ControlProposal;
+import dev.balsa.broker.transaction.TransactionMarker;
 import dev.balsa.common.record.InvalidBatchException;
 import dev.balsa.common.record.RecordBatch;
+import dev.balsa.log.entry.ControlPayload;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.core.RejectReason;
 import dev.balsa.raft.log.Entry;
@@ -19,6 +23,7 @@ import dev.balsa.raft.runtime.MonotonicClock;
 import dev.balsa.raft.runtime.RaftGroup;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -26,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Queues, deduplicates, proposes and acknowledges a partition's writes in arrival order. Only one proposal awaits
  * Raft's acceptance at a time, and it is accepted or rejected as a whole, so no sequence check can depend on a rejected
- * batch. Event loop only.
+ * batch. Transaction markers take the same path, but overtake the queued batches. Event loop only.
  */
 public final class ProducePath {
     private static final int TAIL_READ_BYTES = 1 << 20;
@@ -37,17 +42,25 @@ public final class ProducePath {
 
     private record Retry(ProduceWrite write, TailBatch original) {}
 
-    private record Proposal(long token, List<Accepted> accepted, List<Retry> retries) {}
+    /** Has either batches or markers, since a full disk rejects only batches. */
+    private record Proposal(
+            long token, List<Accepted> accepted, List<Retry> retries, List<PendingMarkers.Request> markers) {
+        int size() {
+            return accepted.size() + markers.size();
+        }
+    }
 
     private final RaftGroup group;
     private final Leadership leadership;
     private final ProducerDeduplicator deduplicator;
+    private final TransactionGate gate;
     private final CommittedProducers producers;
     private final PendingProduces pending;
     private final UncommittedBytes brokerBudget;
     private final MonotonicClock clock;
     private final Supplier<Failure> lost;
     private final WriteQueue queue = new WriteQueue();
+    private final PendingMarkers markers = new PendingMarkers();
 
     private final PartitionSettings settings;
     private long lastToken;
@@ -55,6 +68,8 @@ public final class ProducePath {
     private boolean flushing;
     private boolean flushRequested;
     private boolean tailLoaded;
+    /** Whether held writes may be able to proceed. */
+    private boolean recheckHeld;
 
     public ProducePath(
             RaftGroup group,
@@ -63,12 +78,15 @@ public final class ProducePath {
             PartitionSettings settings,
             MonotonicClock clock,
             LongSupplier logStartOffset,
-            UncommittedBytes brokerBudget) {
+            UncommittedBytes brokerBudget,
+            AbortedMemory.Share abortedMemory) {
         this.brokerBudget = brokerBudget;
         this.group = group;
         this.leadership = leadership;
         this.producers = producers;
         this.deduplicator = new ProducerDeduplicator(producers);
+        this.gate = new TransactionGate(
+                producers, settings.maxProducers(), abortedMemory, group::execute, this::requestRecheck);
         this.pending = new PendingProduces(logStartOffset, brokerBudget);
         this.clock = clock;
         this.lost = leadership::lost;
@@ -76,7 +94,9 @@ public final class ProducePath {
     }
 
     public void submit(ProduceWrite write) {
-        if (queue.sizeBytes() + write.batch().sizeBytes() > settings.maxQueuedBytes()) {
+        // Held writes leave half of the queue to those that need no transaction coordinator.
+        boolean holdsTooMuch = write.batch().isTransactional() && queue.heldBytes() > settings.maxQueuedBytes() / 2;
+        if (holdsTooMuch || queue.sizeBytes() + write.batch().sizeBytes() > settings.maxQueuedBytes()) {
             submitFailed(new WriteQueue.Item.Failed(
                     write.pipeline(),
                     throttled("this partition's write queue is full"),
@@ -91,6 +111,12 @@ public final class ProducePath {
     /** Queues a write that has already failed, to keep responses in order. */
     public void submitFailed(WriteQueue.Item.Failed failed) {
         queue.addFailed(failed);
+        requestFlush();
+    }
+
+    /** Appends a marker, and completes the future once it is committed. */
+    public void submit(TransactionMarker marker, CompletableFuture<Void> committed) {
+        markers.add(new PendingMarkers.Request(marker, committed));
         requestFlush();
     }
 
@@ -110,15 +136,16 @@ public final class ProducePath {
 
     public void onSnapshotInstalled(ProducerStateStore.Saved state) {
         tailLoaded = false;
-        deduplicator.dropTail();
+        dropTail();
         producers.restore(state);
     }
 
     public void onLeadershipLost() {
         tailLoaded = false;
-        deduplicator.dropTail();
+        dropTail();
         pending.failAll(leadership.lost());
-        requestFlush();
+        markers.failUncommitted(leadership.lost());
+        requestRecheck();
     }
 
     /** Fails the in-flight proposal, because a halted group delivers no further callbacks. */
@@ -136,21 +163,30 @@ public final class ProducePath {
         if (proposal == null) {
             return;
         }
-        List<Entry> entries = leadership.isLeaderIn(term)
-                ? inMemory(firstIndex, firstIndex + proposal.accepted().size() - 1)
-                : List.of();
-        if (entries.size() != proposal.accepted().size() || entries.getLast().term() != term) {
+        List<Entry> entries =
+                leadership.isLeaderIn(term) ? inMemory(firstIndex, firstIndex + proposal.size() - 1) : List.of();
+        if (entries.size() != proposal.size() || entries.getLast().term() != term) {
             // Leadership was lost after the append: the entries may be truncated or may still commit.
-            deduplicator.dropTail();
+            dropTail();
             rejectAll(proposal, leadership.lost());
             return;
         }
-        for (int i = 0; i < entries.size(); i++) {
+        gate.onProposalDecided();
+        for (int i = 0; i < proposal.markers().size(); i++) {
+            gate.onMarker(proposal.markers().get(i).marker(), entries.get(i));
+            markers.onAppended(proposal.markers().get(i), entries.get(i));
+            recheckHeld = true;
+        }
+        for (int i = 0; i < proposal.accepted().size(); i++) {
             BatchLocation location = BatchLocation.of(entries.get(i));
             Accepted accepted = proposal.accepted().get(i);
             if (accepted.tail() != null) {
                 accepted.tail()
                         .write(location.baseOffset(), location.appendTimeMs(), location.index(), location.term());
+            }
+            CheckedBatch batch = accepted.write().batch();
+            if (batch.isTransactional()) {
+                gate.onBatch(batch.producerId(), (short) batch.producerEpoch(), location);
             }
             pending.onAppended(location, accepted.write());
         }
@@ -166,6 +202,8 @@ public final class ProducePath {
             return;
         }
         deduplicator.onProposalsRejected();
+        gate.onProposalDecided();
+        recheckHeld = true;
         Failure failure = switch (reason) {
             case NOT_LEADER -> leadership.isLeader() ? leadership.notYetReady() : leadership.notLeader();
             case OVERLOADED -> throttled("this partition has too much uncommitted data");
@@ -185,11 +223,29 @@ public final class ProducePath {
     public void onCommitted(Entry entry) {
         RecordBatch batch = entry.kind() == EntryKind.DATA ? header(entry) : null;
         if (batch != null && batch.hasProducerId()) {
-            deduplicator.onCommitted(batch.producerId(), batch.producerEpoch(), written(entry, batch));
+            deduplicator.onCommitted(
+                    batch.producerId(), batch.producerEpoch(), batch.isTransactional(), written(entry, batch));
+            if (batch.isTransactional()) {
+                gate.onCommitted(batch.producerId(), entry.index());
+            }
         } else {
-            producers.apply(entry.index(), EntryFrame.appendTimeMs(entry));
+            applyWithoutProducer(entry);
         }
         pending.onCommitted(entry.index(), entry.term(), lost);
+        markers.onCommitted(entry, lost);
+    }
+
+    private void applyWithoutProducer(Entry entry) {
+        long appendTimeMs = EntryFrame.appendTimeMs(entry);
+        TransactionMarker marker = MarkerPayload.decode(entry);
+        if (marker != null) {
+            producers.apply(marker, entry.index(), appendTimeMs, EntryFrame.nextOffset(entry));
+            gate.onCommitted(marker.producerId(), entry.index());
+        } else if (entry.kind() == EntryKind.LOG_START) {
+            producers.applyLogStart(entry.index(), appendTimeMs, ControlPayload.logStart(entry));
+        } else {
+            producers.apply(entry.index(), appendTimeMs);
+        }
     }
 
     /** Called after each batch of committed entries. */
@@ -201,20 +257,29 @@ public final class ProducePath {
 
     public void tick(long nowNanos) {
         pending.expire(nowNanos);
-        queue.expire(nowNanos, ProducePath::queueTimeout);
+        queue.expire(nowNanos, ProducePath::queueTimeout, ProducePath::heldTimeout);
         loadTail();
         requestFlush();
     }
 
     public boolean isIdle() {
-        return pending.isEmpty() && queue.isEmpty() && (tailLoaded || !leadership.isLeader());
+        return pending.isEmpty() && queue.isEmpty() && markers.isEmpty() && (tailLoaded || !leadership.isLeader());
     }
 
     // Proposing
 
+    private void requestRecheck() {
+        recheckHeld = true;
+        requestFlush();
+    }
+
+    private boolean hasWork() {
+        return queue.peek() != null || markers.hasQueued() || (recheckHeld && !queue.isEmpty());
+    }
+
     /** Defers the proposal to a later task, so that writes arriving together are batched. */
     private void requestFlush() {
-        if (!flushRequested && !queue.isEmpty()) {
+        if (!flushRequested && hasWork()) {
             flushRequested = true;
             group.execute(() -> {
                 flushRequested = false;
@@ -228,8 +293,29 @@ public final class ProducePath {
             return;
         }
         flushing = true;
-        while (inFlight == null && !queue.isEmpty() && flushOnce()) {}
+        if (inFlight == null && markers.hasQueued()) {
+            proposeMarkers(markers.takeQueued());
+        }
+        if (inFlight == null && recheckHeld) {
+            recheckHeld = false;
+            queue.releaseHeld();
+        }
+        while (inFlight == null && queue.peek() != null && flushOnce()) {}
         flushing = false;
+    }
+
+    private void proposeMarkers(List<PendingMarkers.Request> requests) {
+        if (!leadership.isLeader()) {
+            requests.forEach(request -> request.fail(leadership.notLeader()));
+            return;
+        }
+        lastToken++;
+        inFlight = new Proposal(lastToken, List.of(), List.of(), requests);
+        group.propose(
+                lastToken,
+                requests.stream()
+                        .map(request -> new ControlProposal(EntryKind.MARKER, MarkerPayload.encode(request.marker())))
+                        .toList());
     }
 
     /** @return whether it made progress */
@@ -239,12 +325,16 @@ public final class ProducePath {
         long proposalBytes = 0;
         boolean progress = false;
         for (WriteQueue.Item head = queue.peek(); head != null; head = queue.peek()) {
+            TransactionGate.Decision admission = admit(head);
+            if (admission instanceof TransactionGate.Decision.Wait) {
+                queue.hold();
+                continue;
+            }
             switch (head) {
                 case WriteQueue.Item.Failed failed -> failed.complete();
                 case WriteQueue.Item.Write(ProduceWrite write) -> {
-                    Failure rejection = validate(write);
-                    if (rejection != null) {
-                        PendingProduces.reject(write, rejection);
+                    if (admission instanceof TransactionGate.Decision.Reject(Failure failure)) {
+                        PendingProduces.reject(write, failure);
                     } else if (hasCapacity(proposalBytes, write.batch().sizeBytes())) {
                         write.pipeline().resume();
                         proposalBytes +=
@@ -262,6 +352,18 @@ public final class ProducePath {
         return progress;
     }
 
+    private TransactionGate.Decision admit(WriteQueue.Item item) {
+        boolean isBehindHeld = queue.isBehindHeld(item);
+        if (!(item instanceof WriteQueue.Item.Write(ProduceWrite write))) {
+            return isBehindHeld ? TransactionGate.WAIT : TransactionGate.PASS;
+        }
+        Failure rejection = isBehindHeld ? null : validate(write);
+        if (rejection != null) {
+            return new TransactionGate.Decision.Reject(rejection);
+        }
+        return isBehindHeld ? TransactionGate.WAIT : gate.decide(write);
+    }
+
     /** @return whether the batch was accepted for the log */
     private boolean decide(ProduceWrite write, List<Accepted> accepted, List<Retry> retries) {
         if (!write.batch().isIdempotent()) {
@@ -270,6 +372,7 @@ public final class ProducePath {
         }
         switch (deduplicator.decide(write.batch())) {
             case ProducerDeduplicator.Decision.Append() -> {
+                gate.propose(write.batch());
                 accepted.add(new Accepted(completeIfNoAcks(write), deduplicator.propose(write.batch())));
                 return true;
             }
@@ -300,7 +403,7 @@ public final class ProducePath {
             return;
         }
         lastToken++;
-        inFlight = new Proposal(lastToken, accepted, retries);
+        inFlight = new Proposal(lastToken, accepted, retries, List.of());
         group.propose(
                 lastToken,
                 accepted.stream()
@@ -321,6 +424,7 @@ public final class ProducePath {
     private void rejectAll(Proposal proposal, Failure failure) {
         proposal.accepted().forEach(accepted -> PendingProduces.reject(accepted.write(), failure));
         proposal.retries().forEach(retry -> PendingProduces.reject(retry.write(), failure));
+        proposal.markers().forEach(request -> request.fail(failure));
         requestFlush();
     }
 
@@ -375,6 +479,7 @@ public final class ProducePath {
                 write.deadlineNanos(),
                 write.pipeline(),
                 write.resume(),
+                write.registration(),
                 outcome -> {});
     }
 
@@ -389,6 +494,11 @@ public final class ProducePath {
 
     private static Failure queueTimeout() {
         return throttled("the batch timed out in the write queue");
+    }
+
+    private static Failure heldTimeout() {
+        return throttled(
+                "the batch timed out waiting for the transaction coordinator to register this partition or to end the producer's previous transaction");
     }
 
     private static Failure diskFull() {
@@ -418,14 +528,26 @@ public final class ProducePath {
         if (producers.appliedIndex() + entries.size() < lastIndex) {
             return;
         }
-        deduplicator.dropTail();
+        dropTail();
         for (Entry entry : entries) {
             RecordBatch batch = entry.kind() == EntryKind.DATA ? header(entry) : null;
             if (batch != null && batch.hasProducerId()) {
                 deduplicator.addInherited(batch.producerId(), batch.producerEpoch(), written(entry, batch));
+                if (batch.isTransactional()) {
+                    gate.onBatch(batch.producerId(), batch.producerEpoch(), BatchLocation.of(entry));
+                }
+            }
+            TransactionMarker marker = MarkerPayload.decode(entry);
+            if (marker != null) {
+                gate.onMarker(marker, entry);
             }
         }
         tailLoaded = true;
+    }
+
+    private void dropTail() {
+        deduplicator.dropTail();
+        gate.dropTail();
     }
 
     private List<Entry> inMemory(long fromIndex, long toIndex) {

@@ -1,6 +1,7 @@
 package dev.balsa.broker.partition.produce;
 
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A request to append one batch to one partition.
@@ -9,6 +10,7 @@ import java.util.function.Consumer;
  * @param deadlineNanos on the monotonic clock; the response comes at most one tick later
  * @param pipeline orders one caller's writes to this partition
  * @param resume acknowledges and clears the pipeline's earlier failure
+ * @param registration present exactly if the batch is transactional
  * @param done called exactly once, on the event loop; must not block
  */
 public record ProduceWrite(
@@ -18,4 +20,11 @@ public record ProduceWrite(
         long deadlineNanos,
         WritePipeline pipeline,
         boolean resume,
-        Consumer<ProduceOutcome> done) {}
+        @Nullable Registration registration,
+        Consumer<ProduceOutcome> done) {
+    public ProduceWrite {
+        if (batch.isTransactional() != (registration != null)) {
+            throw new IllegalArgumentException("a batch needs a registration exactly if it is transactional");
+        }
+    }
+}

@@ -99,8 +99,8 @@ final class ProducerDeduplicator {
     }
 
     /** A committed batch moves from the tail to the committed state. */
-    void onCommitted(long producerId, int epoch, WrittenBatch batch) {
-        committed.apply(producerId, epoch, batch);
+    void onCommitted(long producerId, int epoch, boolean isTransactional, WrittenBatch batch) {
+        committed.apply(producerId, epoch, isTransactional, batch);
         ArrayDeque<TailBatch> uncommitted = tail.get(producerId);
         if (uncommitted == null) {
             return;

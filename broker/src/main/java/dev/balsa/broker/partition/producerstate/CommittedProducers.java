@@ -1,8 +1,9 @@
 package dev.balsa.broker.partition.producerstate;
 
+import dev.balsa.broker.transaction.TransactionMarker;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -12,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The idempotent producer state derived from committed entries, identical on every replica. Does not validate batches;
  * that happens before the append. Evicts by count and by age, measured in entry append times because local clocks would
- * make replicas diverge.
+ * make replicas diverge. A producer with an open transaction is never evicted.
  */
 public final class CommittedProducers {
     private final int maxProducers;
@@ -22,12 +23,14 @@ public final class CommittedProducers {
     private final LinkedHashMap<Long, ProducerState> producers = new LinkedHashMap<>();
 
     private final Set<Long> changed = new LinkedHashSet<>();
+    private CommittedTransactions transactions;
     private long appliedIndex;
     private long lastAppendTimeMs;
 
     public CommittedProducers(int maxProducers, long expiryMs, ProducerStateStore.Saved saved) {
         this.maxProducers = maxProducers;
         this.expiryMs = expiryMs;
+        this.transactions = new CommittedTransactions(maxProducers, expiryMs, saved);
         load(saved);
     }
 
@@ -35,6 +38,7 @@ public final class CommittedProducers {
     public void restore(ProducerStateStore.Saved saved) {
         producers.clear();
         changed.clear();
+        transactions = new CommittedTransactions(maxProducers, expiryMs, saved);
         load(saved);
     }
 
@@ -52,15 +56,24 @@ public final class CommittedProducers {
         return appliedIndex;
     }
 
+    /** The result is replaced when a snapshot is restored. */
+    public CommittedTransactions transactions() {
+        return transactions;
+    }
+
     /** Returns the producer's state, or null if it is unknown or expired. */
     @Nullable
     public ProducerState find(long producerId) {
         ProducerState state = producers.get(producerId);
-        return state == null || hasExpired(state) ? null : state;
+        return state == null || (hasExpired(state) && !transactions.isOpen(producerId)) ? null : state;
     }
 
-    Collection<ProducerState> all() {
-        return List.copyOf(producers.values());
+    ProducerStateStore.Saved snapshot() {
+        return new ProducerStateStore.Saved(
+                appliedIndex,
+                List.copyOf(producers.values()),
+                transactions.all(),
+                transactions.aborted().all());
     }
 
     /** Applies an entry without a producer id, which only advances the index and time. */
@@ -70,8 +83,24 @@ public final class CommittedProducers {
         }
     }
 
+    /** Applies a marker. {@code endOffset} is the offset after the last record before it. */
+    public void apply(TransactionMarker marker, long index, long appendTimeMs, long endOffset) {
+        if (isNew(index)) {
+            advance(index, appendTimeMs);
+            transactions.onMarker(marker, index, appendTimeMs, endOffset);
+        }
+    }
+
+    /** Applies an entry that advances the log start offset. */
+    public void applyLogStart(long index, long appendTimeMs, long logStartOffset) {
+        if (isNew(index)) {
+            advance(index, appendTimeMs);
+            transactions.aborted().dropBefore(logStartOffset);
+        }
+    }
+
     /** Applies an idempotent batch. Skips entries that are redelivered after a restart. */
-    public void apply(long producerId, int epoch, WrittenBatch batch) {
+    public void apply(long producerId, int epoch, boolean isTransactional, WrittenBatch batch) {
         if (!isNew(batch.index())) {
             return;
         }
@@ -86,9 +115,10 @@ public final class CommittedProducers {
         batches.add(batch);
         producers.put(producerId, new ProducerState(producerId, epoch, batches));
         changed.add(producerId);
-        while (producers.size() > maxProducers) {
-            evictEldest();
+        if (isTransactional) {
+            transactions.onBatch(producerId, (short) epoch, batch);
         }
+        evict();
     }
 
     boolean hasChanges() {
@@ -97,18 +127,11 @@ public final class CommittedProducers {
 
     /** Returns and clears the changes since the previous call. */
     ProducerStateStore.Change takeChange() {
-        List<ProducerState> written = new ArrayList<>();
-        List<Long> removed = new ArrayList<>();
-        for (Long producerId : changed) {
-            ProducerState state = producers.get(producerId);
-            if (state == null) {
-                removed.add(producerId);
-            } else {
-                written.add(state);
-            }
-        }
-        changed.clear();
-        return new ProducerStateStore.Change(appliedIndex, written, removed);
+        return new ProducerStateStore.Change(
+                appliedIndex,
+                RowChanges.take(changed, producers::get),
+                transactions.takeChanges(),
+                transactions.aborted().takeChanges());
     }
 
     private boolean isNew(long index) {
@@ -118,16 +141,29 @@ public final class CommittedProducers {
     private void advance(long index, long appendTimeMs) {
         appliedIndex = index;
         lastAppendTimeMs = appendTimeMs;
-        while (!producers.isEmpty() && hasExpired(producers.firstEntry().getValue())) {
-            evictEldest();
-        }
+        transactions.evict(appendTimeMs);
+        evict();
     }
 
     private boolean hasExpired(ProducerState state) {
         return lastAppendTimeMs - state.last().appendTimeMs() > expiryMs;
     }
 
-    private void evictEldest() {
-        changed.add(producers.pollFirstEntry().getKey());
+    /** Producers with an open transaction do not count toward the limit. */
+    private void evict() {
+        if (producers.isEmpty()) {
+            return;
+        }
+        Iterator<ProducerState> eldestFirst = producers.values().iterator();
+        while (eldestFirst.hasNext()) {
+            ProducerState state = eldestFirst.next();
+            if (producers.size() - transactions.openCount() <= maxProducers && !hasExpired(state)) {
+                return;
+            }
+            if (!transactions.isOpen(state.producerId())) {
+                eldestFirst.remove();
+                changed.add(state.producerId());
+            }
+        }
     }
 }

@@ -4,27 +4,43 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import java.util.zip.CRC32C;
 
 /**
- * Serializes a partition's producer snapshot. Big-endian: version u32, applied index u64, count u32, per producer a
- * length u32 and {@link ProducerState#encode}, then a CRC32C u32 of all preceding bytes.
+ * Serializes a partition's producer snapshot. Big-endian: version u32, applied index u64, lists, then a CRC32C u32 of
+ * all preceding bytes. A list is a count u32, and per element a length u32 and its bytes. Version 1 has a list of {@link
+ * ProducerState}. Version 2 adds lists of {@link TransactionState} and {@link AbortedChunk}; it is written only if they
+ * have elements, which takes feature level 3.
  */
 final class ProducerSnapshotCodec {
-    private static final int VERSION = 1;
+    private static final int WITHOUT_TRANSACTIONS = 1;
+    private static final int VERSION = 2;
     private static final int FIXED_BYTES = 4 + 8 + 4 + 4;
 
     private ProducerSnapshotCodec() {}
 
     static byte[] encode(ProducerStateStore.Saved state) {
-        List<byte[]> producers =
-                state.producers().stream().map(ProducerState::encode).toList();
-        int sizeBytes = producers.stream().mapToInt(bytes -> 4 + bytes.length).sum();
-        ByteBuffer out = ByteBuffer.allocate(FIXED_BYTES + sizeBytes)
-                .putInt(VERSION)
-                .putLong(state.appliedIndex())
-                .putInt(producers.size());
-        producers.forEach(bytes -> out.putInt(bytes.length).put(bytes));
+        boolean hasTransactions =
+                !state.transactions().isEmpty() || !state.aborted().isEmpty();
+        List<List<byte[]>> lists = new ArrayList<>();
+        lists.add(state.producers().stream().map(ProducerState::encode).toList());
+        if (hasTransactions) {
+            lists.add(
+                    state.transactions().stream().map(TransactionState::encode).toList());
+            lists.add(state.aborted().stream().map(AbortedChunk::encode).toList());
+        }
+        int sizeBytes = lists.stream()
+                .flatMap(List::stream)
+                .mapToInt(bytes -> 4 + bytes.length)
+                .sum();
+        ByteBuffer out = ByteBuffer.allocate(FIXED_BYTES + 4 * (lists.size() - 1) + sizeBytes)
+                .putInt(hasTransactions ? VERSION : WITHOUT_TRANSACTIONS)
+                .putLong(state.appliedIndex());
+        for (List<byte[]> list : lists) {
+            out.putInt(list.size());
+            list.forEach(bytes -> out.putInt(bytes.length).put(bytes));
+        }
         return out.putInt(checksum(out.array(), out.position())).array();
     }
 
@@ -36,31 +52,48 @@ final class ProducerSnapshotCodec {
         }
         ByteBuffer in = ByteBuffer.wrap(bytes, 0, bytes.length - 4);
         int version = in.getInt();
-        if (version != VERSION) {
+        if (version != VERSION && version != WITHOUT_TRANSACTIONS) {
             throw new IOException("the producer snapshot has version " + version + ", but this broker supports "
                     + VERSION + "; run a newer version");
         }
         long appliedIndex = in.getLong();
-        int count = in.getInt();
-        List<ProducerState> producers = new ArrayList<>();
+        ProducerStateStore.Saved state;
         try {
-            for (int i = 0; i < count; i++) {
-                int length = in.remaining() < 4 ? -1 : in.getInt();
-                if (length < 0 || length > in.remaining()) {
-                    throw new IllegalArgumentException("truncated producer entry");
-                }
-                byte[] producer = new byte[length];
-                in.get(producer);
-                producers.add(ProducerState.decode(producer));
-            }
+            List<ProducerState> producers = list(in, ProducerState::decode);
+            state = version == WITHOUT_TRANSACTIONS
+                    ? new ProducerStateStore.Saved(appliedIndex, producers)
+                    : new ProducerStateStore.Saved(
+                            appliedIndex,
+                            producers,
+                            list(in, TransactionState::decode),
+                            list(in, AbortedChunk::decode));
         } catch (IllegalArgumentException e) {
             throw new IOException("cannot parse the producer snapshot: " + e.getMessage(), e);
         }
-        if (count < 0 || appliedIndex < 0 || in.hasRemaining()) {
-            throw new IOException("inconsistent producer snapshot: " + count + " producers, applied index "
-                    + appliedIndex + ", " + in.remaining() + " bytes left over");
+        if (appliedIndex < 0 || in.hasRemaining()) {
+            throw new IOException("inconsistent producer snapshot: applied index " + appliedIndex + ", "
+                    + in.remaining() + " bytes left over");
         }
-        return new ProducerStateStore.Saved(appliedIndex, producers);
+        return state;
+    }
+
+    private static <T> List<T> list(ByteBuffer in, Function<byte[], T> decoder) {
+        List<T> list = new ArrayList<>();
+        for (int left = size(in); left > 0; left--) {
+            byte[] element = new byte[size(in)];
+            in.get(element);
+            list.add(decoder.apply(element));
+        }
+        return list;
+    }
+
+    /** Reads a count or length, neither of which can exceed the remaining bytes. */
+    private static int size(ByteBuffer in) {
+        int size = in.remaining() < 4 ? -1 : in.getInt();
+        if (size < 0 || size > in.remaining()) {
+            throw new IllegalArgumentException("a list is truncated");
+        }
+        return size;
     }
 
     private static int checksum(byte[] bytes, int length) {

@@ -42,7 +42,7 @@ public final class ProducerSnapshots implements GroupSnapshots {
         if (appliedIndex < at.id().index()) {
             throw new IOException("the producer state is at index " + appliedIndex + ", but the log starts " + at);
         }
-        ProducerStateStore.Saved state = new ProducerStateStore.Saved(appliedIndex, List.copyOf(producers.all()));
+        ProducerStateStore.Saved state = producers.snapshot();
         return new LazySnapshotReader(() -> ProducerSnapshotCodec.encode(state));
     }
 

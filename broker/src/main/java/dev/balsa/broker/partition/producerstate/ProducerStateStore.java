@@ -55,23 +55,39 @@ public interface ProducerStateStore {
     void delete(GroupId group) throws IOException;
 
     /** @param appliedIndex the last entry reflected in the state, or 0 */
-    record Saved(long appliedIndex, List<ProducerState> producers) {
+    record Saved(
+            long appliedIndex,
+            List<ProducerState> producers,
+            List<TransactionState> transactions,
+            List<AbortedChunk> aborted) {
         public static final Saved NONE = new Saved(0, List.of());
 
         public Saved {
             producers = List.copyOf(producers);
+            transactions = List.copyOf(transactions);
+            aborted = List.copyOf(aborted);
+        }
+
+        /** The state of a partition without transactions. */
+        public Saved(long appliedIndex, List<ProducerState> producers) {
+            this(appliedIndex, producers, List.of(), List.of());
+        }
+
+        /** Returns the change that creates this state from nothing. */
+        public Change asChange() {
+            return new Change(
+                    appliedIndex, RowChanges.of(producers), RowChanges.of(transactions), RowChanges.of(aborted));
         }
     }
 
     /**
      * @param appliedIndex the last entry reflected in the change
-     * @param written new or updated producers
-     * @param removed ids of evicted producers
+     * @param producers keyed by producer id, as are {@code transactions}
+     * @param aborted keyed by {@link AbortedChunk#key}
      */
-    record Change(long appliedIndex, List<ProducerState> written, List<Long> removed) {
-        public Change {
-            written = List.copyOf(written);
-            removed = List.copyOf(removed);
-        }
-    }
+    record Change(
+            long appliedIndex,
+            RowChanges<ProducerState> producers,
+            RowChanges<TransactionState> transactions,
+            RowChanges<AbortedChunk> aborted) {}
 }

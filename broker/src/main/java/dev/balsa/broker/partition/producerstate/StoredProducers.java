@@ -26,16 +26,20 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores producer state with one row per producer and one for the applied index. An incoming snapshot is kept in a
- * {@link StagedSnapshot} until it is installed.
+ * Stores producer state with rows per producer, per chunk of aborted transactions and for the applied index. An
+ * incoming snapshot is kept in a {@link StagedSnapshot} until it is installed.
  */
 public final class StoredProducers implements ProducerStateStore {
     private static final byte PRODUCER = 2;
     private static final byte STAGED = 3;
     private static final byte STAGED_FOR = 4;
+    private static final byte TRANSACTION = 5;
+    private static final byte ABORTED = 6;
 
     /** Exceeds the largest possible producer state of a partition. */
     private static final long MAX_STAGED_BYTES = 64L << 20;
@@ -83,15 +87,23 @@ public final class StoredProducers implements ProducerStateStore {
         }
         long appliedIndex = ByteBuffer.wrap(applied).getLong();
 
-        List<ProducerState> producers = new ArrayList<>();
-        store.scan(Family.PRODUCERS, StateKeys.table(group, PRODUCER), (key, value) -> {
+        return new Saved(
+                appliedIndex,
+                rows(group, PRODUCER, ProducerState::decode),
+                rows(group, TRANSACTION, TransactionState::decode),
+                rows(group, ABORTED, AbortedChunk::decode));
+    }
+
+    private <T> List<T> rows(GroupId group, byte table, Function<byte[], T> decoder) throws IOException {
+        List<T> rows = new ArrayList<>();
+        store.scan(Family.PRODUCERS, StateKeys.table(group, table), (key, value) -> {
             try {
-                producers.add(ProducerState.decode(value));
+                rows.add(decoder.apply(value));
             } catch (IllegalArgumentException e) {
                 throw new IOException("the producer state of " + group + " is unreadable: " + e.getMessage(), e);
             }
         });
-        return new Saved(appliedIndex, producers);
+        return rows;
     }
 
     @Override
@@ -118,15 +130,29 @@ public final class StoredProducers implements ProducerStateStore {
             // The change predates the installed snapshot.
             return;
         }
-        StateBatch batch = new StateBatch();
-        for (ProducerState producer : change.written()) {
-            batch.put(Family.PRODUCERS, StateKeys.row(group, PRODUCER, producer.producerId()), producer.encode());
+        store.write(add(new StateBatch(), group, change));
+    }
+
+    private static StateBatch add(StateBatch batch, GroupId group, Change change) {
+        add(batch, group, PRODUCER, change.producers(), ProducerState::producerId, ProducerState::encode);
+        add(batch, group, TRANSACTION, change.transactions(), TransactionState::producerId, TransactionState::encode);
+        add(batch, group, ABORTED, change.aborted(), AbortedChunk::key, AbortedChunk::encode);
+        return batch.put(Family.PRODUCERS, StateKeys.applied(group), StateKeys.value(change.appliedIndex()));
+    }
+
+    private static <T> void add(
+            StateBatch batch,
+            GroupId group,
+            byte table,
+            RowChanges<T> rows,
+            ToLongFunction<T> keyOf,
+            Function<T, byte[]> encoder) {
+        for (T row : rows.written()) {
+            batch.put(Family.PRODUCERS, StateKeys.row(group, table, keyOf.applyAsLong(row)), encoder.apply(row));
         }
-        for (long producerId : change.removed()) {
-            batch.delete(Family.PRODUCERS, StateKeys.row(group, PRODUCER, producerId));
+        for (long key : rows.removed()) {
+            batch.delete(Family.PRODUCERS, StateKeys.row(group, table, key));
         }
-        batch.put(Family.PRODUCERS, StateKeys.applied(group), StateKeys.value(change.appliedIndex()));
-        store.write(batch);
     }
 
     @Override
@@ -204,12 +230,12 @@ public final class StoredProducers implements ProducerStateStore {
     }
 
     private static StateBatch replacement(GroupId group, Saved state) {
-        byte[] all = StateKeys.table(group, PRODUCER);
-        StateBatch batch = new StateBatch().deleteRange(Family.PRODUCERS, all, StateKeys.after(all));
-        for (ProducerState producer : state.producers()) {
-            batch.put(Family.PRODUCERS, StateKeys.row(group, PRODUCER, producer.producerId()), producer.encode());
+        StateBatch batch = new StateBatch();
+        for (byte table : new byte[] {PRODUCER, TRANSACTION, ABORTED}) {
+            byte[] all = StateKeys.table(group, table);
+            batch.deleteRange(Family.PRODUCERS, all, StateKeys.after(all));
         }
-        return batch.put(Family.PRODUCERS, StateKeys.applied(group), StateKeys.value(state.appliedIndex()));
+        return add(batch, group, state.asChange());
     }
 
     private StagedSnapshot staging(GroupId group) {

@@ -18,21 +18,21 @@ class CommittedProducersTest {
     @Test
     void producerExpiresByTheTimeInEntriesOnly() {
         CommittedProducers producers = empty(10);
-        producers.apply(1, 0, batch(1, 0, 100));
+        producers.apply(1, 0, false, batch(1, 0, 100));
         producers.apply(2, 100 + EXPIRY_MS);
         assertNotNull(producers.find(1));
         producers.apply(3, 101 + EXPIRY_MS);
         assertNull(producers.find(1));
-        assertEquals(List.of(1L), producers.takeChange().removed());
+        assertEquals(List.of(1L), producers.takeChange().producers().removed());
     }
 
     @Test
     void evictsLeastRecentlyActiveProducer() {
         CommittedProducers producers = empty(2);
-        producers.apply(1, 0, batch(1, 0, 100));
-        producers.apply(2, 0, batch(2, 0, 100));
-        producers.apply(1, 0, batch(3, 1, 100));
-        producers.apply(3, 0, batch(4, 0, 100));
+        producers.apply(1, 0, false, batch(1, 0, 100));
+        producers.apply(2, 0, false, batch(2, 0, 100));
+        producers.apply(1, 0, false, batch(3, 1, 100));
+        producers.apply(3, 0, false, batch(4, 0, 100));
         assertNull(producers.find(2));
         assertNotNull(producers.find(1));
         assertNotNull(producers.find(3));
@@ -41,8 +41,8 @@ class CommittedProducersTest {
     @Test
     void newEpochForgetsTheBatchesOfTheOldOne() {
         CommittedProducers producers = empty(2);
-        producers.apply(1, 0, batch(1, 0, 100));
-        producers.apply(1, 1, batch(2, 0, 100));
+        producers.apply(1, 0, false, batch(1, 0, 100));
+        producers.apply(1, 1, false, batch(2, 0, 100));
         assertEquals(1, producers.find(1).batches().size());
         assertEquals(1, producers.find(1).epoch());
     }
@@ -64,8 +64,10 @@ class CommittedProducersTest {
             apply(saved, log.getLast());
             if (random.nextInt(20) == 0) {
                 ProducerStateStore.Change change = saved.takeChange();
-                change.removed().forEach(store::remove);
-                change.written().forEach(state -> store.put(state.producerId(), ProducerState.decode(state.encode())));
+                change.producers().removed().forEach(store::remove);
+                change.producers()
+                        .written()
+                        .forEach(state -> store.put(state.producerId(), ProducerState.decode(state.encode())));
                 savedIndex = change.appliedIndex();
             }
         }
@@ -73,7 +75,7 @@ class CommittedProducersTest {
                 5, EXPIRY_MS, new ProducerStateStore.Saved(savedIndex, List.copyOf(store.values())));
         int from = (int) Math.max(0, savedIndex - random.nextInt(30));
         log.subList(from, log.size()).forEach(entry -> apply(restarted, entry));
-        assertEquals(List.copyOf(whole.all()), List.copyOf(restarted.all()), "seed " + seed);
+        assertEquals(whole.snapshot(), restarted.snapshot(), "seed " + seed);
         assertEquals(whole.appliedIndex(), restarted.appliedIndex());
     }
 
@@ -90,7 +92,7 @@ class CommittedProducersTest {
         if (entry[1] == 0) {
             producers.apply(entry[0], entry[2]);
         } else {
-            producers.apply(entry[1], 0, batch(entry[0], (int) entry[0], entry[2]));
+            producers.apply(entry[1], 0, false, batch(entry[0], (int) entry[0], entry[2]));
         }
     }
 

@@ -5,11 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.balsa.broker.partition.common.PartitionSettings;
+import dev.balsa.broker.partition.fetch.ReadOutcome;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.MemoryProducerStates;
 import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.log.entry.AppendState;
+import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.SnapshotChunk;
@@ -74,6 +76,33 @@ class ProducerSnapshotsTest {
         save(leader);
         save(follower);
         assertEquals(saved(leader.states), saved(follower.states));
+    }
+
+    @Test
+    void followerThatInstallsASnapshotKnowsOpenAndAbortedTransactions() throws IOException {
+        ReplicaFixture leader = new ReplicaFixture();
+        leader.group.leadReady(1);
+        leader.produce(Batches.transactional(1, 0, 0), Acks.QUORUM);
+        leader.produce(Batches.transactional(1, 0, 1), Acks.QUORUM);
+        leader.produce(Batches.plain("visible"), Acks.QUORUM);
+        leader.produce(Batches.transactional(2, 0, 0), Acks.QUORUM);
+        var _ = leader.mark(1, 0, false);
+        leader.group.commitAll();
+        List<Entry> entries = leader.group.entries();
+        SnapshotMetadata prefix = prefixAfter(entries.get(1));
+
+        ReplicaFixture follower = new ReplicaFixture();
+        follower.group.receive(entries);
+        follower.group.commitTo(2);
+        snapshots(follower)
+                .stage(new SnapshotChunk(prefix, 0, read(snapshots(leader).open(prefix)), true));
+        snapshots(follower).install(prefix);
+        follower.replica.listener().onSnapshotInstalled(prefix);
+        follower.group.leadReady(2);
+
+        ReadOutcome.Found found = follower.readCommitted(1, 1 << 20);
+        assertEquals(List.of(EntryFrame.payload(entries.get(3))), found.batches());
+        assertEquals(3, found.lastStableOffset());
     }
 
     private static GroupSnapshots snapshots(ReplicaFixture fixture) {

@@ -36,7 +36,7 @@ class StoredProducersTest {
     }
 
     private static Change change(long appliedIndex, ProducerState... written) {
-        return new Change(appliedIndex, List.of(written), List.of());
+        return new Saved(appliedIndex, List.of(written)).asChange();
     }
 
     private static SnapshotChunk chunk(EntryId snapshotId, long position, boolean isLast, int... bytes) {

@@ -1,0 +1,50 @@
+package dev.balsa.broker.partition.fetch;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** The long polls of one partition, for the high watermark and for the last stable offset. Event loop only. */
+final class CommitWaiters {
+    private final List<CommitWaiter> uncommitted = new ArrayList<>();
+    private final List<CommitWaiter> committed = new ArrayList<>();
+    private long highWatermark;
+    private long lastStableOffset;
+
+    int size() {
+        return uncommitted.size() + committed.size();
+    }
+
+    void add(CommitWaiter waiter, Isolation isolation) {
+        (isolation == Isolation.READ_COMMITTED ? committed : uncommitted).add(waiter);
+    }
+
+    /** @param bytes the record bytes committed since the previous call */
+    void afterCommit(long bytes, long newHighWatermark, long newStableOffset) {
+        if (bytes > 0) {
+            update(uncommitted, waiter -> waiter.onCommitted(bytes));
+        }
+        if (newStableOffset > lastStableOffset) {
+            // After a transaction ends, only another read can tell how many bytes have become visible.
+            boolean areBytesVisible = lastStableOffset == highWatermark && newStableOffset == newHighWatermark;
+            update(committed, areBytesVisible ? waiter -> waiter.onCommitted(bytes) : CommitWaiter::wake);
+        }
+        highWatermark = newHighWatermark;
+        lastStableOffset = newStableOffset;
+    }
+
+    void expire(long nowNanos) {
+        update(uncommitted, waiter -> waiter.expire(nowNanos));
+        update(committed, waiter -> waiter.expire(nowNanos));
+    }
+
+    void wakeAll() {
+        update(uncommitted, CommitWaiter::wake);
+        update(committed, CommitWaiter::wake);
+    }
+
+    private static void update(List<CommitWaiter> waiters, Consumer<CommitWaiter> action) {
+        waiters.forEach(action);
+        waiters.removeIf(CommitWaiter::isDone);
+    }
+}

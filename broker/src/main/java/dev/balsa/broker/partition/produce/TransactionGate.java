@@ -1,0 +1,201 @@
+package dev.balsa.broker.partition.produce;
+
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.partition.producerstate.CommittedProducers;
+import dev.balsa.broker.partition.producerstate.CommittedTransactions;
+import dev.balsa.broker.partition.producerstate.OpenTransaction;
+import dev.balsa.broker.partition.producerstate.TransactionState;
+import dev.balsa.broker.transaction.TransactionMarker;
+import dev.balsa.log.entry.EntryFrame;
+import dev.balsa.raft.log.Entry;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+
+/**
+ * Decides whether an idempotent batch may be appended, as far as transactions are concerned. A transaction opens only
+ * once the coordinator has registered the partition and before its marker arrives, so none stays open for ever
+ * (KIP-890). Like {@link ProducerDeduplicator}, it sees the committed state plus the uncommitted log tail. Event loop
+ * only.
+ */
+final class TransactionGate {
+    private static final long FULL_RETRY_MS = 1_000;
+
+    /** The result of a check. */
+    sealed interface Decision {
+        record Pass() implements Decision {}
+
+        /** The registration or the marker of the previous transaction is outstanding. */
+        record Wait() implements Decision {}
+
+        record Reject(Failure failure) implements Decision {}
+    }
+
+    static final Decision PASS = new Decision.Pass();
+    static final Decision WAIT = new Decision.Wait();
+
+    private final CommittedProducers producers;
+    private final int maxOpen;
+    private final AbortedMemory.Share abortedMemory;
+    private final Executor loop;
+    private final Runnable onRegistration;
+    /** Overrides the committed state of the producers with an uncommitted marker or first batch. */
+    private final Map<Long, TransactionState> tail = new HashMap<>();
+    /** Overrides the tail with the transactions that the proposal under construction opens. */
+    private final Map<Long, TransactionState> proposed = new HashMap<>();
+
+    private final Set<Registration> awaited = Collections.newSetFromMap(new IdentityHashMap<>());
+
+    /** @param onRegistration runs when a registration completes for which a write has to wait */
+    TransactionGate(
+            CommittedProducers producers,
+            int maxOpen,
+            AbortedMemory.Share abortedMemory,
+            Executor loop,
+            Runnable onRegistration) {
+        this.producers = producers;
+        this.maxOpen = maxOpen;
+        this.abortedMemory = abortedMemory;
+        this.loop = loop;
+        this.onRegistration = onRegistration;
+    }
+
+    /** Starts the write's registration if it would open a transaction. */
+    Decision decide(ProduceWrite write) {
+        CheckedBatch batch = write.batch();
+        Registration registration = write.registration();
+        if (registration == null) {
+            boolean hasState = !tail.isEmpty()
+                    || !proposed.isEmpty()
+                    || !producers.transactions().isEmpty();
+            return hasState
+                            && batch.isIdempotent()
+                            && current(batch.producerId()).open() != null
+                    ? new Decision.Reject(notTransactional(batch))
+                    : PASS;
+        }
+        TransactionState state = current(batch.producerId());
+        if (state.open() != null && state.open().producerEpoch() == batch.producerEpoch()) {
+            return PASS;
+        }
+        // Even if the transaction is known to have ended, only the coordinator knows whether its producer is fenced.
+        CompletableFuture<Registration.Outcome> outcome =
+                registration.start(batch.producerId(), (short) batch.producerEpoch());
+        if (!outcome.isDone()) {
+            await(registration, outcome);
+            return WAIT;
+        }
+        return switch (outcome.join()) {
+            case Registration.Outcome.Refused(Failure failure) -> reject(batch, state, failure);
+            case Registration.Outcome.Registered registered -> decideFirst(batch, state, registered);
+        };
+    }
+
+    /** Notes a batch that is about to be proposed, so that later checks see it. */
+    void propose(CheckedBatch batch) {
+        if (batch.isTransactional()) {
+            // The position is not known yet, and no check depends on it.
+            proposed.put(
+                    batch.producerId(), current(batch.producerId()).afterBatch((short) batch.producerEpoch(), 0, 0, 0));
+        }
+    }
+
+    /** Forgets the proposed batches. If Raft has accepted them, pass each to {@link #onBatch} next. */
+    void onProposalDecided() {
+        proposed.clear();
+    }
+
+    /** Adds an uncommitted transactional batch. Call it in log order. */
+    void onBatch(long producerId, short epoch, BatchLocation at) {
+        TransactionState before = current(producerId);
+        if (before.open() == null) {
+            tail.put(producerId, before.afterBatch(epoch, at.baseOffset(), at.index(), at.appendTimeMs()));
+        }
+    }
+
+    /** Adds an uncommitted marker. Call it in log order. */
+    void onMarker(TransactionMarker marker, Entry entry) {
+        tail.put(
+                marker.producerId(),
+                current(marker.producerId()).afterMarker(marker, entry.index(), EntryFrame.appendTimeMs(entry)));
+    }
+
+    /** Drops the part of the tail that the committed state now covers. */
+    void onCommitted(long producerId, long index) {
+        tail.computeIfPresent(producerId, (_, state) -> state.index() <= index ? null : state);
+    }
+
+    /** Discards the tail, which the next leader may truncate. */
+    void dropTail() {
+        tail.clear();
+        proposed.clear();
+    }
+
+    private Decision decideFirst(
+            CheckedBatch batch, TransactionState state, Registration.Outcome.Registered registered) {
+        OpenTransaction open = state.open();
+        if (state.hasEnded(batch.producerEpoch(), registered.transactionNumber())
+                || (open != null && open.producerEpoch() > batch.producerEpoch())) {
+            return reject(batch, state, ended(batch));
+        }
+        if (open != null) {
+            return WAIT;
+        }
+        CommittedTransactions committed = producers.transactions();
+        if (committed.forgottenIndex() > registered.sinceIndex()) {
+            // The transaction's marker may have come and been forgotten. A retry registers again.
+            return new Decision.Reject(ProducePath.throttled("too many transactions ended while the batch waited"));
+        }
+        if (committed.openCount() + tail.size() + proposed.size() >= maxOpen) {
+            return new Decision.Reject(ProducePath.throttled("this partition has too many open transactions"));
+        }
+        return abortedMemory.isExhausted() ? new Decision.Reject(tooManyAborted()) : PASS;
+    }
+
+    private void await(Registration registration, CompletableFuture<?> outcome) {
+        if (awaited.add(registration)) {
+            var _ = outcome.thenRun(() -> loop.execute(() -> {
+                awaited.remove(registration);
+                onRegistration.run();
+            }));
+        }
+    }
+
+    private TransactionState current(long producerId) {
+        TransactionState state = proposed.getOrDefault(producerId, tail.get(producerId));
+        return state == null ? producers.transactions().of(producerId) : state;
+    }
+
+    /** If the transaction has been here, the batch may be a retry of one that was written. */
+    private static Decision reject(CheckedBatch batch, TransactionState state, Failure failure) {
+        boolean mayBeRetry = batch.producerEpoch() <= state.endedEpoch();
+        return new Decision.Reject(mayBeRetry ? failure.withOutcomeUnknown() : failure);
+    }
+
+    private static Failure ended(CheckedBatch batch) {
+        return Failure.of(
+                ErrorReason.TRANSACTION_ABORTED,
+                "the transaction of producer " + batch.producerId() + " with epoch " + batch.producerEpoch()
+                        + " has ended; abort it and begin a new one");
+    }
+
+    private static Failure notTransactional(CheckedBatch batch) {
+        return Failure.of(
+                ErrorReason.INVALID_TRANSACTION_STATE,
+                "producer " + batch.producerId() + " has an open transaction in this partition, but the batch is not"
+                        + " transactional; set transactional_id, or use another producer id");
+    }
+
+    private static Failure tooManyAborted() {
+        return Failure.of(
+                        ErrorReason.THROTTLED,
+                        "this partition retains too many aborted transactions to begin another; delete its old records"
+                                + " or lower the topic's retention")
+                .withRetryAfterMs(FULL_RETRY_MS);
+    }
+}

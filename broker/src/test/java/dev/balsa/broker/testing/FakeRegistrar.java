@@ -1,0 +1,59 @@
+package dev.balsa.broker.testing;
+
+import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.partition.PartitionReplica;
+import dev.balsa.broker.partition.produce.Registration;
+import dev.balsa.broker.transaction.TransactionIdentity;
+import dev.balsa.broker.transaction.TransactionRegistrar;
+import dev.balsa.raft.GroupId;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/** A transaction coordinator that accepts every registration, at once unless the test takes over the responses. */
+public final class FakeRegistrar implements TransactionRegistrar {
+    /** One registration. */
+    public record Call(TransactionIdentity transaction, List<GroupId> participants, CompletableFuture<Long> response) {
+        public void accept() {
+            response.complete(numberOf(transaction.producerEpoch()));
+        }
+
+        public void refuse(ErrorReason reason) {
+            response.completeExceptionally(
+                    Failure.of(reason, "refused by the test").toException());
+        }
+    }
+
+    public final List<Call> calls = new ArrayList<>();
+    public boolean responds = true;
+
+    /** The transaction number of a producer that takes a new epoch for each transaction. */
+    public static long numberOf(int epoch) {
+        return epoch + 1L;
+    }
+
+    @Override
+    public CompletableFuture<Long> register(TransactionIdentity transaction, List<GroupId> participants) {
+        Call call = new Call(transaction, participants, new CompletableFuture<>());
+        calls.add(call);
+        if (responds) {
+            call.accept();
+        }
+        return call.response();
+    }
+
+    Registration forWrite(PartitionReplica replica) {
+        Map<Long, CompletableFuture<Registration.Outcome>> started = new HashMap<>();
+        return (producerId, epoch) -> started.computeIfAbsent(producerId, _ -> {
+            long sinceIndex = replica.appliedIndex();
+            return register(new TransactionIdentity("test", producerId, epoch), List.of(replica.group()))
+                    .handle((number, thrown) -> number == null
+                            ? new Registration.Outcome.Refused(Futures.failure(thrown))
+                            : new Registration.Outcome.Registered(number, sinceIndex));
+        });
+    }
+}
