@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 public class BalsaException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
+    private final String description;
     private final String reason;
     private final boolean retriable;
     private final boolean definitelyNotWritten;
@@ -22,9 +23,15 @@ public class BalsaException extends RuntimeException {
     public BalsaException(
             String reason, String message, boolean retriable, boolean definitelyNotWritten, @Nullable Throwable cause) {
         super(message + " (" + reason + ")", cause);
+        this.description = message;
         this.reason = reason;
         this.retriable = retriable;
         this.definitelyNotWritten = definitelyNotWritten;
+    }
+
+    /** Returns the message without the reason. */
+    final String description() {
+        return description;
     }
 
     /** Returns the error code, for example {@code UNKNOWN_TOPIC}. */

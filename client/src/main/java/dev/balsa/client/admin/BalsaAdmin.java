@@ -1,11 +1,13 @@
 package dev.balsa.client.admin;
 
 import dev.balsa.client.BalsaException;
+import dev.balsa.client.IsolationLevel;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.config.OptionValues;
 import dev.balsa.client.net.BootstrapServers;
 import dev.balsa.client.net.BrokerFailure;
 import dev.balsa.client.net.ChannelFactory;
+import dev.balsa.client.net.IsolationLevels;
 import dev.balsa.client.net.NettyChannelFactory;
 import dev.balsa.proto.v1.AddPartitionsRequest;
 import dev.balsa.proto.v1.AlterTopicRequest;
@@ -249,7 +251,13 @@ public final class BalsaAdmin implements AutoCloseable {
      * @return -1 if no record has a timestamp at or after the requested one
      */
     public long listOffset(TopicPartition partition, OffsetSpec spec) {
+        return listOffset(partition, spec, IsolationLevel.READ_UNCOMMITTED);
+    }
+
+    /** Like {@link #listOffset(TopicPartition, OffsetSpec)}; with {@code READ_COMMITTED}, the partition ends at its last stable offset. */
+    public long listOffset(TopicPartition partition, OffsetSpec spec, IsolationLevel isolation) {
         ListOffsetsRequest request = ListOffsetsRequest.newBuilder()
+                .setIsolationLevel(IsolationLevels.toProto(isolation))
                 .addPartitions(query(spec).setTarget(toProto(partition)))
                 .build();
         try {
@@ -347,6 +355,11 @@ public final class BalsaAdmin implements AutoCloseable {
     /** Consumer group administration; usable until this client is closed. */
     public GroupAdmin groups() {
         return new GroupAdmin(calls);
+    }
+
+    /** Transaction administration; usable until this client is closed. */
+    public TransactionAdmin transactions() {
+        return new TransactionAdmin(calls);
     }
 
     /** Upgrades and disaster recovery; usable until this client is closed. */

@@ -237,6 +237,11 @@ final class AssignedPartition {
         failedEpoch = -1;
     }
 
+    /** Continues fetching after records that the broker omitted. The position follows once the buffer is drained. */
+    void skipTo(long offset) {
+        nextFetchOffset = Math.max(nextFetchOffset, offset);
+    }
+
     /** Advances the position past a record returned to the application. */
     void onRecordReturned(long nextOffset, int leaderEpoch) {
         advance(nextOffset);

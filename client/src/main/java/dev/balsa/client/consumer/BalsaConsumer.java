@@ -41,7 +41,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Consumes records, either as a member of a consumer group or from manually assigned partitions. Returns only committed
+ * Consumes records, either as a member of a consumer group or from manually assigned partitions. Returns only replicated
  * records, in order within each partition. See {@link ConsumerConfig}.
  *
  * <p>Not thread-safe: concurrent calls throw {@link ConcurrentModificationException}, except for {@link #wakeup} and
@@ -368,10 +368,10 @@ public final class BalsaConsumer<K, V> implements Consumer<K, V> {
             }
             return !records.isEmpty();
         });
-        return new ConsumerRecords<>(
-                records,
-                Assignment.consumed(
-                        records.keySet().stream().map(assignment::get).toList()));
+        Map<TopicPartition, OffsetAndMetadata> nextOffsets = Assignment.consumed(
+                records.keySet().stream().map(assignment::get).toList());
+        records.values().removeIf(List::isEmpty);
+        return new ConsumerRecords<>(records, nextOffsets);
     }
 
     /** Runs commit callbacks, auto-commit and rebalancing. Returns whether poll may return records. */

@@ -9,7 +9,7 @@ import dev.balsa.client.BalsaException;
 public final class CommitFailedException extends BalsaException {
     private static final long serialVersionUID = 1L;
 
-    CommitFailedException(String reason, String message) {
+    public CommitFailedException(String reason, String message) {
         super(reason, message, false, true, null);
     }
 }

@@ -91,8 +91,10 @@ final class CommittedOffsets implements ConsumerEventLoop.Task {
             Collection<TopicPartition> partitions,
             long deadlineMs,
             UnaryCalls.Receiver<FetchOffsetsResponse> receiver) {
-        FetchOffsetsRequest.Builder request =
-                FetchOffsetsRequest.newBuilder().setGroup(group).setNoForward(true);
+        FetchOffsetsRequest.Builder request = FetchOffsetsRequest.newBuilder()
+                .setGroup(group)
+                .setRequireStable(true)
+                .setNoForward(true);
         for (TopicPartition partition : partitions) {
             request.addPartitions(dev.balsa.proto.v1.TopicPartition.newBuilder()
                     .setTopic(partition.topic())
@@ -127,7 +129,10 @@ final class CommittedOffsets implements ConsumerEventLoop.Task {
     }
 
     private void initPosition(AssignedPartition partition, FetchedOffset committed) {
-        if (!committed.getTopicId().isEmpty() && !committed.getTopicId().equals(partition.topicId())) {
+        if (committed.hasError()) {
+            // A transaction has an offset pending. Starting at the older one would process its input twice.
+            notBeforeMs = context.clock().nowMs() + context.backoff().delayMs(1);
+        } else if (!committed.getTopicId().isEmpty() && !committed.getTopicId().equals(partition.topicId())) {
             // The topic was recreated, and either the coordinator or this consumer does not know it yet.
             long nowMs = context.clock().nowMs();
             partition.rejectTopic();
@@ -150,22 +155,46 @@ final class CommittedOffsets implements ConsumerEventLoop.Task {
             return Map.of();
         }
         List<TopicPartition> ordered = List.copyOf(partitions);
-        AtomicReference<@Nullable Outcome<FetchOffsetsResponse>> result = new AtomicReference<>();
-        send(ordered, context.clock().nowMs() + Timeouts.toMillis(timeout), result::set);
-        loop.await(ConsumerEventLoop.withGracePeriod(timeout), () -> result.get() != null);
-        Outcome<FetchOffsetsResponse> outcome = result.get();
-        if (outcome instanceof Outcome.Success<FetchOffsetsResponse> response) {
-            return read(ordered, response.value());
-        } else if (outcome instanceof Outcome.Failed<FetchOffsetsResponse> failed
-                && !failed.failure().isRetriable()) {
-            throw exception(failed.failure());
+        long deadlineMs = context.clock().nowMs() + Timeouts.toMillis(timeout);
+        BrokerFailure last = null;
+        for (int attempt = 1; attempt == 1 || !remaining(deadlineMs).isZero(); attempt++) {
+            AtomicReference<@Nullable Outcome<FetchOffsetsResponse>> result = new AtomicReference<>();
+            send(ordered, deadlineMs, result::set);
+            loop.await(ConsumerEventLoop.withGracePeriod(remaining(deadlineMs)), () -> result.get() != null);
+            if (result.get() instanceof Outcome.Success<FetchOffsetsResponse> response) {
+                last = unstable(response.value());
+                if (last == null) {
+                    return read(ordered, response.value());
+                }
+            } else if (result.get() instanceof Outcome.Failed<FetchOffsetsResponse> failed) {
+                if (!failed.failure().isRetriable()) {
+                    throw exception(failed.failure());
+                }
+                last = last != null ? last : failed.failure();
+            } else if (last == null) {
+                last = calls.lastFailure();
+            }
+            long delayMs = Math.min(
+                    context.backoff().delayMs(attempt), remaining(deadlineMs).toMillis());
+            loop.await(Duration.ofMillis(delayMs), () -> false);
         }
-        BrokerFailure last =
-                outcome instanceof Outcome.Failed<FetchOffsetsResponse> failed ? failed.failure() : calls.lastFailure();
         throw new ClientTimeoutException(
                 "committed offsets of group " + group + " could not be found within " + Timeouts.toMillis(timeout)
                         + " ms" + (last == null ? "" : ": " + last.message()),
                 true);
+    }
+
+    private Duration remaining(long deadlineMs) {
+        return Duration.ofMillis(Math.max(0, deadlineMs - context.clock().nowMs()));
+    }
+
+    /** Returns the error of the first partition for which a transaction has an offset pending, or null. */
+    private static @Nullable BrokerFailure unstable(FetchOffsetsResponse response) {
+        return response.getOffsetsList().stream()
+                .filter(FetchedOffset::hasError)
+                .map(offset -> BrokerFailure.of(offset.getError()))
+                .findFirst()
+                .orElse(null);
     }
 
     private static Map<TopicPartition, @Nullable OffsetAndMetadata> read(

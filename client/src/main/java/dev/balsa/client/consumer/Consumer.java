@@ -82,7 +82,7 @@ public interface Consumer<K, V> extends Closeable {
 
     /**
      * Returns up to {@code max.poll.records} records, waiting up to the timeout if none are buffered. Rebalance
-     * listeners and commit callbacks run first.
+     * listeners and commit callbacks run first. With {@code read_committed}, returns early, possibly without records, if a position has passed aborted records.
      *
      * @throws WakeupException if {@link #wakeup} was called
      * @throws NoOffsetForPartitionException if there is no committed offset and {@code auto.offset.reset} is {@code
@@ -134,7 +134,7 @@ public interface Consumer<K, V> extends Closeable {
     Map<TopicPartition, @Nullable OffsetAndMetadata> committed(Set<TopicPartition> partitions);
 
     /**
-     * Returns the committed offsets, with null for partitions that have none. Reflects all acknowledged commits.
+     * Returns the committed offsets, with null for partitions that have none. Reflects all acknowledged commits, and waits while a transaction has an offset pending.
      *
      * @throws InvalidGroupIdException if {@code group.id} is not set
      * @throws ClientTimeoutException on timeout
@@ -185,10 +185,10 @@ public interface Consumer<K, V> extends Closeable {
     /** Returns the log start offset of each partition. */
     Map<TopicPartition, Long> beginningOffsets(Collection<TopicPartition> partitions, Duration timeout);
 
-    /** Returns the high watermark of each partition: the offset after its last committed record. */
+    /** Returns the high watermark of each partition; with {@code read_committed}, the last stable offset. */
     Map<TopicPartition, Long> endOffsets(Collection<TopicPartition> partitions);
 
-    /** Returns the high watermark of each partition: the offset after its last committed record. */
+    /** Returns the high watermark of each partition; with {@code read_committed}, the last stable offset. */
     Map<TopicPartition, Long> endOffsets(Collection<TopicPartition> partitions, Duration timeout);
 
     /** Describes a topic's partitions; see {@link #partitionsFor(String, Duration)}. */

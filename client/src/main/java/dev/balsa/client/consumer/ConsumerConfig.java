@@ -159,7 +159,7 @@ public final class ConsumerConfig {
                         ISOLATION_LEVEL_CONFIG,
                         "read_uncommitted",
                         List.of("read_committed", "read_uncommitted"),
-                        "has no effect, since transactions are not supported"));
+                        "read_committed omits aborted records and stops before the oldest open transaction"));
     }
 
     private static List<ConfigKey<?>> fetching() {

@@ -1,10 +1,12 @@
 package dev.balsa.client.consumer;
 
+import dev.balsa.client.IsolationLevel;
 import dev.balsa.client.config.ConfigException;
 import dev.balsa.client.config.OptionValues;
 import dev.balsa.client.group.MemberOptions;
 import dev.balsa.client.net.BootstrapServers;
 import java.util.List;
+import java.util.Locale;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -26,6 +28,7 @@ record ConsumerSettings(
         int fetchMaxBytes,
         int partitionMaxBytes,
         OffsetReset reset,
+        IsolationLevel isolation,
         boolean checkCrcs,
         long requestTimeoutMs,
         long apiTimeoutMs,
@@ -73,6 +76,8 @@ record ConsumerSettings(
                 Math.max(1, values.intValue(ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG)),
                 OffsetReset.parse(
                         ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, values.text(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG)),
+                IsolationLevel.valueOf(
+                        values.text(ConsumerConfig.ISOLATION_LEVEL_CONFIG).toUpperCase(Locale.ROOT)),
                 values.flag(ConsumerConfig.CHECK_CRCS_CONFIG),
                 Math.max(1, requestTimeoutMs),
                 values.longValue(ConsumerConfig.DEFAULT_API_TIMEOUT_MS_CONFIG),

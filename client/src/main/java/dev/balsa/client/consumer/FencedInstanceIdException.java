@@ -6,7 +6,7 @@ import dev.balsa.client.BalsaException;
 public final class FencedInstanceIdException extends BalsaException {
     private static final long serialVersionUID = 1L;
 
-    FencedInstanceIdException(String message) {
+    public FencedInstanceIdException(String message) {
         super("FENCED_INSTANCE_ID", message, false, true, null);
     }
 }

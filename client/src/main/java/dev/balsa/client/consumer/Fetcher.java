@@ -4,7 +4,9 @@ import com.google.protobuf.ByteString;
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.CorruptRecordException;
 import dev.balsa.client.InvalidTopicException;
+import dev.balsa.client.IsolationLevel;
 import dev.balsa.client.net.BrokerFailure;
+import dev.balsa.client.net.IsolationLevels;
 import dev.balsa.client.net.Leader;
 import dev.balsa.client.net.Timeouts;
 import dev.balsa.client.net.TopicNames;
@@ -213,6 +215,7 @@ final class Fetcher {
                 .setMinBytes(Math.min(maxBytes, context.settings().fetchMinBytes()))
                 .setMaxBytes(maxBytes)
                 .setFormat(RecordFormat.RECORD_FORMAT_ENCODED)
+                .setIsolationLevel(IsolationLevels.toProto(context.settings().isolation()))
                 .setNoForward(true)
                 .setClusterId(context.cluster().id());
         List<Integer> epochs = new ArrayList<>();
@@ -310,11 +313,14 @@ final class Fetcher {
             for (ByteString encoded : data.getEncodedBatchesList()) {
                 partition.add(ByteStrings.view(encoded));
             }
+            partition.skipTo(data.getNextOffset());
             partition.cursor().whenRead(release);
         } catch (InvalidBatchException e) {
             partition.fail(new CorruptRecordException(partition.partition(), partition.nextFetchOffset(), e));
         }
-        partition.endOffset(data.getHighWatermark());
+        boolean endsAtStable =
+                context.settings().isolation() == IsolationLevel.READ_COMMITTED && data.hasLastStableOffset();
+        partition.endOffset(endsAtStable ? data.getLastStableOffset() : data.getHighWatermark());
         if (data.getEncodedBatchesCount() > 0) {
             // Rotate for fairness: brokers fill responses in request order.
             assigned.moveToEnd(partition);

@@ -2,6 +2,7 @@ package dev.balsa.client.consumer;
 
 import dev.balsa.client.group.CoordinatorCache;
 import dev.balsa.client.group.CoordinatorCalls;
+import dev.balsa.client.group.CoordinatorKey;
 import dev.balsa.client.group.GroupMember;
 import dev.balsa.client.group.MemberOptions;
 import dev.balsa.client.net.BrokerChannels;
@@ -40,7 +41,7 @@ record GroupSession(
         CoordinatorCalls calls = new CoordinatorCalls(
                 new UnaryCalls(network.channels(), network.inbox()),
                 coordinator,
-                options.group(),
+                new CoordinatorKey.Group(options.group()),
                 context.refresher()::brokers,
                 context.backoff(),
                 settings.requestTimeoutMs());

@@ -3,6 +3,7 @@ package dev.balsa.client.consumer;
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.net.BrokerFailure;
+import dev.balsa.client.net.IsolationLevels;
 import dev.balsa.client.net.Leader;
 import dev.balsa.client.net.UnaryCalls.Outcome;
 import dev.balsa.proto.v1.FetchServiceGrpc;
@@ -94,6 +95,7 @@ final class OffsetLookups {
 
     private void send(String endpoint, List<Lookup> lookups, long nowMs) {
         ListOffsetsRequest.Builder request = ListOffsetsRequest.newBuilder()
+                .setIsolationLevel(IsolationLevels.toProto(context.settings().isolation()))
                 .setNoForward(true)
                 .setClusterId(context.cluster().id());
         for (Lookup lookup : lookups) {

@@ -8,7 +8,7 @@ sealed interface OffsetQuery {
     /** The log start offset. */
     record Earliest() implements OffsetQuery {}
 
-    /** The high watermark. */
+    /** The high watermark; with {@code read_committed}, the last stable offset. */
     record Latest() implements OffsetQuery {}
 
     /** The first record at or after this timestamp, in epoch milliseconds. */

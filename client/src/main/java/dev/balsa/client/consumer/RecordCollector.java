@@ -86,7 +86,8 @@ final class RecordCollector<K, V> {
     }
 
     /**
-     * Collects up to {@code max.poll.records} records, partition by partition.
+     * Collects up to {@code max.poll.records} records, partition by partition. A partition whose position only passed
+     * aborted records has an empty list.
      *
      * @throws BalsaException if a partition is unreadable and no records were collected before it
      */
@@ -98,6 +99,7 @@ final class RecordCollector<K, V> {
                 continue;
             }
             List<ConsumerRecord<K, V>> records = new ArrayList<>();
+            long before = partition.position();
             try {
                 drain(partition, remaining, records);
             } catch (Throwable e) {
@@ -107,7 +109,7 @@ final class RecordCollector<K, V> {
                 // Positions have moved past the records collected so far, so they must be returned even after an
                 // Error in a deserializer. A later poll meets the same record and reports it.
             }
-            if (!records.isEmpty()) {
+            if (partition.position() != before) {
                 remaining -= records.size();
                 collected.put(partition.partition(), records);
             }
@@ -121,7 +123,7 @@ final class RecordCollector<K, V> {
             while (records.size() < max) {
                 BatchRecord record = cursor.peek(partition.position());
                 if (record == null) {
-                    // The buffer is drained; skip any trailing control batches.
+                    // The buffer is drained; skip any aborted records that follow it.
                     partition.advance(partition.nextFetchOffset());
                     return;
                 }

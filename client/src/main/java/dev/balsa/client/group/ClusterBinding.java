@@ -6,7 +6,7 @@ import io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Binds a consumer to the first cluster that responds, since its positions mean nothing in another one. Shared by the
+ * Binds a client to the first cluster that responds, since its positions and transactions mean nothing in another one. Shared by the
  * application and heartbeat threads.
  */
 public final class ClusterBinding {
@@ -21,7 +21,7 @@ public final class ClusterBinding {
             mismatch = new BrokerFailure(
                     Reason.REASON_WRONG_CLUSTER,
                     Status.Code.FAILED_PRECONDITION,
-                    "the brokers now belong to cluster " + clusterId + ", but this consumer has read from cluster " + id
+                    "the brokers now belong to cluster " + clusterId + ", but this client has used cluster " + id
                             + "; close it and create a new one",
                     true,
                     null,

@@ -3,7 +3,7 @@ package dev.balsa.client.group;
 import dev.balsa.client.net.Leader;
 import org.jspecify.annotations.Nullable;
 
-/** Caches the location of the group coordinator. Shared by the application and heartbeat threads. */
+/** Caches the location of a coordinator. Shared by the application and heartbeat threads. */
 public final class CoordinatorCache {
     private final ClusterBinding cluster;
     private @Nullable Leader known;

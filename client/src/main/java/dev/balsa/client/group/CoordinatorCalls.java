@@ -14,7 +14,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends requests to the group coordinator, rediscovering it when it moves or stops responding. Confined to one thread,
+ * Sends requests to a group or transaction coordinator, rediscovering it when it moves or stops responding. Confined to one thread,
  * which also receives the results.
  */
 public final class CoordinatorCalls {
@@ -32,6 +32,7 @@ public final class CoordinatorCalls {
     private final UnaryCalls calls;
     private final CoordinatorCache coordinator;
     private final CoordinatorFinder finder;
+    private final CoordinatorKey key;
     private final Backoff backoff;
     private final long requestTimeoutMs;
     private final List<PendingCall<?, ?>> pending = new ArrayList<>();
@@ -43,13 +44,14 @@ public final class CoordinatorCalls {
     public CoordinatorCalls(
             UnaryCalls calls,
             CoordinatorCache coordinator,
-            String group,
+            CoordinatorKey key,
             Supplier<? extends Collection<String>> brokers,
             Backoff backoff,
             long requestTimeoutMs) {
         this.calls = calls;
         this.coordinator = coordinator;
-        this.finder = new CoordinatorFinder(calls, coordinator, group, brokers, backoff);
+        this.finder = new CoordinatorFinder(calls, coordinator, key, brokers, backoff);
+        this.key = key;
         this.backoff = backoff;
         this.requestTimeoutMs = requestTimeoutMs;
     }
@@ -105,9 +107,10 @@ public final class CoordinatorCalls {
         return coordinator.cluster().id();
     }
 
-    /** Returns the last discovery failure, or null. */
+    /** Returns the last failure of the discovery, or else of the oldest pending request; null if there is none. */
     public @Nullable BrokerFailure lastFailure() {
-        return finder.lastFailure();
+        BrokerFailure discovery = finder.lastFailure();
+        return discovery != null || pending.isEmpty() ? discovery : pending.get(0).lastFailure;
     }
 
     /** Sends, retries and expires requests. Returns the next wakeup time. */
@@ -205,11 +208,11 @@ public final class CoordinatorCalls {
         }
     }
 
-    private static BrokerFailure expired(PendingCall<?, ?> call) {
+    private BrokerFailure expired(PendingCall<?, ?> call) {
         BrokerFailure last = call.lastFailure;
         return BrokerFailure.ofClient(
                 Status.Code.DEADLINE_EXCEEDED,
-                "the group's coordinator " + (call.attempts == 0 ? "was not found" : "did not respond") + " in time"
+                key.role() + " " + (call.attempts == 0 ? "was not found" : "did not respond") + " in time"
                         + (last == null ? "" : "; last failure: " + last.reasonName() + ", " + last.message()));
     }
 

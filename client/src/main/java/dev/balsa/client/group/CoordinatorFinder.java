@@ -5,9 +5,7 @@ import dev.balsa.client.net.Leader;
 import dev.balsa.client.net.UnaryCalls;
 import dev.balsa.client.net.UnaryCalls.Outcome;
 import dev.balsa.common.net.Backoff;
-import dev.balsa.proto.v1.FindCoordinatorRequest;
 import dev.balsa.proto.v1.FindCoordinatorResponse;
-import dev.balsa.proto.v1.GroupServiceGrpc;
 import dev.balsa.proto.v1.LeaderHint;
 import java.util.Collection;
 import java.util.HashMap;
@@ -33,7 +31,7 @@ final class CoordinatorFinder {
 
     private final UnaryCalls calls;
     private final CoordinatorCache coordinator;
-    private final String group;
+    private final CoordinatorKey key;
     private final Supplier<? extends Collection<String>> brokers;
     private final Backoff backoff;
     private final Set<String> inFlight = new LinkedHashSet<>();
@@ -51,12 +49,12 @@ final class CoordinatorFinder {
     CoordinatorFinder(
             UnaryCalls calls,
             CoordinatorCache coordinator,
-            String group,
+            CoordinatorKey key,
             Supplier<? extends Collection<String>> brokers,
             Backoff backoff) {
         this.calls = calls;
         this.coordinator = coordinator;
-        this.group = group;
+        this.key = key;
         this.brokers = brokers;
         this.backoff = backoff;
     }
@@ -119,12 +117,7 @@ final class CoordinatorFinder {
         }
         lastUsed.put(endpoint, ++sequence);
         attempts++;
-        calls.start(
-                endpoint,
-                GroupServiceGrpc.getFindCoordinatorMethod(),
-                FindCoordinatorRequest.newBuilder().setGroup(group).build(),
-                CALL_TIMEOUT_MS,
-                outcome -> onResponse(endpoint, nowMs, outcome));
+        key.find(calls, endpoint, CALL_TIMEOUT_MS, outcome -> onResponse(endpoint, nowMs, outcome));
     }
 
     private void onResponse(String endpoint, long sentAtMs, Outcome<FindCoordinatorResponse> outcome) {

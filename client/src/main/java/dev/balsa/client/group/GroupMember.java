@@ -61,7 +61,7 @@ public final class GroupMember {
         this.calls = new CoordinatorCalls(
                 new UnaryCalls(dependencies.channels(), inbox),
                 dependencies.coordinator(),
-                options.group(),
+                new CoordinatorKey.Group(options.group()),
                 dependencies.brokers(),
                 dependencies.backoff(),
                 dependencies.requestTimeoutMs());

@@ -10,11 +10,15 @@ import dev.balsa.client.InvalidRecordException;
 import dev.balsa.client.InvalidReplicationFactorException;
 import dev.balsa.client.InvalidTimestampException;
 import dev.balsa.client.InvalidTopicException;
+import dev.balsa.client.InvalidTxnStateException;
+import dev.balsa.client.InvalidTxnTimeoutException;
 import dev.balsa.client.OutOfOrderSequenceException;
 import dev.balsa.client.ProducerFencedException;
 import dev.balsa.client.RecordTooLargeException;
 import dev.balsa.client.RetriableException;
 import dev.balsa.client.TopicExistsException;
+import dev.balsa.client.TransactionAbortedException;
+import dev.balsa.client.TransactionalIdNotFoundException;
 import dev.balsa.client.UnknownTopicOrPartitionException;
 import dev.balsa.client.UnsupportedVersionException;
 import dev.balsa.proto.v1.LeaderHint;
@@ -218,6 +222,10 @@ public record BrokerFailure(
             case "INVALID_TIMESTAMP" -> new InvalidTimestampException(message, notWritten);
             case "RECORD_TOO_LARGE" -> new RecordTooLargeException(message, notWritten);
             case "PRODUCER_FENCED" -> new ProducerFencedException(message, notWritten);
+            case "TRANSACTION_ABORTED" -> new TransactionAbortedException(message, notWritten);
+            case "INVALID_TRANSACTION_STATE" -> new InvalidTxnStateException(message, notWritten);
+            case "INVALID_TRANSACTION_TIMEOUT" -> new InvalidTxnTimeoutException(message, notWritten);
+            case "UNKNOWN_TRANSACTIONAL_ID" -> new TransactionalIdNotFoundException(message, notWritten);
             case "OUT_OF_ORDER_SEQUENCE", "UNKNOWN_PRODUCER" ->
                 new OutOfOrderSequenceException(name, message, notWritten);
             case "UNSUPPORTED_VERSION" -> new UnsupportedVersionException(message, notWritten);

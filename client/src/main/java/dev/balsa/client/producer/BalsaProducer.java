@@ -8,6 +8,8 @@ import dev.balsa.client.RecordTooLargeException;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.config.ConfigException;
 import dev.balsa.client.config.OptionValues;
+import dev.balsa.client.consumer.ConsumerGroupMetadata;
+import dev.balsa.client.consumer.OffsetAndMetadata;
 import dev.balsa.client.net.BootstrapServers;
 import dev.balsa.client.net.BrokerChannels;
 import dev.balsa.client.net.BrokerFailure;
@@ -18,6 +20,7 @@ import dev.balsa.client.net.MetadataCache;
 import dev.balsa.client.net.NettyChannelFactory;
 import dev.balsa.client.net.SocketLoop;
 import dev.balsa.client.net.Timeouts;
+import dev.balsa.client.producer.TransactionState.Operation;
 import dev.balsa.client.serialization.Serializer;
 import dev.balsa.common.record.RecordBatch;
 import java.time.Duration;
@@ -60,6 +63,9 @@ public final class BalsaProducer<K, V> implements Producer<K, V> {
     private final BrokerChannels controlChannels;
     private final Sender sender;
     private final SenderThread thread;
+    /** Null without {@code transactional.id}. */
+    private final @Nullable TransactionCalls transactions;
+
     private volatile boolean closed;
 
     /**
@@ -133,6 +139,7 @@ public final class BalsaProducer<K, V> implements Producer<K, V> {
                 budget,
                 metrics,
                 name);
+        this.transactions = sender.newTransactionCalls();
         this.thread = new SenderThread(name + "-sender", sender, inbox, sockets, clock, this::onSenderStopped);
         this.topics = new TopicLookup(sender, metadata, clock, metrics, settings.maxBlockMs());
         accumulator.completedBy(thread.thread());
@@ -160,6 +167,7 @@ public final class BalsaProducer<K, V> implements Producer<K, V> {
     @Override
     public Future<RecordMetadata> send(ProducerRecord<K, V> record, @Nullable Callback callback) {
         requireOpen();
+        long transaction = transactions == null ? 0 : transactions.state().requireWritable("send");
         String topic = record.topic();
         byte[] key = plugins.serializeKey(record);
         byte[] value = plugins.serializeValue(record);
@@ -185,13 +193,19 @@ public final class BalsaProducer<K, V> implements Producer<K, V> {
                 partition = choosePartition(record, outgoing, count);
             }
             record.headers().setReadOnly();
-            return append(topic, partition, outgoing, waitedMs);
+            reserve(outgoing, waitedMs);
+            return transactions == null
+                    ? accumulator.append(topic, partition, outgoing)
+                    : append(transactions.state(), transaction, topic, partition, outgoing);
         } catch (InterruptedException e) {
             throw new InterruptedClientException("interrupted while waiting to send to " + topic, e);
         } catch (BalsaException e) {
             // Close and fatal errors end a wait early, and take precedence over its result.
             requireOpen();
             metrics.recordErrors(1);
+            if (transactions != null) {
+                transactions.state().onRejected(transaction, e);
+            }
             return DeliveryFuture.rejected(RecordMetadata.ofFailure(topic, partition), e, callback);
         }
     }
@@ -217,8 +231,17 @@ public final class BalsaProducer<K, V> implements Producer<K, V> {
                 : sticky.choose(topic, (int) Math.min(Integer.MAX_VALUE, record.reservedBytes()), count);
     }
 
-    private Future<RecordMetadata> append(String topic, int partition, OutgoingRecord record, long waitedMs)
-            throws InterruptedException {
+    private DeliveryFuture append(
+            TransactionState state, long transaction, String topic, int partition, OutgoingRecord record) {
+        try {
+            return state.append(transaction, () -> accumulator.append(topic, partition, record));
+        } catch (BalsaException | IllegalStateException e) {
+            budget.release(record.reservedBytes());
+            throw e;
+        }
+    }
+
+    private void reserve(OutgoingRecord record, long waitedMs) throws InterruptedException {
         long neededBytes = record.reservedBytes();
         checkSize(
                 neededBytes + RecordBatch.HEADER_BYTES,
@@ -226,9 +249,8 @@ public final class BalsaProducer<K, V> implements Producer<K, V> {
                 settings.maxRequestBytes());
         checkSize(neededBytes, ProducerConfig.BUFFER_MEMORY_CONFIG, settings.bufferBytes());
         if (!budget.tryReserve(neededBytes)) {
-            reserve(neededBytes, waitedMs);
+            awaitMemory(neededBytes, waitedMs);
         }
-        return accumulator.append(topic, partition, record);
     }
 
     private static void checkSize(long sizeBytes, String option, long limitBytes) {
@@ -238,7 +260,7 @@ public final class BalsaProducer<K, V> implements Producer<K, V> {
         }
     }
 
-    private void reserve(long bytes, long waitedMs) throws InterruptedException {
+    private void awaitMemory(long bytes, long waitedMs) throws InterruptedException {
         if (thread.isCurrent()) {
             // Only this thread frees memory, so it must neither wait nor queue behind the threads that do.
             if (!budget.take(bytes)) {
@@ -248,6 +270,43 @@ public final class BalsaProducer<K, V> implements Producer<K, V> {
             throw new BufferExhaustedException(
                     bytes, settings.bufferBytes(), settings.maxBlockMs(), sender.lastFailure());
         }
+    }
+
+    @Override
+    public void initTransactions() {
+        transactions(Operation.INIT.method()).run(Operation.INIT);
+    }
+
+    @Override
+    public void beginTransaction() {
+        transactions("beginTransaction").state().begin();
+    }
+
+    @Override
+    public void sendOffsetsToTransaction(
+            Map<TopicPartition, OffsetAndMetadata> offsets, ConsumerGroupMetadata groupMetadata) {
+        transactions("sendOffsetsToTransaction").sendOffsets(offsets, groupMetadata);
+    }
+
+    @Override
+    public void commitTransaction() {
+        transactions(Operation.COMMIT.method()).run(Operation.COMMIT);
+    }
+
+    @Override
+    public void abortTransaction() {
+        transactions(Operation.ABORT.method()).run(Operation.ABORT);
+    }
+
+    private TransactionCalls transactions(String method) {
+        if (transactions == null) {
+            throw new IllegalStateException(method + "() needs the option " + ProducerConfig.TRANSACTIONAL_ID_CONFIG);
+        }
+        if (thread.isCurrent()) {
+            throw new IllegalStateException(method + "() must not be called from a callback: it would deadlock");
+        }
+        requireOpen();
+        return transactions;
     }
 
     @Override

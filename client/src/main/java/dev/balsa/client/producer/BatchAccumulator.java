@@ -135,6 +135,11 @@ final class BatchAccumulator {
         return List.copyOf(unfinished);
     }
 
+    /** Returns whether every batch is complete. */
+    boolean isEmpty() {
+        return unfinished.isEmpty();
+    }
+
     void beginFlush() {
         flushing.incrementAndGet();
     }

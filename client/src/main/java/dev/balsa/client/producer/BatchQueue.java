@@ -96,7 +96,7 @@ final class BatchQueue {
         PartitionBuffer.Head first = buffer.first();
         if (first == null) {
             return Long.MAX_VALUE;
-        } else if (first.full()) {
+        } else if (first.full() || context.coordination().isCommitting()) {
             return nowMs;
         }
         long lingerMs = context.settings().lingerMs();

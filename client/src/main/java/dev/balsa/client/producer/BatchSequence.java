@@ -16,6 +16,7 @@ final class BatchSequence {
     private final boolean idempotent;
     private @Nullable Identity identity;
     private @Nullable Identity exhausted;
+    private boolean transactional;
     private int nextSequence;
     private int consecutiveBumps;
 
@@ -40,6 +41,15 @@ final class BatchSequence {
         renumber(queued);
     }
 
+    /** Restarts at sequence 0 if the transaction is a new one. No batch of an earlier transaction may remain. */
+    void joinTransaction(Identity transaction) {
+        transactional = true;
+        if (!transaction.equals(identity)) {
+            identity = transaction;
+            nextSequence = 0;
+        }
+    }
+
     /** Allocates sequence numbers for {@code recordCount} records. */
     ProducerStamp next(int recordCount) {
         if (!idempotent) {
@@ -48,7 +58,7 @@ final class BatchSequence {
         if (identity == null) {
             throw new IllegalStateException("no producer id yet");
         }
-        ProducerStamp stamp = new ProducerStamp(identity.producerId(), identity.epoch(), nextSequence, false);
+        ProducerStamp stamp = new ProducerStamp(identity.producerId(), identity.epoch(), nextSequence, transactional);
         nextSequence = ProducerStamp.sequenceAfter(nextSequence, recordCount);
         return stamp;
     }

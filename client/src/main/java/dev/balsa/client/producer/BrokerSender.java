@@ -152,6 +152,7 @@ final class BrokerSender implements ProduceStream.Listener {
         ProduceStreamRequest.Builder message = ProduceStreamRequest.newBuilder()
                 .setCorrelationId(nextCorrelationId)
                 .setAcks(context.settings().acks().toProto())
+                .setTransactionalId(context.settings().transactionalId())
                 // Slightly below the client timeout, so that the broker's more specific error arrives first.
                 .setTimeoutMs((int) Math.max(1, context.settings().requestTimeoutMs() * 9 / 10));
         if (firstMessage) {

@@ -25,4 +25,13 @@ enum FailureAction {
             default -> failure.isRetriable() ? RETRY : FAIL;
         };
     }
+
+    /** The epoch names the transaction, so only an abort can recover from a sequence gap. */
+    static FailureAction inTransaction(BrokerFailure failure) {
+        return switch (failure.reason()) {
+            case REASON_OUT_OF_ORDER_SEQUENCE, REASON_UNKNOWN_PRODUCER -> FAIL;
+            case REASON_UNKNOWN_TRANSACTIONAL_ID, REASON_INVALID_TRANSACTION_STATE -> FATAL;
+            default -> of(failure, true);
+        };
+    }
 }

@@ -14,15 +14,16 @@ final class KafkaOnlyOptions {
     private static final String METRICS = "use the producer's metrics() method";
     private static final String RACKS = "placement is not rack-aware";
     private static final String SECURITY = "this client supports only PLAINTEXT";
-    private static final String TRANSACTIONS = "this client has no transactions";
 
     static final List<UnsupportedOption> LIST = List.of(
             rejected("security.protocol", Set.of("plaintext"), SECURITY),
             ignored("ssl.", SECURITY),
             ignored("sasl.", SECURITY),
             ignored("security.providers", SECURITY),
-            rejected("transaction.two.phase.commit.enable", Set.of("false"), TRANSACTIONS),
-            ignored("transaction.timeout.ms", TRANSACTIONS),
+            rejected(
+                    "transaction.two.phase.commit.enable",
+                    Set.of("false"),
+                    "two-phase commit with an external coordinator is not supported"),
             rejected(
                     "interceptor.classes",
                     Set.of("", "[]"),

@@ -148,7 +148,7 @@ final class PartitionSender {
         BrokerFailure failure =
                 new BrokerFailure(Reason.REASON_UNKNOWN_TOPIC, Status.Code.NOT_FOUND, message, true, null, 0);
         if (partition.partition() >= count) {
-            abort(failure);
+            abort(failure::toException);
         }
     }
 
@@ -173,6 +173,10 @@ final class PartitionSender {
     }
 
     private boolean hasIdentity() {
+        Identity transaction = context.coordination().transaction();
+        if (transaction != null) {
+            sequence.joinTransaction(transaction);
+        }
         if (!sequence.needsIdentity()) {
             return true;
         }
@@ -300,7 +304,10 @@ final class PartitionSender {
     }
 
     private void handleFailure(ProducerBatch batch, BrokerFailure failure, long nowMs) {
-        switch (FailureAction.of(failure, context.settings().idempotent())) {
+        FailureAction action = context.settings().transactional()
+                ? FailureAction.inTransaction(failure)
+                : FailureAction.of(failure, context.settings().idempotent());
+        switch (action) {
             case RETRY -> retry(batch, failure, nowMs);
             case SPLIT -> split(batch, failure);
             case BUMP_EPOCH -> bumpEpoch(batch, failure);
@@ -449,8 +456,9 @@ final class PartitionSender {
     }
 
     private void complete(ProducerBatch batch, Result result) {
-        if (!batch.isDone() && result instanceof Result.Failed) {
+        if (!batch.isDone() && result instanceof Result.Failed failed) {
             context.metrics().recordErrors(batch.recordCount());
+            context.coordination().onBatchFailed(failed.failure());
         } else if (!batch.isDone() && result instanceof Result.Written written && written.duplicate()) {
             context.metrics().recordDuplicates(batch.recordCount());
         }
@@ -503,8 +511,9 @@ final class PartitionSender {
                 !batch.isOutcomeUnknown());
     }
 
-    /** Fails all batches, on close or after a fatal error. */
-    void abort(BrokerFailure failure) {
+    /** Fails all batches, on close, after a fatal error, or because their transaction cannot commit. */
+    void abort(SenderContext.BatchError failure) {
+        backoffUntilMs = 0;
         requeueInFlight();
         for (ProducerBatch batch : queue.ready()) {
             queue.remove(batch);

@@ -4,8 +4,18 @@ import dev.balsa.client.BalsaException;
 import dev.balsa.client.ClientTimeoutException;
 import dev.balsa.client.InterruptedClientException;
 import dev.balsa.client.InvalidTopicException;
+import dev.balsa.client.InvalidTxnTimeoutException;
 import dev.balsa.client.PartitionInfo;
+import dev.balsa.client.ProducerFencedException;
 import dev.balsa.client.SerializationException;
+import dev.balsa.client.TopicPartition;
+import dev.balsa.client.TransactionAbortableException;
+import dev.balsa.client.TransactionAbortedException;
+import dev.balsa.client.UnsupportedVersionException;
+import dev.balsa.client.consumer.CommitFailedException;
+import dev.balsa.client.consumer.ConsumerGroupMetadata;
+import dev.balsa.client.consumer.FencedInstanceIdException;
+import dev.balsa.client.consumer.OffsetAndMetadata;
 import java.io.Closeable;
 import java.time.Duration;
 import java.util.List;
@@ -16,6 +26,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * Publishes records; implemented by {@link BalsaProducer}. Thread-safe. Methods that block throw {@link
  * InterruptedClientException} if the thread is interrupted.
+ *
+ * <p>With {@code transactional.id}, every record belongs to a transaction (KIP-98), and one transaction is open at a
+ * time. The transaction methods block for up to {@code max.block.ms}, must not be called from a callback, and throw:
+ *
+ * <ul>
+ *   <li>{@link IllegalStateException} in the wrong state or without {@code transactional.id}. The call has no effect.
+ *   <li>{@link TransactionAbortableException} if the transaction cannot commit. Abort it and continue.
+ *   <li>{@link ClientTimeoutException} or {@link InterruptedClientException} if the outcome is not known yet. The
+ *       operation continues; repeat the same call, or close the producer.
+ *   <li>{@link ProducerFencedException} or another {@link BalsaException} after a fatal error. Close the producer.
+ * </ul>
  *
  * @param <K> the key type
  * @param <V> the value type
@@ -36,10 +57,48 @@ public interface Producer<K, V> extends Closeable {
      *
      * @throws SerializationException if the key or value cannot be serialized
      * @throws IllegalArgumentException if the partitioner returns an invalid partition
-     * @throws IllegalStateException after {@link #close}
+     * @throws IllegalStateException after {@link #close}, or if the producer is transactional and no transaction is open
+     * @throws TransactionAbortableException if the open transaction has failed, for example because an earlier record has
      * @throws BalsaException after a fatal error: the producer was fenced or the cluster id changed
      */
     Future<RecordMetadata> send(ProducerRecord<K, V> record, @Nullable Callback callback);
+
+    /**
+     * Fences earlier producers with the same {@code transactional.id} and aborts their open transaction. Call it once,
+     * before the first transaction.
+     *
+     * @throws InvalidTxnTimeoutException if {@code transaction.timeout.ms} exceeds the brokers' limit
+     * @throws UnsupportedVersionException if the cluster's feature level is too low
+     */
+    void initTransactions();
+
+    /** Opens a transaction, without blocking. Its {@code transaction.timeout.ms} counts from its first write. */
+    void beginTransaction();
+
+    /**
+     * Adds consumer offsets to the open transaction: they are committed if and only if it commits (KIP-447).
+     *
+     * @param offsets the next offsets to read, such as {@code ConsumerRecords.nextOffsets()}
+     * @param groupMetadata from {@code consumer.groupMetadata()}, so that a member that lost its partitions is rejected
+     * @throws CommitFailedException if the consumer no longer owns the partitions; abort the transaction
+     * @throws FencedInstanceIdException if another consumer has taken over the {@code group.instance.id}; abort the
+     *     transaction and close the consumer
+     */
+    void sendOffsetsToTransaction(Map<TopicPartition, OffsetAndMetadata> offsets, ConsumerGroupMetadata groupMetadata);
+
+    /**
+     * Sends the buffered records, waits for them, and commits. On return the commit is durable and all callbacks have
+     * run; {@code read_committed} consumers see the records shortly after.
+     *
+     * @throws TransactionAbortableException if a record or an offset failed, or the transaction timed out
+     */
+    void commitTransaction();
+
+    /**
+     * Aborts the open transaction, also after it has timed out. Records that are not yet acknowledged fail with {@link
+     * TransactionAbortedException}.
+     */
+    void abortTransaction();
 
     /**
      * Sends all buffered records immediately and blocks until all previously sent records have succeeded or failed.
@@ -68,13 +127,16 @@ public interface Producer<K, V> extends Closeable {
      */
     Map<String, Double> metrics();
 
-    /** Waits for all sent records to complete, which {@code delivery.timeout.ms} bounds, then closes. */
+    /** Waits for all sent records to complete, which {@code delivery.timeout.ms} bounds, then closes. Aborts an open transaction; see {@link #close(Duration)}. */
     @Override
     void close();
 
     /**
      * Waits up to the timeout for sent records to complete, fails the rest, and closes the producer with its
      * serializers and partitioner. Inside a callback the timeout counts as zero.
+     *
+     * <p>An open transaction is aborted. If its coordinator does not respond within the timeout or {@code
+     * request.timeout.ms}, the transaction stays open until it times out.
      *
      * @throws IllegalArgumentException if the timeout is negative
      */

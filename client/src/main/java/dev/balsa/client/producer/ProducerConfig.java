@@ -50,6 +50,7 @@ public final class ProducerConfig {
     public static final String RECONNECT_BACKOFF_MS_CONFIG = "reconnect.backoff.ms";
     public static final String RECONNECT_BACKOFF_MAX_MS_CONFIG = "reconnect.backoff.max.ms";
     public static final String TRANSACTIONAL_ID_CONFIG = "transactional.id";
+    public static final String TRANSACTION_TIMEOUT_CONFIG = "transaction.timeout.ms";
 
     // Recognized so that Kafka programs compile; see KafkaOnlyOptions for their effect.
     public static final String CONNECTIONS_MAX_IDLE_MS_CONFIG = "connections.max.idle.ms";
@@ -57,7 +58,6 @@ public final class ProducerConfig {
     public static final String METRIC_REPORTER_CLASSES_CONFIG = "metric.reporters";
     public static final String RECEIVE_BUFFER_CONFIG = "receive.buffer.bytes";
     public static final String SEND_BUFFER_CONFIG = "send.buffer.bytes";
-    public static final String TRANSACTION_TIMEOUT_CONFIG = "transaction.timeout.ms";
 
     static final String CANONICAL_BOOTSTRAP = "resolve_canonical_bootstrap_servers_only";
     static final String REBOOTSTRAP = "rebootstrap";
@@ -120,7 +120,7 @@ public final class ProducerConfig {
                         60_000,
                         0,
                         Long.MAX_VALUE,
-                        "maximum time send() blocks for metadata or buffer memory"),
+                        "maximum time that send() blocks for metadata or buffer memory, and a transaction method for its result"),
                 count(BATCH_SIZE_CONFIG, 64 << 10, 0, "maximum batch size per partition in bytes; 0 disables batching"),
                 range(
                         LINGER_MS_CONFIG,
@@ -183,7 +183,14 @@ public final class ProducerConfig {
                         0,
                         "time from send() to success or failure, all retries included"),
                 count(REQUEST_TIMEOUT_MS_CONFIG, 30_000, 0, "maximum time to wait for a response"),
-                text(TRANSACTIONAL_ID_CONFIG, "not supported: this client has no transactions"));
+                text(
+                        TRANSACTIONAL_ID_CONFIG,
+                        "enables transactions, and fences earlier producers with the same id; at most 249 bytes; requires idempotence"),
+                count(
+                        TRANSACTION_TIMEOUT_CONFIG,
+                        60_000,
+                        1,
+                        "time from a transaction's first write until the coordinator aborts it; at most the brokers' transaction.max.timeout.ms"));
     }
 
     private static List<ConfigKey<?>> records() {

@@ -5,11 +5,16 @@ import dev.balsa.client.config.OptionValues;
 import dev.balsa.client.net.BootstrapServers;
 import dev.balsa.common.compression.CompressionLevels;
 import dev.balsa.common.record.CompressionType;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
 import org.slf4j.Logger;
 
-/** The validated producer configuration. Times are in milliseconds, sizes in bytes. */
+/**
+ * The validated producer configuration. Times are in milliseconds, sizes in bytes.
+ *
+ * @param transactionalId empty without transactions
+ */
 record ProducerSettings(
         List<String> bootstrap,
         String clientId,
@@ -33,9 +38,13 @@ record ProducerSettings(
         long availabilityTimeoutMs,
         long metadataMaxAgeMs,
         long metadataMaxIdleMs,
-        boolean rebootstrap) {
+        boolean rebootstrap,
+        String transactionalId,
+        int transactionTimeoutMs) {
     /** More in-flight requests would exceed the broker's deduplication window. */
     private static final int MAX_IDEMPOTENT_IN_FLIGHT = 5;
+
+    private static final int MAX_TRANSACTIONAL_ID_BYTES = 249;
 
     /** The largest batch that brokers accept. */
     private static final int MAX_BATCH_BYTES = 8 << 20;
@@ -49,6 +58,7 @@ record ProducerSettings(
     static ProducerSettings of(OptionValues values, Logger log) {
         checkNames(values);
         Acks acks = Acks.ofOption(values.text(ProducerConfig.ACKS_CONFIG));
+        String transactionalId = transactionalId(values, acks);
         int maxRequestBytes = atMost(values, ProducerConfig.MAX_REQUEST_SIZE_CONFIG, MAX_BATCH_BYTES, log);
         return new ProducerSettings(
                 BootstrapServers.checkAll(
@@ -75,7 +85,44 @@ record ProducerSettings(
                 timeMs(values, ProducerConfig.PARTITIONER_AVAILABILITY_TIMEOUT_MS_CONFIG),
                 timeMs(values, ProducerConfig.METADATA_MAX_AGE_CONFIG),
                 timeMs(values, ProducerConfig.METADATA_MAX_IDLE_CONFIG),
-                values.text(ProducerConfig.METADATA_RECOVERY_STRATEGY_CONFIG).equals(ProducerConfig.REBOOTSTRAP));
+                values.text(ProducerConfig.METADATA_RECOVERY_STRATEGY_CONFIG).equals(ProducerConfig.REBOOTSTRAP),
+                transactionalId,
+                values.intValue(ProducerConfig.TRANSACTION_TIMEOUT_CONFIG));
+    }
+
+    boolean transactional() {
+        return !transactionalId.isEmpty();
+    }
+
+    private static String transactionalId(OptionValues values, Acks acks) {
+        if (!values.isSet(ProducerConfig.TRANSACTIONAL_ID_CONFIG)) {
+            return "";
+        }
+        String id = values.text(ProducerConfig.TRANSACTIONAL_ID_CONFIG);
+        int inFlight = values.intValue(ProducerConfig.MAX_IN_FLIGHT_REQUESTS_PER_CONNECTION);
+        if (id.isEmpty()
+                || id.getBytes(StandardCharsets.UTF_8).length > MAX_TRANSACTIONAL_ID_BYTES
+                || id.chars().anyMatch(Character::isISOControl)) {
+            throw new ConfigException("option " + ProducerConfig.TRANSACTIONAL_ID_CONFIG + " must have 1 to "
+                    + MAX_TRANSACTIONAL_ID_BYTES + " bytes and no control characters");
+        } else if (acks != Acks.QUORUM) {
+            throw transactionConflict(ProducerConfig.ACKS_CONFIG, values.text(ProducerConfig.ACKS_CONFIG), "all");
+        } else if (!values.flag(ProducerConfig.ENABLE_IDEMPOTENCE_CONFIG)) {
+            throw transactionConflict(ProducerConfig.ENABLE_IDEMPOTENCE_CONFIG, false, "true");
+        } else if (values.intValue(ProducerConfig.RETRIES_CONFIG) == 0) {
+            throw transactionConflict(ProducerConfig.RETRIES_CONFIG, 0, "more than 0");
+        } else if (inFlight > MAX_IDEMPOTENT_IN_FLIGHT) {
+            throw transactionConflict(
+                    ProducerConfig.MAX_IN_FLIGHT_REQUESTS_PER_CONNECTION,
+                    inFlight,
+                    "at most " + MAX_IDEMPOTENT_IN_FLIGHT);
+        }
+        return id;
+    }
+
+    private static ConfigException transactionConflict(String option, Object value, String required) {
+        return new ConfigException("option " + option + " = " + value + ": must be " + required + " with "
+                + ProducerConfig.TRANSACTIONAL_ID_CONFIG + "; remove one of the two options");
     }
 
     private static long timeMs(OptionValues values, String name) {
@@ -91,11 +138,6 @@ record ProducerSettings(
     }
 
     private static void checkNames(OptionValues values) {
-        if (values.isSet(ProducerConfig.TRANSACTIONAL_ID_CONFIG)) {
-            throw new ConfigException("option " + ProducerConfig.TRANSACTIONAL_ID_CONFIG + " = "
-                    + values.text(ProducerConfig.TRANSACTIONAL_ID_CONFIG)
-                    + ": this client has no transactions; leave it out to write without them");
-        }
         String lookup = values.text(ProducerConfig.CLIENT_DNS_LOOKUP_CONFIG);
         if (lookup.equals(ProducerConfig.CANONICAL_BOOTSTRAP)) {
             throw new ConfigException("option " + ProducerConfig.CLIENT_DNS_LOOKUP_CONFIG + " = " + lookup

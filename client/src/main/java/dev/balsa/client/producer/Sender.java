@@ -1,5 +1,6 @@
 package dev.balsa.client.producer;
 
+import dev.balsa.client.BalsaException;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.net.BrokerChannels;
 import dev.balsa.client.net.BrokerFailure;
@@ -48,6 +49,8 @@ final class Sender implements SenderContext.Coordination {
     private final SenderTimers timers = new SenderTimers();
     private final AdaptiveLinger adaptiveLinger;
     private final SenderContext context;
+    /** Null without {@code transactional.id}. */
+    private final @Nullable TransactionSender transactions;
 
     private final Map<TopicPartition, PartitionSender> partitions = new HashMap<>();
     private final Map<String, BrokerSender> brokers = new HashMap<>();
@@ -115,6 +118,10 @@ final class Sender implements SenderContext.Coordination {
                 compressor.map(codec -> new CompressionPool(name, codec, inbox)),
                 metrics,
                 this);
+        // This thread serves the data channels itself, which saves a thread handoff per commit.
+        this.transactions = settings.transactional()
+                ? new TransactionSender(new TransactionState(), context, new UnaryCalls(dataChannels, inbox))
+                : null;
     }
 
     private static Backoff backoff(ProducerSettings.BackoffRange range, RandomGenerator random) {
@@ -142,12 +149,15 @@ final class Sender implements SenderContext.Coordination {
             // Rate-limited, because scanning many partitions on every iteration is too expensive.
             adaptiveLinger.update(active, nowMs);
             rescanAtMs = nowMs + Math.max(RESCAN_MS, adaptiveLinger.lingerMs() / 4);
-            List.copyOf(active).forEach(partition -> partition.evaluate(nowMs));
+            evaluateAll(nowMs);
         }
         if (lastIoMs >= sweepAtMs) {
             sweep(lastIoMs);
         }
         long nextMs = active.isEmpty() ? Long.MAX_VALUE : underPressure ? rescanAtMs : sweepAtMs;
+        if (transactions != null) {
+            nextMs = Math.min(nextMs, transactions.step(nowMs));
+        }
         for (BrokerSender broker : List.copyOf(brokers.values())) {
             nextMs = Math.min(nextMs, broker.sendPending(nowMs));
         }
@@ -201,7 +211,7 @@ final class Sender implements SenderContext.Coordination {
             return;
         }
         long nowMs = clock.nowMs();
-        if (context.settings().idempotent()) {
+        if (context.settings().idempotent() && transactions == null) {
             // Prefetch a producer id, but only now: one from a cluster that has since been replaced could collide with
             // another producer's id, and the broker would discard batches as duplicates.
             identities.get(null);
@@ -308,25 +318,72 @@ final class Sender implements SenderContext.Coordination {
         return fatalError.get();
     }
 
-    /** Disables lingering, so that partial batches are sent. */
+    /** Disables lingering, so that partial batches are sent, and aborts an open transaction. */
     void beginClosing() {
-        closing = true;
+        if (transactions != null) {
+            transactions.beginClosing(clock.nowMs());
+        }
+        if (!closing) {
+            closing = true;
+            inbox.wake();
+        }
     }
 
     boolean isDrained() {
         return active.stream().noneMatch(PartitionSender::hasWork)
-                && accumulator.unfinished().isEmpty();
+                && accumulator.isEmpty()
+                && (transactions == null || fatalError.get() != null || transactions.isDrained(clock.nowMs()));
     }
 
     /** Fails all current and future batches and closes the streams. */
     void abort(BrokerFailure failure) {
         brokers.values().forEach(BrokerSender::close);
-        for (PartitionBuffer buffer : accumulator.buffers()) {
-            partition(buffer).abort(failure);
-        }
+        failAll(failure::toException);
         active.clear();
         context.compressionPool().ifPresent(CompressionPool::close);
         accumulator.close(failure.toException(true));
+    }
+
+    @Override
+    public void failAll(SenderContext.BatchError error) {
+        for (PartitionBuffer buffer : accumulator.buffers()) {
+            partition(buffer).abort(error);
+        }
+    }
+
+    @Override
+    public void evaluateAll(long nowMs) {
+        List.copyOf(active).forEach(partition -> partition.evaluate(nowMs));
+    }
+
+    /** Returns the transaction methods for application threads; null without {@code transactional.id}. */
+    @Nullable
+    TransactionCalls newTransactionCalls() {
+        TransactionSender sender = transactions;
+        return sender == null
+                ? null
+                : new TransactionCalls(sender.state(), context.settings().maxBlockMs(), inbox::wake, () -> {
+                    BrokerFailure failure = sender.lastFailure();
+                    return failure != null ? failure : lastFailure();
+                });
+    }
+
+    @Override
+    public ProducerIdentities.@Nullable Identity transaction() {
+        return transactions == null ? null : transactions.identity();
+    }
+
+    @Override
+    public boolean isCommitting() {
+        return transactions != null && transactions.isFlushing();
+    }
+
+    @Override
+    public void onBatchFailed(BalsaException failure) {
+        if (transactions != null) {
+            transactions.state().markAbortOnly(failure);
+            inbox.wake();
+        }
     }
 
     @Override
@@ -354,6 +411,9 @@ final class Sender implements SenderContext.Coordination {
     @Override
     public void onFatalError(BrokerFailure failure) {
         fatalError.compareAndSet(null, failure);
+        if (transactions != null) {
+            transactions.state().failPermanently(failure);
+        }
         // Threads that wait for metadata or memory must see the error now.
         context.metadata().close();
         budget.close();

@@ -1,5 +1,6 @@
 package dev.balsa.client.producer;
 
+import dev.balsa.client.BalsaException;
 import dev.balsa.client.net.BrokerFailure;
 import dev.balsa.client.net.ClientClock;
 import dev.balsa.client.net.MetadataCache;
@@ -7,6 +8,7 @@ import dev.balsa.client.net.MetadataRefresher;
 import dev.balsa.common.net.Backoff;
 import dev.balsa.common.record.PayloadCompressor;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** Dependencies shared by the sender's components. */
 record SenderContext(
@@ -24,6 +26,12 @@ record SenderContext(
         Optional<CompressionPool> compressionPool,
         ProducerMetrics metrics,
         Coordination coordination) {
+    /** Creates the error of each of several batches that fail for one cause. */
+    @FunctionalInterface
+    interface BatchError {
+        BalsaException toException(boolean definitelyNotWritten);
+    }
+
     /** Callbacks into the {@link Sender}. */
     interface Coordination {
         BrokerSender broker(String endpoint);
@@ -39,6 +47,21 @@ record SenderContext(
 
         /** Returns the id of the cluster that the producer is bound to; empty before the first metadata response. */
         String clusterId();
+
+        /** Returns the producer id and epoch of the open transaction; null if the producer is not transactional. */
+        ProducerIdentities.@Nullable Identity transaction();
+
+        /** Returns whether a commit is waiting for the buffered batches. */
+        boolean isCommitting();
+
+        /** Evaluates all partitions that have incomplete batches. */
+        void evaluateAll(long nowMs);
+
+        /** Called before the callbacks of a failed batch run. */
+        void onBatchFailed(BalsaException failure);
+
+        /** Fails all incomplete batches. */
+        void failAll(BatchError error);
 
         /** Fails the producer permanently. */
         void onFatalError(BrokerFailure failure);

@@ -47,7 +47,7 @@ class FetchedMarshallerTest {
     void everyFieldIsKnown() {
         assertEquals(1, FetchResponse.getDescriptor().getFields().size());
         assertEquals(3, FetchedPartition.getDescriptor().getFields().size());
-        assertEquals(5, FetchedData.getDescriptor().getFields().size());
+        assertEquals(7, FetchedData.getDescriptor().getFields().size());
     }
 
     @Test
@@ -143,6 +143,8 @@ class FetchedMarshallerTest {
 
     private static FetchedData data(Random random) {
         FetchedData.Builder data = FetchedData.newBuilder()
+                .setLastStableOffset(random.nextInt(1_000))
+                .setNextOffset(random.nextInt(1_000))
                 .setHighWatermark(random.nextLong())
                 .setLogStartOffset(random.nextInt(1_000))
                 .setLeaderEpoch(random.nextInt(100) - 1);

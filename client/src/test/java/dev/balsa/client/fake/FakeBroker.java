@@ -55,6 +55,7 @@ final class FakeBroker {
                     .addService(new FakeFetch(this, cluster))
                     .addService(new FakeGroupService(this, cluster))
                     .addService(new FakeOffsets(this, cluster))
+                    .addService(cluster.transactions())
                     .addService(new FakeTopics(this, cluster))
                     .addService(new FakePartitions(cluster))
                     .addService(new FakeClusterStatus(this, cluster))

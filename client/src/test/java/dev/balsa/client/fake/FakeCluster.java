@@ -31,6 +31,7 @@ public final class FakeCluster implements AutoCloseable {
     private final Map<String, Map<String, String>> configs = new TreeMap<>();
     private WriteFault.Plan plan = (broker, partition, batch) -> WriteFault.none();
     private final FakeGroup group = new FakeGroup(this);
+    private final FakeTransactions transactions = new FakeTransactions(this);
     private final Map<String, Integer> topicGenerations = new TreeMap<>();
     private int clusterGeneration;
     private long nextProducerId = 1000;
@@ -111,6 +112,10 @@ public final class FakeCluster implements AutoCloseable {
 
     synchronized String clusterId() {
         return name + "+".repeat(clusterGeneration);
+    }
+
+    public FakeTransactions transactions() {
+        return transactions;
     }
 
     public FakeGroup group() {

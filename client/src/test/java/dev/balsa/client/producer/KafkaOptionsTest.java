@@ -96,7 +96,13 @@ class KafkaOptionsTest {
                 row("metadata.max.age.ms", List.of(0, LONG_MAX), List.of(-1)),
                 row("metadata.max.idle.ms", List.of(5_000, LONG_MAX), List.of(4_999)),
                 row("metadata.recovery.strategy", List.of("rebootstrap", "none", "NONE"), List.of("both", "")),
-                new Row("transactional.id", "", List.of(), List.of(""), List.of("mine")));
+                new Row(
+                        "transaction.timeout.ms",
+                        "",
+                        List.of(1, 60_000, Integer.MAX_VALUE),
+                        List.of("soon"),
+                        List.of(0, -1)),
+                new Row("transactional.id", "", List.of("mine"), List.of(""), List.of("x".repeat(250))));
     }
 
     private static final String KAFKA_STRING = "org.apache.kafka.common.serialization.StringSerializer";
