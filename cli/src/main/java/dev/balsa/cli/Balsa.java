@@ -11,6 +11,7 @@ import dev.balsa.cli.records.ConsumeCommand;
 import dev.balsa.cli.records.ProduceCommand;
 import dev.balsa.cli.server.ServerCommand;
 import dev.balsa.cli.topic.TopicCommand;
+import dev.balsa.cli.transaction.TransactionCommand;
 import picocli.AutoComplete.GenerateCompletion;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -27,6 +28,7 @@ import picocli.CommandLine.HelpCommand;
             DownCommand.class,
             TopicCommand.class,
             GroupCommand.class,
+            TransactionCommand.class,
             PartitionCommand.class,
             ProduceCommand.class,
             ConsumeCommand.class,

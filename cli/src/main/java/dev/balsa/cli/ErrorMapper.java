@@ -32,15 +32,22 @@ public final class ErrorMapper {
 
     private static int exitCode(String reason) {
         return switch (reason) {
-            case "UNKNOWN_TOPIC", "UNKNOWN_PARTITION", "UNKNOWN_BROKER", "UNKNOWN_GROUP" -> ExitCode.NOT_FOUND;
-            case "TOPIC_EXISTS", "TOO_FEW_BROKERS", "WRONG_CLUSTER", "GROUP_NOT_EMPTY", "GROUP_SUBSCRIBED_TO_TOPIC" ->
-                ExitCode.CONFLICT;
+            case "UNKNOWN_TOPIC", "UNKNOWN_PARTITION", "UNKNOWN_BROKER", "UNKNOWN_GROUP", "UNKNOWN_TRANSACTIONAL_ID" ->
+                ExitCode.NOT_FOUND;
+            case "TOPIC_EXISTS",
+                    "TOO_FEW_BROKERS",
+                    "WRONG_CLUSTER",
+                    "PRODUCER_FENCED",
+                    "GROUP_NOT_EMPTY",
+                    "GROUP_SUBSCRIBED_TO_TOPIC" -> ExitCode.CONFLICT;
             case "INVALID_NAME",
                     "INVALID_PARTITIONS",
                     "INVALID_REPLICATION_FACTOR",
                     "INVALID_CONFIG",
                     "OFFSET_OUT_OF_RANGE",
                     "INVALID_GROUP_ID",
+                    "INVALID_TRANSACTIONAL_ID",
+                    "INVALID_TRANSACTION_TIMEOUT",
                     "INVALID_REQUEST" -> ExitCode.USAGE;
             case "UNREACHABLE",
                     "UNAVAILABLE",
@@ -61,6 +68,12 @@ public final class ErrorMapper {
             case "UNKNOWN_TOPIC", "UNKNOWN_PARTITION" -> "balsa topic list";
             case "UNKNOWN_GROUP" -> "balsa group list";
             case "GROUP_NOT_EMPTY", "GROUP_SUBSCRIBED_TO_TOPIC" -> "balsa group describe, and stop its members";
+            case "UNKNOWN_TRANSACTIONAL_ID", "INVALID_TRANSACTIONAL_ID" -> "balsa transaction list";
+            case "PRODUCER_FENCED" -> "a transactional id that no other producer uses";
+            case "INVALID_TRANSACTION_TIMEOUT" ->
+                "a lower -X transaction.timeout.ms=MS, or a higher broker option transaction.max.timeout.ms";
+            case "TRANSACTION_ABORTED" ->
+                "again; if the transaction timed out, with a higher -X transaction.timeout.ms=MS";
             case "TOPIC_EXISTS" -> "another name, or balsa topic describe";
             case "TOO_FEW_BROKERS", "INVALID_REPLICATION_FACTOR" ->
                 "a lower --replication-factor, or more brokers (balsa cluster status)";
@@ -70,7 +83,9 @@ public final class ErrorMapper {
             case "OFFSET_OUT_OF_RANGE" -> "balsa topic offsets";
             case "UNREACHABLE", "UNAVAILABLE" -> "balsa up, or another --bootstrap";
             case "RECORD_TOO_LARGE" -> "smaller records, or a higher topic option max.message.bytes";
-            case "UNIMPLEMENTED", "UNSUPPORTED_VERSION" -> "again after upgrading every broker";
+            case "UNIMPLEMENTED" -> "again after upgrading every broker";
+            case "UNSUPPORTED_VERSION" ->
+                "again after upgrading every broker and raising the level with balsa cluster features";
             case "WRONG_CLUSTER" -> "another --bootstrap";
             default -> "balsa cluster health";
         };

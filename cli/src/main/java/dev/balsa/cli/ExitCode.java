@@ -8,7 +8,7 @@ public final class ExitCode {
     public static final int FAILED = 1;
     /** Invalid arguments. */
     public static final int USAGE = 2;
-    /** The topic, partition, group or broker does not exist. */
+    /** The topic, partition, group, transactional id or broker does not exist. */
     public static final int NOT_FOUND = 3;
     /** The request conflicts with the cluster's state, for example because the topic already exists. */
     public static final int CONFLICT = 4;

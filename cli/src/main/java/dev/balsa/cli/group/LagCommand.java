@@ -5,8 +5,12 @@ import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.OutputFormat;
 import dev.balsa.cli.Table;
 import dev.balsa.cli.Terminal;
+import dev.balsa.client.BalsaException;
+import dev.balsa.client.IsolationLevel;
+import dev.balsa.client.TopicPartition;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.GroupLag;
+import dev.balsa.client.admin.OffsetSpec;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -45,13 +49,36 @@ final class LagCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
             GroupLag lag = admin.groups().lag(group, topics);
+            Map<TopicPartition, Long> stable = openTransactions(admin, lag);
             if (format.isJson()) {
-                terminal.json(document(lag));
+                terminal.json(document(lag, stable));
             } else {
                 show(lag);
+                stable.forEach(
+                        (partition, offset) -> terminal.line(partition + ": read_committed consumers wait at offset "
+                                + offset + " for an open transaction; see balsa transaction list"));
             }
         }
         return ExitCode.OK;
+    }
+
+    /** Returns the last stable offsets of the lagging partitions in which a transaction is open. */
+    private Map<TopicPartition, Long> openTransactions(BalsaAdmin admin, GroupLag lag) {
+        Map<TopicPartition, Long> stable = new LinkedHashMap<>();
+        try {
+            for (GroupLag.Partition one : lag.partitions()) {
+                if (one.problem().isEmpty() && one.lagRecords() > 0) {
+                    long offset =
+                            admin.listOffset(one.partition(), new OffsetSpec.Latest(), IsolationLevel.READ_COMMITTED);
+                    if (offset < one.highWatermark()) {
+                        stable.put(one.partition(), offset);
+                    }
+                }
+            }
+        } catch (BalsaException e) {
+            terminal.progress("warning: failed to check for open transactions: " + e.getMessage());
+        }
+        return stable;
     }
 
     private void show(GroupLag lag) {
@@ -82,7 +109,7 @@ final class LagCommand implements Callable<Integer> {
         return String.format(Locale.ROOT, "%.1f", ms / 1_000.0);
     }
 
-    private static Map<String, Object> document(GroupLag lag) {
+    private static Map<String, Object> document(GroupLag lag, Map<TopicPartition, Long> stable) {
         Map<String, Object> document = new LinkedHashMap<>();
         document.put("group", lag.group());
         document.put("as_of_ms", lag.asOfMs());
@@ -99,6 +126,9 @@ final class LagCommand implements Callable<Integer> {
                             one.committedOffset().ifPresent(offset -> row.put("committed_offset", offset));
                             row.put("log_start_offset", one.logStartOffset());
                             row.put("high_watermark", one.highWatermark());
+                            if (stable.containsKey(one.partition())) {
+                                row.put("last_stable_offset", stable.get(one.partition()));
+                            }
                             row.put("lag_records", one.lagRecords());
                             row.put("lag_ms", one.lagMs());
                             row.put("member_id", one.memberId());

@@ -4,6 +4,7 @@ import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.Connection;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Terminal;
+import dev.balsa.client.IsolationLevel;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.consumer.BalsaConsumer;
 import dev.balsa.client.consumer.ConsumerRecord;
@@ -14,6 +15,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +31,7 @@ import picocli.CommandLine.Parameters;
             "",
             "Examples:",
             "  balsa consume logs --from earliest --until-end",
+            "  balsa consume orders --from earliest --isolation-level read_committed",
             "  balsa consume logs --group readers --from earliest",
             "  balsa consume logs --partition 0 --from 100 -n 10 --format '%%o %%k %%v\\n'",
             "  balsa consume logs --from @2026-03-01T00:00:00Z"
@@ -54,6 +57,15 @@ public final class ConsumeCommand implements Callable<Integer> {
 
     @Option(names = "--until-end", description = "Stop at the end offsets as of the start of the command.")
     private boolean untilEnd;
+
+    @Option(
+            names = "--isolation-level",
+            paramLabel = "LEVEL",
+            description = {
+                "read_uncommitted (default) includes the records of open and aborted transactions.",
+                "read_committed omits them, and a partition ends before its oldest open transaction."
+            })
+    private @Nullable IsolationLevel isolation;
 
     @Option(
             names = "--group",
@@ -87,6 +99,9 @@ public final class ConsumeCommand implements Callable<Integer> {
         Map<String, String> options = connection.options();
         // An automatic commit could cover records that were not written.
         options.put("enable.auto.commit", "false");
+        if (isolation != null) {
+            options.put("isolation.level", isolation.name().toLowerCase(Locale.ROOT));
+        }
         if (group != null) {
             return callAsMember(group, options, template);
         }

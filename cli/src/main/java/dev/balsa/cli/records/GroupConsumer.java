@@ -4,6 +4,7 @@ import dev.balsa.client.TopicPartition;
 import dev.balsa.client.consumer.BalsaConsumer;
 import dev.balsa.client.consumer.CommitFailedException;
 import dev.balsa.client.consumer.ConsumerRecord;
+import dev.balsa.client.consumer.ConsumerRecords;
 import dev.balsa.client.consumer.OffsetAndMetadata;
 import dev.balsa.client.consumer.WakeupException;
 import dev.balsa.client.serialization.ByteArrayDeserializer;
@@ -59,7 +60,9 @@ final class GroupConsumer {
         try {
             while (written < maxRecords) {
                 Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
-                for (ConsumerRecord<byte[], byte[]> record : consumer.poll(POLL)) {
+                ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL);
+                boolean printsAll = records.count() <= maxRecords - written;
+                for (ConsumerRecord<byte[], byte[]> record : records) {
                     if (written < maxRecords) {
                         template.write(record, out);
                         written++;
@@ -69,6 +72,10 @@ final class GroupConsumer {
                     }
                 }
                 out.flush();
+                if (printsAll) {
+                    // These also pass aborted records, so that the group's lag reaches zero.
+                    offsets.putAll(records.nextOffsets());
+                }
                 if (!offsets.isEmpty()) {
                     commit(consumer, offsets);
                 }

@@ -30,7 +30,8 @@ import picocli.CommandLine.Parameters;
             "",
             "Examples:",
             "  balsa produce logs --file access.log",
-            "  echo 'user1:signed in' | balsa produce events --key-separator :"
+            "  echo 'user1:signed in' | balsa produce events --key-separator :",
+            "  balsa produce orders --file orders.jsonl --transactional-id nightly-import"
         })
 public final class ProduceCommand implements Callable<Integer> {
     private static final int DEFAULT_MAX_RECORD_BYTES = 1 << 20;
@@ -66,6 +67,15 @@ public final class ProduceCommand implements Callable<Integer> {
     @Option(names = "--partition", paramLabel = "N", description = "Send all records to this partition.")
     private @Nullable Integer partition;
 
+    @Option(
+            names = "--transactional-id",
+            paramLabel = "ID",
+            description = {
+                "Send the input in one transaction: read_committed consumers get all of it or nothing.",
+                "The input must end within -X transaction.timeout.ms (default: 60000)."
+            })
+    private @Nullable String transactionalId;
+
     @Override
     public Integer call() throws IOException {
         if (keySeparator != null && keySeparator.isEmpty()) {
@@ -74,6 +84,10 @@ public final class ProduceCommand implements Callable<Integer> {
         Map<String, String> options = connection.options();
         String acks = acksOption != null ? acksOption : options.getOrDefault("acks", "all");
         options.put("acks", acks);
+        if (transactionalId != null) {
+            options.put("transactional.id", transactionalId);
+        }
+        String id = options.get("transactional.id");
         boolean isWeaker = !acks.equals("all") && !acks.equals("-1");
         if (isWeaker && !options.containsKey("enable.idempotence")) {
             // The user chose weaker acks explicitly, and idempotence requires acks=all.
@@ -89,15 +103,27 @@ public final class ProduceCommand implements Callable<Integer> {
             if (!exists) {
                 requireCreated(options, first != null);
             }
-            for (byte[] line = first; line != null && !progress.hasFailed(); line = lines.next()) {
-                progress.sent(line.length);
-                // The callback receives every result, so the future is not needed.
-                var _ = producer.send(record(line, lines.lines()), progress);
+            if (id == null) {
+                send(first, lines, producer, progress);
+            } else {
+                try (InputTransaction transaction = InputTransaction.begin(producer, id, terminal)) {
+                    transaction.run(() -> send(first, lines, producer, progress));
+                }
             }
-            producer.flush();
         }
         progress.finish(acks);
         return ExitCode.OK;
+    }
+
+    private void send(
+            byte @Nullable [] first, LineReader lines, BalsaProducer<byte[], byte[]> producer, ProduceProgress progress)
+            throws IOException {
+        for (byte[] line = first; line != null && !progress.hasFailed(); line = lines.next()) {
+            progress.sent(line.length);
+            // The callback receives every result, so the future is not needed.
+            var _ = producer.send(record(line, lines.lines()), progress);
+        }
+        producer.flush();
     }
 
     private boolean topicExists() throws IOException {

@@ -5,6 +5,7 @@ import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.OutputFormat;
 import dev.balsa.cli.Table;
 import dev.balsa.cli.Terminal;
+import dev.balsa.client.IsolationLevel;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.OffsetSpec;
@@ -16,6 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -24,7 +26,10 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "offsets",
-        description = "Shows the oldest and next offset of each partition, and optionally the offset for a timestamp.",
+        description = {
+            "Shows the oldest and next offset of each partition, and optionally the offset for a timestamp.",
+            "While a transaction is open, also shows the last stable offset, at which read_committed consumers wait."
+        },
         footer = {"", "Examples:", "  balsa topic offsets logs", "  balsa topic offsets logs --at 2026-03-01T00:00:00Z"
         })
 final class OffsetsCommand implements Callable<Integer> {
@@ -46,7 +51,7 @@ final class OffsetsCommand implements Callable<Integer> {
             description = "Also show the offset of the first record at or after this time.")
     private @Nullable Instant at;
 
-    private record Row(int partition, long earliest, long latest, long atTime) {}
+    private record Row(int partition, long earliest, long latest, long stable, long atTime) {}
 
     @Override
     public Integer call() throws IOException {
@@ -58,25 +63,39 @@ final class OffsetsCommand implements Callable<Integer> {
         }
         if (format.isJson()) {
             terminal.json(rows.stream().map(this::document).toList());
-        } else if (at == null) {
-            Table table = new Table("PARTITION", "OLDEST", "NEXT");
-            rows.forEach(row -> table.row(row.partition(), row.earliest(), row.latest()));
-            table.lines().forEach(terminal::line);
         } else {
-            Table table = new Table("PARTITION", "OLDEST", "NEXT", "AT TIME");
-            rows.forEach(row ->
-                    table.row(row.partition(), row.earliest(), row.latest(), row.atTime() < 0 ? "none" : row.atTime()));
-            table.lines().forEach(terminal::line);
+            table(rows).lines().forEach(terminal::line);
         }
         return ExitCode.OK;
     }
 
+    private Table table(List<Row> rows) {
+        Map<String, Function<Row, Object>> columns = new LinkedHashMap<>();
+        columns.put("PARTITION", Row::partition);
+        columns.put("OLDEST", Row::earliest);
+        columns.put("NEXT", Row::latest);
+        if (rows.stream().anyMatch(row -> row.stable() < row.latest())) {
+            columns.put("LAST STABLE", Row::stable);
+        }
+        if (at != null) {
+            columns.put("AT TIME", row -> row.atTime() < 0 ? "none" : row.atTime());
+        }
+        Table table = new Table(columns.keySet().toArray(String[]::new));
+        rows.forEach(row -> table.row(
+                columns.values().stream().map(column -> column.apply(row)).toArray()));
+        return table;
+    }
+
     private Row row(BalsaAdmin admin, TopicPartition partition) {
         Instant time = at;
+        long earliest = admin.listOffset(partition, new OffsetSpec.Earliest());
+        long latest = admin.listOffset(partition, new OffsetSpec.Latest());
         return new Row(
                 partition.partition(),
-                admin.listOffset(partition, new OffsetSpec.Earliest()),
-                admin.listOffset(partition, new OffsetSpec.Latest()),
+                earliest,
+                latest,
+                // Read last, so that it is lower only because of an open transaction.
+                Math.min(latest, admin.listOffset(partition, new OffsetSpec.Latest(), IsolationLevel.READ_COMMITTED)),
                 time == null ? -1 : admin.listOffset(partition, new OffsetSpec.Timestamp(time.toEpochMilli())));
     }
 
@@ -85,6 +104,7 @@ final class OffsetsCommand implements Callable<Integer> {
         document.put("partition", row.partition());
         document.put("earliest", row.earliest());
         document.put("latest", row.latest());
+        document.put("last_stable", row.stable());
         if (at != null) {
             document.put("at_time", row.atTime());
         }
