@@ -69,6 +69,7 @@ final class ClientRun {
             case PRODUCE -> produce();
             case END_TO_END -> endToEnd();
             case CONSUME -> consume();
+            case TRANSACTIONS -> transactions();
         };
         Exception failure = meter.firstFailure();
         if (failure != null) {
@@ -143,6 +144,29 @@ final class ClientRun {
         return meter;
     }
 
+    private Meter transactions() throws InterruptedException {
+        Meter meter = meter(ProduceLoad.ACKNOWLEDGED, EndToEndLoad.CONSUMED);
+        new TransactionLoad(scenario, meter)
+                .run(
+                        IntStream.range(0, scenario.producers())
+                                .mapToObj(this::transactionalSink)
+                                .toList(),
+                        source(true),
+                        Duration.ofMillis((long) (warmUpSeconds * 1e3)),
+                        Duration.ofMillis((long) (seconds * 1e3)));
+        return meter;
+    }
+
+    private TransactionalSink transactionalSink(int number) {
+        Map<String, String> options = producerOptions();
+        options.put("transactional.id", topic + "-" + number);
+        return switch (contender.product()) {
+            case BALSA -> new BalsaTransactionalSink(options, topic);
+            case KAFKA -> new KafkaTransactionalSink(options, topic);
+            case NATS -> throw new IllegalStateException("NATS is supported only in produce scenarios");
+        };
+    }
+
     /** Fills the topic, reads it repeatedly to warm up, then measures one more read. */
     private Meter consume() throws IOException {
         double fillSeconds = Math.min(warmUpSeconds, MAX_FILL_SECONDS) + seconds;
@@ -170,9 +194,14 @@ final class ClientRun {
         return new Meter(line -> {}, ProduceLoad.ACKNOWLEDGED, EndToEndLoad.CONSUMED);
     }
 
-    private RecordSink sink(RecordSink.Acknowledgements acknowledgements) {
+    private Map<String, String> producerOptions() {
         Map<String, String> options = new LinkedHashMap<>(contender.producerOptions(scenario.tuning()));
         options.put("bootstrap.servers", bootstrap);
+        return options;
+    }
+
+    private RecordSink sink(RecordSink.Acknowledgements acknowledgements) {
+        Map<String, String> options = producerOptions();
         return switch (contender.product()) {
             case BALSA -> new BalsaSink(options, topic, acknowledgements);
             case KAFKA -> new KafkaSink(options, topic, acknowledgements);
@@ -181,7 +210,11 @@ final class ClientRun {
     }
 
     private RecordSource source(boolean fromEnd) {
-        Map<String, String> options = Map.of("bootstrap.servers", bootstrap);
+        Map<String, String> options = Map.of(
+                "bootstrap.servers",
+                bootstrap,
+                "isolation.level",
+                scenario.isTransactional() ? "read_committed" : "read_uncommitted");
         return switch (contender.product()) {
             case BALSA -> {
                 List<TopicPartition> all = IntStream.range(0, scenario.partitions())

@@ -16,6 +16,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /** Benchmarks Balsa against Kafka and NATS. See {@code bench/compare} for usage. */
 public final class Comparison {
@@ -112,11 +113,17 @@ public final class Comparison {
 
     /** Exits the process if a name is unknown. */
     private static List<Scenario> scenarios(String names) {
-        List<String> wanted = List.of(names.split(",", -1));
+        List<String> wanted = Arrays.stream(names.split(",", -1))
+                .flatMap(name -> name.equals("TRANSACTIONS")
+                        ? Arrays.stream(Scenario.values())
+                                .filter(Scenario::isTransactional)
+                                .map(Scenario::name)
+                        : Stream.of(name))
+                .toList();
         List<String> known =
                 Arrays.stream(Scenario.values()).map(Scenario::name).toList();
         if (!known.containsAll(wanted)) {
-            System.err.println("error: --only accepts " + String.join(",", known) + ", not " + names);
+            System.err.println("error: --only accepts " + String.join(",", known) + " and TRANSACTIONS, not " + names);
             System.exit(2);
         }
         return wanted.stream().map(Scenario::valueOf).toList();
@@ -169,7 +176,13 @@ public final class Comparison {
 
     /** Warms up the brokers' JIT, so that results reflect the steady state. */
     private void warmUp(Cluster cluster, Contender contender) throws IOException {
-        List<Scenario> loads = new ArrayList<>(List.of(Scenario.KIB, Scenario.SMALL));
+        List<Scenario> loads = new ArrayList<>();
+        if (!plan.scenarios().stream().allMatch(Scenario::isTransactional)) {
+            loads.addAll(List.of(Scenario.KIB, Scenario.SMALL));
+        }
+        if (plan.scenarios().stream().anyMatch(Scenario::isTransactional)) {
+            loads.add(Scenario.TRANSACTIONS_16);
+        }
         NEED_OWN_WARM_UP.stream().filter(plan.scenarios()::contains).forEach(loads::add);
         loads.removeIf(scenario -> !scenario.contenders().contains(contender));
         for (Scenario scenario : loads) {
@@ -204,14 +217,14 @@ public final class Comparison {
                 file,
                 // At full load on two cores, the JIT still accounts for a third of the client's CPU time after 20
                 // seconds.
-                plan.warmUpSeconds() * (scenario.isPaced() ? 1 : WARM_UP_FACTOR),
+                plan.warmUpSeconds() * (scenario.isPaced() || scenario.isTransactional() ? 1 : WARM_UP_FACTOR),
                 plan.seconds() * (SPAN_CHECKPOINTS.contains(scenario) ? DURATION_FACTOR : 1));
         if (exit == 0 && Files.exists(file)) {
             RunResult result = RunResult.read(file);
             results.add(scenario, contender, result);
             System.err.printf(
                     Locale.ROOT,
-                    "round %d  %-12s %-20s %,9.0f records/s  p50 %8.2f ms  p99 %8.2f ms  CPU s/GB: brokers %.1f, client %.1f  stolen %.1f %%%n",
+                    "round %d  %-15s %-20s %,9.0f records/s  p50 %8.2f ms  p99 %8.2f ms  CPU s/GB: brokers %.1f, client %.1f  stolen %.1f %%%n",
                     round + 1,
                     scenario,
                     contender,

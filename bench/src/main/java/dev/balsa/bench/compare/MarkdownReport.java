@@ -51,6 +51,13 @@ final class MarkdownReport {
             lines.add("");
             lines.add("**" + scenario.label() + "**");
             lines.add("");
+            if (scenario.isTransactional()) {
+                lines.add(
+                        "| System | Transactions/s | Commit p50 (ms) | Commit p99 (ms) | Commit to visibility p50 (ms) | Commit to visibility p99 (ms) | Steal (%) |");
+                lines.add("|---|--:|--:|--:|--:|--:|--:|");
+                scenario.contenders().forEach(contender -> lines.add(transactionRow(scenario, contender)));
+                continue;
+            }
             lines.add(
                     "| System | Records/s | MB/s | Ack p50 (ms) | Ack p99 (ms) | End-to-end p50 (ms) | Broker CPU (s/GB) | Client CPU (s/GB) | Disk writes (MB/s) | Steal (%) |");
             lines.add("|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|");
@@ -71,6 +78,19 @@ final class MarkdownReport {
                         text(scenario, contender, RunResult::brokerCpuPerGb, "%.1f"),
                         text(scenario, contender, RunResult::clientCpuPerGb, "%.1f"),
                         text(scenario, contender, RunResult::writtenMegabytesPerSecond, "%.0f"),
+                        text(scenario, contender, RunResult::stolenPercent, "%.1f"))
+                + " |";
+    }
+
+    private String transactionRow(Scenario scenario, Contender contender) {
+        return "| " + contender.label() + " | "
+                + String.join(
+                        " | ",
+                        text(scenario, contender, RunResult::transactionsPerSecond, "%,.0f"),
+                        text(scenario, contender, RunResult::ackP50, "%.2f"),
+                        text(scenario, contender, RunResult::ackP99, "%.2f"),
+                        text(scenario, contender, RunResult::endToEndP50, "%.2f"),
+                        text(scenario, contender, RunResult::endToEndP99, "%.2f"),
                         text(scenario, contender, RunResult::stolenPercent, "%.1f"))
                 + " |";
     }

@@ -103,6 +103,34 @@ record Ratio(String description, OptionalDouble measured, boolean atLeast, doubl
                                 results.median(Scenario.END_TO_END, BALSA, RunResult::endToEndP50),
                                 results.median(Scenario.END_TO_END, BALSA, RunResult::ackP50)),
                         1.3,
+                        ""),
+                throughputRatio(
+                        results,
+                        "1 producer: transactions/s, Balsa : Kafka without fsync",
+                        Scenario.TRANSACTIONS_1,
+                        KAFKA,
+                        2,
+                        ""),
+                costRatio(
+                        results,
+                        "1 producer: p50 from commit to visibility, Balsa : Kafka without fsync",
+                        Scenario.TRANSACTIONS_1,
+                        RunResult::endToEndP50,
+                        0.5,
+                        ""),
+                throughputRatio(
+                        results,
+                        "16 producers: transactions/s, Balsa : Kafka without fsync",
+                        Scenario.TRANSACTIONS_16,
+                        KAFKA,
+                        2,
+                        ""),
+                costRatio(
+                        results,
+                        "16 producers: p50 from commit to visibility, Balsa : Kafka without fsync",
+                        Scenario.TRANSACTIONS_16,
+                        RunResult::endToEndP50,
+                        0.5,
                         ""));
     }
 

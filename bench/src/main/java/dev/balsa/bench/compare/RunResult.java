@@ -48,6 +48,11 @@ record RunResult(
                 consumed == null ? 0 : consumed.p99());
     }
 
+    /** Meaningful only for transactional scenarios. */
+    double transactionsPerSecond() {
+        return recordsPerSecond / TransactionLoad.RECORDS_PER_TRANSACTION;
+    }
+
     void write(Path file) throws IOException {
         Properties all = new Properties();
         put(all, "recordsPerSecond", recordsPerSecond);

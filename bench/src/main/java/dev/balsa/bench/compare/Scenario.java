@@ -106,12 +106,33 @@ enum Scenario {
             0,
             0,
             Common.BATCHING,
+            Common.WITH_KAFKA),
+    TRANSACTIONS_1(
+            "transactions of 10 records of 100 B over 3 partitions, 1 producer",
+            Kind.TRANSACTIONS,
+            3,
+            100,
+            Payloads.Kind.RANDOM,
+            0,
+            0,
+            Common.BATCHING,
+            Common.WITH_KAFKA),
+    TRANSACTIONS_16(
+            "transactions of 10 records of 100 B over 3 partitions, 16 producers",
+            Kind.TRANSACTIONS,
+            3,
+            100,
+            Payloads.Kind.RANDOM,
+            0,
+            0,
+            Common.BATCHING,
             Common.WITH_KAFKA);
 
     enum Kind {
         PRODUCE,
         END_TO_END,
-        CONSUME
+        CONSUME,
+        TRANSACTIONS
     }
 
     /** A holder class, because enum constants are initialized before the enum's static fields. */
@@ -185,6 +206,15 @@ enum Scenario {
     /** Returns the target record rate; 0 means unthrottled. */
     double perSecond() {
         return perSecond;
+    }
+
+    /** Returns the number of concurrent producers. */
+    int producers() {
+        return this == TRANSACTIONS_16 ? 16 : 1;
+    }
+
+    boolean isTransactional() {
+        return kind == Kind.TRANSACTIONS;
     }
 
     int keys() {

@@ -1,0 +1,124 @@
+package dev.balsa.bench.compare;
+
+import dev.balsa.bench.Await;
+import dev.balsa.cli.perf.EndToEndLoad;
+import dev.balsa.cli.perf.Meter;
+import dev.balsa.cli.perf.Payloads;
+import dev.balsa.cli.perf.ProduceLoad;
+import dev.balsa.cli.perf.RecordSource;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Commits transactions back to back on one thread per producer, while one consumer reads them. Both latencies start at
+ * the commit call: {@link ProduceLoad#ACKNOWLEDGED} ends when it returns, and {@link EndToEndLoad#CONSUMED} when the
+ * consumer has all records of the transaction.
+ */
+final class TransactionLoad {
+    static final int RECORDS_PER_TRANSACTION = 10;
+
+    private static final Duration POLL = Duration.ofMillis(100);
+    private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(30);
+
+    private record Commit(long calledNanos, AtomicInteger unread) {}
+
+    private final Scenario scenario;
+    private final Meter meter;
+    private final Payloads payloads;
+    private final AtomicLong nextId = new AtomicLong();
+    private final Map<Long, Commit> unread = new ConcurrentHashMap<>();
+    private volatile boolean producing = true;
+    private volatile boolean consuming = true;
+
+    TransactionLoad(Scenario scenario, Meter meter) {
+        this.scenario = scenario;
+        this.meter = meter;
+        this.payloads = new Payloads(scenario.payload(), scenario.recordBytes(), 1);
+    }
+
+    /**
+     * Runs the load and closes the clients. Client errors go to the meter.
+     *
+     * @param source a read_committed consumer at the end of the topic
+     */
+    void run(List<TransactionalSink> sinks, RecordSource source, Duration warmUp, Duration duration)
+            throws InterruptedException {
+        Thread consumer = start("consumer", () -> consume(source));
+        List<Thread> producers = new ArrayList<>();
+        sinks.forEach(sink -> producers.add(start("producer-" + producers.size(), () -> produce(sink))));
+        Await.pause(warmUp);
+        meter.begin(System.nanoTime());
+        Await.pause(duration);
+        meter.end(System.nanoTime());
+        producing = false;
+        for (Thread producer : producers) {
+            producer.join();
+        }
+        try {
+            Await.untilRemote(
+                    "all committed records", DRAIN_TIMEOUT, () -> unread.isEmpty() || meter.firstFailure() != null);
+        } finally {
+            consuming = false;
+            consumer.join();
+        }
+    }
+
+    private Thread start(String name, Runnable task) {
+        return Thread.ofPlatform().name(name).start(() -> {
+            try {
+                task.run();
+            } catch (RuntimeException e) {
+                meter.failed(e);
+            }
+        });
+    }
+
+    private void produce(TransactionalSink sink) {
+        try (sink) {
+            while (producing) {
+                long id = nextId.getAndIncrement();
+                sink.begin();
+                for (int i = 0; i < RECORDS_PER_TRANSACTION; i++) {
+                    byte[] value =
+                            payloads.get(id * RECORDS_PER_TRANSACTION + i).clone();
+                    ByteBuffer.wrap(value).putLong(id);
+                    sink.send(i % scenario.partitions(), value);
+                }
+                long calledNanos = System.nanoTime();
+                unread.put(id, new Commit(calledNanos, new AtomicInteger(RECORDS_PER_TRANSACTION)));
+                sink.commit();
+                meter.latency(ProduceLoad.ACKNOWLEDGED, calledNanos, System.nanoTime());
+                for (int i = 0; i < RECORDS_PER_TRANSACTION; i++) {
+                    meter.count(scenario.recordBytes());
+                }
+            }
+        }
+    }
+
+    private void consume(RecordSource source) {
+        try (source) {
+            while (consuming) {
+                source.poll(
+                        POLL,
+                        (keyBytes, value) -> onRecord(ByteBuffer.wrap(value).getLong()));
+            }
+        }
+    }
+
+    private void onRecord(long id) {
+        Commit commit = unread.get(id);
+        if (commit == null) {
+            throw new IllegalStateException("a record of transaction " + id + " was read twice or before its commit");
+        }
+        if (commit.unread().decrementAndGet() == 0) {
+            unread.remove(id);
+            meter.latency(EndToEndLoad.CONSUMED, commit.calledNanos(), System.nanoTime());
+        }
+    }
+}
