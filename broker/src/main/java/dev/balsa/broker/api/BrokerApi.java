@@ -7,6 +7,7 @@ public record BrokerApi(
         FetchApi fetch,
         GroupApi groups,
         OffsetApi offsets,
+        TransactionApi transactions,
         MetadataApi metadata,
         AdminApi admin,
         ClusterApi cluster,

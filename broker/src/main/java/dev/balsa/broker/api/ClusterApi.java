@@ -3,7 +3,7 @@ package dev.balsa.broker.api;
 import dev.balsa.broker.cluster.health.ClusterHealth;
 import dev.balsa.broker.cluster.health.HealthChecker;
 import dev.balsa.broker.cluster.health.PartitionHealth;
-import dev.balsa.broker.coordinator.group.host.Coordinators;
+import dev.balsa.broker.coordinator.CoordinatorRegistry;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;
@@ -54,11 +54,15 @@ public final class ClusterApi {
     private final HealthChecker health;
     private final RaftHost host;
     private final Replicas replicas;
-    private final Coordinators coordinators;
+    private final List<CoordinatorRegistry<?, ?>> coordinators;
     private final LogDirectories logs;
 
     public ClusterApi(
-            HealthChecker health, RaftHost host, Replicas replicas, Coordinators coordinators, LogDirectories logs) {
+            HealthChecker health,
+            RaftHost host,
+            Replicas replicas,
+            List<CoordinatorRegistry<?, ?>> coordinators,
+            LogDirectories logs) {
         this.health = health;
         this.host = host;
         this.replicas = replicas;
@@ -77,7 +81,7 @@ public final class ClusterApi {
     public CompletableFuture<List<Replica>> listReplicas(RequestContext context, String topic) {
         List<GroupId> ids = new ArrayList<>(List.of(GroupId.METADATA));
         replicas.all().forEach(replica -> ids.add(replica.group()));
-        coordinators.all().forEach(coordinator -> ids.add(coordinator.id()));
+        coordinators.forEach(registry -> registry.all().forEach(coordinator -> ids.add(coordinator.id())));
         List<CompletableFuture<Replica>> statuses = new ArrayList<>();
         for (GroupId id : ids) {
             RaftGroup group = host.group(id);

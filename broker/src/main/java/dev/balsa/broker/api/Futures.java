@@ -20,6 +20,20 @@ public final class Futures {
         return CompletableFuture.failedFuture(failure.toException());
     }
 
+    /** Starts an operation that may reject its request before it returns a future. */
+    public interface Start<T> {
+        CompletableFuture<T> start() throws FailureException;
+    }
+
+    /** Returns the future of the operation, or one that has failed with what starting it threw. */
+    public static <T> CompletableFuture<T> attempt(Start<T> operation) {
+        try {
+            return operation.start();
+        } catch (FailureException | RuntimeException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+
     /** Completes with all values in order, or fails if any future fails. */
     public static <T> CompletableFuture<List<T>> all(List<CompletableFuture<T>> futures) {
         return CompletableFuture.allOf(futures.toArray(CompletableFuture[]::new))

@@ -45,8 +45,6 @@ public final class GroupApi {
             return group.isReconciled() ? STABLE : RECONCILING;
         }
     }
-    /** @param partition the partition of the group topic that stores the group */
-    public record Coordinator(int partition, LeaderAddress leader) {}
     /** @param sinceHeartbeatMs the time since each member's last heartbeat, by member id */
     public record Description(Group group, LeaderAddress coordinator, Map<String, Long> sinceHeartbeatMs) {
         /** The members, sorted by id. */
@@ -110,7 +108,7 @@ public final class GroupApi {
     }
 
     /** Finds the group's coordinator. Any broker serves this request. */
-    public CompletableFuture<Coordinator> findCoordinator(RequestContext context, String group)
+    public CompletableFuture<CoordinatorLocation> findCoordinator(RequestContext context, String group)
             throws FailureException {
         return router.find(group);
     }

@@ -130,7 +130,7 @@ public final class BrokerKeys {
             "offsets.topic.replication.factor",
             ConfigType.number(0, 7),
             "0",
-            "Replication factor of the internal consumer group topic. 0 means one replica per broker,"
+            "Replication factor of the internal group and transaction topics. 0 means one replica per broker,"
                     + " growing with the cluster up to 3.");
     public static final ConfigKey<Integer> GROUP_MIN_SESSION_TIMEOUT_MS = new ConfigKey<>(
             "group.min.session.timeout.ms",
@@ -149,6 +149,23 @@ public final class BrokerKeys {
             ConfigType.number(1, 10_000_000),
             "10080",
             "Time after which the committed offsets of an empty group or an unsubscribed topic expire.");
+
+    public static final ConfigKey<Integer> TRANSACTION_TOPIC_PARTITIONS = new ConfigKey<>(
+            "transaction.state.log.num.partitions",
+            ConfigType.number(1, 1_000),
+            "16",
+            "Number of partitions of the internal transactions topic. Cannot be changed once the topic exists. Its"
+                    + " replication factor is offsets.topic.replication.factor.");
+    public static final ConfigKey<Integer> TRANSACTION_MAX_TIMEOUT_MS = new ConfigKey<>(
+            "transaction.max.timeout.ms",
+            ConfigType.number(1, Integer.MAX_VALUE),
+            "900000",
+            "Maximum transaction timeout that a producer may request.");
+    public static final ConfigKey<Integer> TRANSACTIONAL_ID_EXPIRATION_MS = new ConfigKey<>(
+            "transactional.id.expiration.ms",
+            ConfigType.number(1_000, Integer.MAX_VALUE),
+            "604800000",
+            "Time without a transaction after which a transactional id is removed.");
 
     public static final ConfigKey<Integer> MAX_CONNECTIONS = new ConfigKey<>(
             "max.connections",
@@ -227,6 +244,9 @@ public final class BrokerKeys {
             GROUP_MAX_SESSION_TIMEOUT_MS,
             GROUP_MAX_SIZE,
             OFFSETS_RETENTION_MINUTES,
+            TRANSACTION_TOPIC_PARTITIONS,
+            TRANSACTION_MAX_TIMEOUT_MS,
+            TRANSACTIONAL_ID_EXPIRATION_MS,
             MAX_CONNECTIONS,
             MAX_CALLS_PER_CONNECTION,
             RAFT_LOOPS,

@@ -21,11 +21,15 @@ public final class ClientServices {
         Forwarder forwarder = new Forwarder(channels.requests());
         Forwarder groupForwarder = new Forwarder(channels.groups());
         MetadataMessages messages = new MetadataMessages(api.metadata());
+        ProduceService produce = new ProduceService(identity, api.produce(), channels.requests(), wallClock);
+        OffsetService offsets = new OffsetService(identity, api.offsets(), groupForwarder);
         return List.of(
-                new ProduceService(identity, api.produce(), channels.requests(), wallClock).bindService(),
+                produce.bindService(),
                 new FetchService(identity, api.fetch(), channels.fetches(), responses).bindService(),
                 new GroupService(identity, api.groups(), api.offsets(), groupForwarder).definition(),
-                new OffsetService(identity, api.offsets(), groupForwarder).bindService(),
+                offsets.bindService(),
+                new TransactionService(identity, api.transactions(), produce, offsets, groupForwarder, forwarder)
+                        .bindService(),
                 new MetadataService(identity, api.metadata(), messages).bindService(),
                 new TopicService(identity, api.admin(), messages, forwarder).bindService(),
                 new PartitionService(identity, api.admin(), messages, forwarder).bindService(),

@@ -1,6 +1,7 @@
 package dev.balsa.broker.grpc;
 
 import com.google.protobuf.Message;
+import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.MemoryAccount;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.ResponseStream;
@@ -57,11 +58,7 @@ final class GrpcCall implements RequestContext, ResponseStream {
     }
 
     private <R> CompletableFuture<R> run(Handler<R> handler) {
-        try {
-            return handler.handle(this);
-        } catch (FailureException | RuntimeException e) {
-            return CompletableFuture.failedFuture(e);
-        }
+        return Futures.attempt(() -> handler.handle(this));
     }
 
     /** The heap that the request takes, for a handler that charges it. Only while the request is being delivered. */

@@ -1,6 +1,7 @@
 package dev.balsa.broker.grpc;
 
 import dev.balsa.broker.api.BrokerIdentity;
+import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.GroupOffset;
 import dev.balsa.broker.api.OffsetApi;
 import dev.balsa.broker.api.OffsetReset;
@@ -14,7 +15,7 @@ import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.peer.Forwarder;
 import dev.balsa.broker.protocol.CommonMessages;
 import dev.balsa.broker.protocol.GrpcErrors;
-import dev.balsa.broker.transaction.TransactionIdentity;
+import dev.balsa.broker.protocol.TransactionMessages;
 import dev.balsa.proto.v1.CommitOffsetsRequest;
 import dev.balsa.proto.v1.CommitOffsetsResponse;
 import dev.balsa.proto.v1.DeleteOffsetsRequest;
@@ -26,7 +27,6 @@ import dev.balsa.proto.v1.OffsetServiceGrpc;
 import dev.balsa.proto.v1.ResetOffset;
 import dev.balsa.proto.v1.ResetOffsetsRequest;
 import dev.balsa.proto.v1.ResetOffsetsResponse;
-import dev.balsa.proto.v1.TransactionalProducer;
 import io.grpc.stub.StreamObserver;
 import java.util.Collections;
 import java.util.List;
@@ -68,17 +68,21 @@ final class OffsetService extends OffsetServiceGrpc.OffsetServiceImplBase {
         if (!request.hasTransaction()) {
             return api.commit(call, commit, request.getSerializedSize());
         }
-        return api.commitInTransaction(call, transaction(request.getTransaction()), commit, request.getSerializedSize())
+        return api.commitInTransaction(
+                        call,
+                        TransactionMessages.identity(request.getTransaction()),
+                        commit,
+                        request.getSerializedSize())
                 .thenApply(_ -> Collections.nCopies(request.getOffsetsCount(), Optional.empty()));
     }
 
-    private static TransactionIdentity transaction(TransactionalProducer producer) throws FailureException {
-        int epoch = producer.getProducerEpoch();
-        if (epoch < 0 || epoch > Short.MAX_VALUE) {
-            throw Failure.of(ErrorReason.INVALID_REQUEST, "producer_epoch is " + epoch + "; use 0 to 32,767")
-                    .toException();
-        }
-        return new TransactionIdentity(producer.getTransactionalId(), producer.getProducerId(), (short) epoch);
+    /** Adds offsets to a transaction on behalf of another call, through the group's coordinator wherever it runs. */
+    CompletableFuture<Void> commitInTransaction(RequestContext call, CommitOffsetsRequest request, long timeoutNanos) {
+        return Futures.attempt(() -> commit(call, request))
+                .thenApply(_ -> CommitOffsetsResponse.getDefaultInstance())
+                .exceptionallyCompose(error -> forwarder.followRedirect(
+                        error, OffsetServiceGrpc.getCommitOffsetsMethod(), request, call, timeoutNanos))
+                .thenAccept(_ -> {});
     }
 
     @Override

@@ -68,7 +68,7 @@ final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplBase {
         GrpcCall.serve(observer, call -> produce(call, request));
     }
 
-    private CompletableFuture<ProduceResponse> produce(GrpcCall call, ProduceRequest request) throws FailureException {
+    CompletableFuture<ProduceResponse> produce(GrpcCall call, ProduceRequest request) throws FailureException {
         identity.checkCluster(request.getClusterId());
         ProduceApi.Request produce = request(
                 request.getWritesList(),

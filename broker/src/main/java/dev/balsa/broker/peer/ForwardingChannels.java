@@ -6,6 +6,6 @@ package dev.balsa.broker.peer;
  *
  * @param requests writes and administration
  * @param fetches fetches and offset lookups
- * @param groups requests to group coordinators
+ * @param groups requests to group and transaction coordinators
  */
 public record ForwardingChannels(BrokerChannels requests, BrokerChannels fetches, BrokerChannels groups) {}

@@ -7,10 +7,9 @@ import dev.balsa.broker.api.ClientMemory;
 import dev.balsa.broker.api.ClusterApi;
 import dev.balsa.broker.api.ControllerRouter;
 import dev.balsa.broker.api.FetchApi;
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.GroupApi;
 import dev.balsa.broker.api.GroupRouter;
-import dev.balsa.broker.api.GroupTopicCreation;
+import dev.balsa.broker.api.InternalTopic;
 import dev.balsa.broker.api.KnownLeaders;
 import dev.balsa.broker.api.MaintenanceApi;
 import dev.balsa.broker.api.MetadataApi;
@@ -24,16 +23,16 @@ import dev.balsa.broker.api.TopicAutoCreator;
 import dev.balsa.broker.api.TopicVisibility;
 import dev.balsa.broker.api.WriteValidation;
 import dev.balsa.broker.coordinator.group.GroupTopic;
-import dev.balsa.broker.error.ErrorReason;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.peer.PeerClient;
 import dev.balsa.broker.transaction.TransactionRegistrar;
 import dev.balsa.raft.runtime.MonotonicClock;
 import dev.balsa.raft.runtime.RaftHost;
+import java.util.List;
 
 /** Assembles the application layer on top of the state machines and the control plane. */
-record ApplicationLayer(BrokerApi api, ClientMemory memory, PartitionPositions positions) {
+record ApplicationLayer(
+        BrokerApi api, ClientMemory memory, PartitionPositions positions, TransactionLayer transactions) {
     static ApplicationLayer of(
             BrokerContext context,
             MetadataSource metadata,
@@ -50,20 +49,22 @@ record ApplicationLayer(BrokerApi api, ClientMemory memory, PartitionPositions p
         var memory = ClientMemory.forHeap(context.ports().platform().heapBytes());
         var peers = new PeerClient(control.peerChannels, control.forwarding.groups());
         var visibility = new TopicVisibility(metadata, leaders, threads.control(), clock);
-        var groupTopic = new GroupTopicCreation(
-                () -> control.controller.createInternalTopic(
-                        GroupTopic.NAME, settings.groupTopicPartitions(), settings.groupTopicReplicationFactor()),
+        var groupTopic = new InternalTopic(
+                GroupTopic.NAME,
+                name -> control.controller.createInternalTopic(
+                        name, settings.groupTopicPartitions(), settings.groupTopicReplicationFactor()),
+                metadata,
                 visibility);
         var partitions = new PartitionRouter(brokerId, leaders, machines.replicas);
-        var groups = new GroupRouter(brokerId, metadata, leaders, machines.coordinators, groupTopic, threads.calls());
+        var groups = new GroupRouter(brokerId, groupTopic, leaders, machines.coordinators, threads.calls());
         var controller = new ControllerRouter(brokerId, machines.controller, leaders, clock);
         var positions = new PartitionPositions(partitions, peers, context.wallClock(), clock);
         var producerIds = new CheckedProducerIds(
                 new ProducerIdBlocks(control.controller, storage.self()),
                 metadata,
                 context.identity().clusterId());
-        TransactionRegistrar registrar = (_, _) -> Futures.failed(
-                Failure.of(ErrorReason.UNSUPPORTED_VERSION, "this broker has no transaction coordinator; upgrade it"));
+        var transactions = TransactionLayer.of(context, metadata, machines, control, visibility, producerIds);
+        TransactionRegistrar registrar = transactions.registrar();
         var validation =
                 new WriteValidation(producerIds, registrar, context.wallClock()::millis, clock, threads.validation());
         TopicAutoCreation autoCreation = settings.createsTopicsAutomatically()
@@ -75,6 +76,7 @@ record ApplicationLayer(BrokerApi api, ClientMemory memory, PartitionPositions p
                 new FetchApi(partitions, clock, threads.responses()),
                 new GroupApi(groups, machines.topics, peers, clock),
                 new OffsetApi(groups, machines.topics, positions, registrar, context.wallClock(), clock),
+                transactions.api(),
                 new MetadataApi(metadata, leaders, control.session::isAlive, autoCreation),
                 new AdminApi(
                         controller,
@@ -83,8 +85,13 @@ record ApplicationLayer(BrokerApi api, ClientMemory memory, PartitionPositions p
                         visibility,
                         settings.topicDefaults(),
                         settings.partition().maxBatchBytes()),
-                new ClusterApi(control.health, host, machines.replicas, machines.coordinators, storage.logs()),
+                new ClusterApi(
+                        control.health,
+                        host,
+                        machines.replicas,
+                        List.of(machines.coordinators, machines.transactions),
+                        storage.logs()),
                 new MaintenanceApi(controller, control.recovery, leaders));
-        return new ApplicationLayer(api, memory, positions);
+        return new ApplicationLayer(api, memory, positions, transactions);
     }
 }

@@ -8,6 +8,7 @@ import dev.balsa.broker.config.ControllerVoter;
 import dev.balsa.broker.config.ProcessRole;
 import dev.balsa.broker.controller.ControllerSettings;
 import dev.balsa.broker.coordinator.group.decide.GroupSettings;
+import dev.balsa.broker.coordinator.transaction.TransactionSettings;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.partition.common.PartitionSettings;
@@ -292,6 +293,18 @@ public final class BrokerSettings {
                         .toMillis(),
                 config.get(BrokerKeys.GROUP_MAX_SIZE),
                 heapBytes / 4 / groupTopicPartitions());
+    }
+
+    /** Transactional ids may take an eighth of the heap. */
+    TransactionSettings transactions(long heapBytes) {
+        return new TransactionSettings(
+                config.get(BrokerKeys.TRANSACTION_MAX_TIMEOUT_MS),
+                config.get(BrokerKeys.TRANSACTIONAL_ID_EXPIRATION_MS),
+                heapBytes / 8 / transactionTopicPartitions());
+    }
+
+    int transactionTopicPartitions() {
+        return config.get(BrokerKeys.TRANSACTION_TOPIC_PARTITIONS);
     }
 
     int groupTopicPartitions() {

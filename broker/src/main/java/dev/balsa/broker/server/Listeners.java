@@ -75,7 +75,8 @@ final class Listeners {
         builder.addService(replication.transport.start(context.faults().wrap(replication.host)))
                 .addService(node.handOverPeerListener())
                 .addService(new MaintenanceService(layer.api().maintenance(), null))
-                .addService(new PositionService(layer.positions()));
+                .addService(new PositionService(layer.positions()))
+                .addService(layer.transactions().peerService());
         control.peerServices.forEach(builder::addService);
         clientServices.forEach(service -> builder.addService(ClientListeners.forwarded(service, connections)));
         return GrpcServers.bind(context.faults().peers(builder), "peer.listener", endpoint);

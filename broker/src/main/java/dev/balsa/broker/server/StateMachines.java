@@ -1,5 +1,6 @@
 package dev.balsa.broker.server;
 
+import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.cluster.leadership.Leadership;
 import dev.balsa.broker.cluster.leadership.LeadershipTable;
 import dev.balsa.broker.cluster.reassignment.ControllerVoters;
@@ -14,6 +15,12 @@ import dev.balsa.broker.coordinator.group.host.CoordinatorPorts;
 import dev.balsa.broker.coordinator.group.host.Coordinators;
 import dev.balsa.broker.coordinator.group.host.KnownTopics;
 import dev.balsa.broker.coordinator.group.host.StoredGroups;
+import dev.balsa.broker.coordinator.transaction.MarkerSender;
+import dev.balsa.broker.coordinator.transaction.StoredTransactions;
+import dev.balsa.broker.coordinator.transaction.TransactionCoordinators;
+import dev.balsa.broker.coordinator.transaction.TransactionPorts;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.MetadataPublisher;
 import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.partition.PartitionPorts;
@@ -29,16 +36,18 @@ import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.runtime.MultiRaftHost;
 import java.io.IOException;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-/** Starts and owns everything that runs on Raft groups: partitions, group coordinators and the controller. */
+/** Starts and owns everything that runs on Raft groups: partitions, coordinators and the controller. */
 final class StateMachines {
     final StoredProducers producers;
     final Replicas replicas;
     final KnownTopics topics;
     final Coordinators coordinators;
+    final TransactionCoordinators transactions;
     final BrokerLiveness liveness;
     final MetadataGroup controller;
     private final BrokerContext context;
@@ -48,6 +57,11 @@ final class StateMachines {
     private final LeadershipTable leaderships;
     private final ReassignmentReporter reassignments;
     private final ReplicaLifecycle lifecycle;
+
+    /** Replicas start before the connections to other brokers exist. Until then markers fail, and are retried. */
+    private volatile MarkerSender markers = deliveries -> Collections.nCopies(
+            deliveries.size(), Futures.failed(Failure.of(ErrorReason.NO_LEADER, "the broker is starting")));
+
     private volatile boolean caughtUp;
     private volatile List<ReplicaId> controllerVoters = List.of();
 
@@ -63,6 +77,7 @@ final class StateMachines {
         replicas = new Replicas(replication.host, partitionPorts());
         topics = new KnownTopics(storage.loaded());
         coordinators = new Coordinators(replication.host, coordinatorPorts());
+        transactions = new TransactionCoordinators(replication.host, transactionPorts());
         liveness = new BrokerLiveness(context.clock(), settings.sessionTimeout().toNanos());
         lifecycle = context.resources().add("replica lifecycle", new ReplicaLifecycle(lifecyclePorts()));
 
@@ -82,6 +97,10 @@ final class StateMachines {
     /** The voters of the metadata group, as last reported by the local replica. */
     List<ReplicaId> controllerVoters() {
         return controllerVoters;
+    }
+
+    void sendMarkersWith(MarkerSender sender) {
+        markers = sender;
     }
 
     ControllerVoters targetControllers() {
@@ -116,12 +135,26 @@ final class StateMachines {
                 context.fatal());
     }
 
+    private TransactionPorts transactionPorts() {
+        return new TransactionPorts(
+                settings.transactions(context.ports().platform().heapBytes()),
+                deliveries -> markers.send(deliveries),
+                group -> new StoredTransactions(storage.state(), storage.snapshots(), group),
+                context.threads().state(),
+                context.wallClock(),
+                context.clock(),
+                leaderships::observe,
+                reassignments::of,
+                settings.retention(context.ports(), metadata),
+                context.fatal());
+    }
+
     private LifecyclePorts lifecyclePorts() {
         return new LifecyclePorts(
                 storage.self(),
                 storage.logs(),
                 replicas,
-                Map.of(GroupTopic.NAME, coordinators),
+                Map.of(GroupTopic.NAME, coordinators, TransactionCoordinators.TOPIC, transactions),
                 storage.images(),
                 producers,
                 settings.partition(),

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import dev.balsa.broker.config.ConfigReader;
+import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.client.TopicPartition;
@@ -63,6 +64,9 @@ class OldDataDirectoryTest {
                 assertEquals(
                         FeatureLevel.BASELINE,
                         admin.maintenance().describeFeatures().level());
+                assertEquals(
+                        ErrorReason.UNSUPPORTED_VERSION,
+                        TransactionCalls.reason(() -> new TransactionCalls(brokers, 1).init("tx", 0)));
             }
             assertEquals(3, newestJournalFormat(data), "the old version must still be able to read the journal");
 

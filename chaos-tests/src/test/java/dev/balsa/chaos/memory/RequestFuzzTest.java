@@ -14,6 +14,7 @@ import dev.balsa.proto.v1.OffsetServiceGrpc;
 import dev.balsa.proto.v1.PartitionServiceGrpc;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
 import dev.balsa.proto.v1.TopicServiceGrpc;
+import dev.balsa.proto.v1.TransactionServiceGrpc;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
@@ -57,7 +58,8 @@ class RequestFuzzTest {
             PartitionServiceGrpc.getServiceDescriptor(),
             ProduceServiceGrpc.getServiceDescriptor(),
             ServerReflectionGrpc.getServiceDescriptor(),
-            TopicServiceGrpc.getServiceDescriptor());
+            TopicServiceGrpc.getServiceDescriptor(),
+            TransactionServiceGrpc.getServiceDescriptor());
 
     @TempDir
     Path home;

@@ -88,6 +88,10 @@ final class RecoverCommand implements Callable<Integer> {
         return switch (partition.partition().topic()) {
             case "__metadata" -> "topics and changes that no running broker has seen";
             case "__groups" -> everything ? "ALL committed offsets of its groups" : "the latest offset commits";
+            case "__transactions" ->
+                everything
+                        ? "ALL its transactional ids; open transactions may tear"
+                        : "the latest commits, which may tear";
             default ->
                 everything
                         ? "ALL records; restarts at offset 0"

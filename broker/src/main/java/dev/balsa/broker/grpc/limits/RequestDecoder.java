@@ -6,6 +6,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
+import dev.balsa.proto.v1.TransactionServiceGrpc;
 import io.grpc.KnownLength;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -48,7 +49,7 @@ public final class RequestDecoder<Q, R> implements ServerCallHandler<InputStream
     private final ServerCallHandler<Q, R> handler;
     private final Message prototype;
     private final boolean isProduce;
-    private final boolean isFetch;
+    private final boolean mayBeLarge;
 
     private RequestDecoder(ServerMethodDefinition<Q, R> definition) {
         method = definition.getMethodDescriptor();
@@ -59,7 +60,11 @@ public final class RequestDecoder<Q, R> implements ServerCallHandler<InputStream
         }
         prototype = message;
         isProduce = ProduceServiceGrpc.SERVICE_NAME.equals(method.getServiceName());
-        isFetch = FetchServiceGrpc.SERVICE_NAME.equals(method.getServiceName());
+        mayBeLarge = isProduce
+                || FetchServiceGrpc.SERVICE_NAME.equals(method.getServiceName())
+                || method.getFullMethodName()
+                        .equals(TransactionServiceGrpc.getWriteTransactionMethod()
+                                .getFullMethodName());
     }
 
     /** Returns a copy of the service whose requests are checked and charged before they are parsed. */
@@ -160,7 +165,7 @@ public final class RequestDecoder<Q, R> implements ServerCallHandler<InputStream
         }
 
         private void checkSize(int sizeBytes) throws FailureException {
-            if (sizeBytes > MAX_REQUEST_BYTES && !isProduce && !isFetch) {
+            if (sizeBytes > MAX_REQUEST_BYTES && !mayBeLarge) {
                 throw RequestScanner.invalid("a request of " + sizeBytes + " bytes is larger than " + MAX_REQUEST_BYTES
                         + "; divide it into several");
             }

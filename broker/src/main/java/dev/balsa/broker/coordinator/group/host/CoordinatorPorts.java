@@ -1,6 +1,7 @@
 package dev.balsa.broker.coordinator.group.host;
 
 import dev.balsa.broker.cluster.reassignment.TargetAssignment;
+import dev.balsa.broker.coordinator.Coordinator;
 import dev.balsa.broker.coordinator.group.decide.GroupSettings;
 import dev.balsa.broker.retention.RetentionPorts;
 import dev.balsa.raft.GroupId;
@@ -23,16 +24,8 @@ public record CoordinatorPorts(
         Executor worker,
         InstantSource wallClock,
         MonotonicClock clock,
-        LeaderListener leadership,
+        Coordinator.LeaderListener leadership,
         Function<GroupId, TargetAssignment> targetAssignments,
         RetentionPorts retention,
 
-        Consumer<String> fatal) {
-
-    /** Notified of each role, term or leader change, on the event loop. */
-    @FunctionalInterface
-    public interface LeaderListener {
-        /** @param leaderId -1 when none is known */
-        void onLeaderChange(GroupId group, int term, int leaderId);
-    }
-}
+        Consumer<String> fatal) {}

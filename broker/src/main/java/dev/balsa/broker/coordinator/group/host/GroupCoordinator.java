@@ -1,5 +1,6 @@
 package dev.balsa.broker.coordinator.group.host;
 
+import dev.balsa.broker.coordinator.Coordinator;
 import dev.balsa.broker.coordinator.group.codec.GroupFormatException;
 import dev.balsa.broker.coordinator.group.codec.GroupRecordBatch;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
@@ -19,9 +20,7 @@ import dev.balsa.broker.transaction.TransactionMarker;
 import dev.balsa.broker.transaction.TransactionParticipant;
 import dev.balsa.broker.transaction.TransactionRegistrar;
 import dev.balsa.raft.GroupId;
-import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftStatus;
-import dev.balsa.raft.core.Role;
 import dev.balsa.raft.runtime.GroupListener;
 import dev.balsa.raft.runtime.RaftGroup;
 import java.io.IOException;
@@ -38,19 +37,12 @@ import org.jspecify.annotations.Nullable;
  * This broker's replica of one partition of the consumer group topic. Thread-safe and non-blocking. Futures complete on
  * the event loop and fail with {@link dev.balsa.broker.error.FailureException}.
  */
-public final class GroupCoordinator implements TransactionParticipant {
+public final class GroupCoordinator implements Coordinator, TransactionParticipant {
     private static final int READ_BYTES = 64;
     private static final long MARKER_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long MAX_MARKER_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final StateMachineRuntime.Options OPTIONS =
             new StateMachineRuntime.Options("group coordinator", 20_000, 1_000, 2, false);
-
-    /**
-     * The leadership that this replica last observed.
-     *
-     * @param leaderId -1 when unknown
-     */
-    public record View(int term, int leaderId, boolean leads) {}
 
     /**
      * The result of a linearizable read.
@@ -87,19 +79,22 @@ public final class GroupCoordinator implements TransactionParticipant {
         ports.topics().listen(topicListener);
     }
 
+    @Override
     public int partition() {
         return partition;
     }
 
+    @Override
     public GroupId id() {
         return group.id();
     }
 
+    @Override
     public View view() {
         return view;
     }
 
-    /** Whether this replica is part of its Raft group's configuration. */
+    @Override
     public boolean isMember() {
         return runtime.isMember();
     }
@@ -209,7 +204,8 @@ public final class GroupCoordinator implements TransactionParticipant {
                 deadlineNanos);
     }
 
-    GroupListener listener() {
+    @Override
+    public GroupListener listener() {
         return runtime;
     }
 
@@ -269,9 +265,7 @@ public final class GroupCoordinator implements TransactionParticipant {
 
         @Override
         public void onRoleChange(RaftStatus status) {
-            ReplicaId leader = status.leader();
-            int leaderId = leader == null ? LeaderAddress.UNKNOWN_ID : leader.brokerId();
-            publish(new View(status.term(), leaderId, status.role() == Role.LEADER));
+            publish(View.of(status));
         }
 
         @Override

@@ -1,0 +1,23 @@
+package dev.balsa.broker.api;
+
+import dev.balsa.broker.coordinator.transaction.MarkerSender;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.transaction.TransactionIdentity;
+import dev.balsa.raft.GroupId;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Transaction requests to other brokers. Thread-safe and non-blocking. */
+public interface TransactionPeers {
+    /** Calls {@link ParticipantRegistrar#registerLocally} on another broker. */
+    CompletableFuture<Long> register(
+            int brokerId, TransactionIdentity transaction, List<GroupId> participants, long timeoutNanos);
+
+    /** Calls {@link MarkerRouter#writeLocally} on another broker, and returns the error of each delivery, if any. */
+    CompletableFuture<List<Optional<Failure>>> writeMarkers(
+            int brokerId, List<MarkerSender.Delivery> deliveries, long timeoutNanos);
+
+    /** Lists the transactional ids that another broker coordinates. */
+    CompletableFuture<TransactionApi.Page> list(int brokerId, TransactionApi.ListQuery query, long timeoutNanos);
+}

@@ -1,0 +1,16 @@
+package dev.balsa.broker.coordinator.transaction;
+
+import dev.balsa.broker.statemachine.Request;
+import java.util.OptionalLong;
+
+/** A request to the transaction coordinator with its pending response. */
+final class TransactionCommand extends Request<TransactionReply> {
+    final TransactionRequest request;
+    final OptionalLong spareProducerId;
+
+    TransactionCommand(TransactionRequest request, OptionalLong spareProducerId, int sizeBytes, long deadlineNanos) {
+        super(sizeBytes, deadlineNanos);
+        this.request = request;
+        this.spareProducerId = spareProducerId;
+    }
+}

@@ -1,0 +1,177 @@
+package dev.balsa.broker.coordinator.transaction;
+
+import dev.balsa.broker.coordinator.Coordinator;
+import dev.balsa.broker.coordinator.RecordValues;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.statemachine.StateMachine;
+import dev.balsa.broker.statemachine.StateMachineRuntime;
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.core.RaftStatus;
+import dev.balsa.raft.runtime.GroupListener;
+import dev.balsa.raft.runtime.RaftGroup;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * This broker's replica of one partition of the transactions topic. Thread-safe and non-blocking. Futures complete on
+ * the event loop and fail with {@link dev.balsa.broker.error.FailureException}.
+ */
+public final class TransactionCoordinator implements Coordinator {
+    private static final int REQUEST_BYTES = 512;
+    private static final int ELEMENT_BYTES = 32;
+
+    /** A record holds the whole state of an id, so few commands per entry also bound the size of an entry. */
+    private static final StateMachineRuntime.Options OPTIONS =
+            new StateMachineRuntime.Options("transaction coordinator", 20_000, 128, 4, false);
+
+    private final int partition;
+    private final RaftGroup group;
+    private final TransactionPorts ports;
+    private final StateMachineRuntime<TransactionsState, TransactionCommand, TransactionRecord> runtime;
+    private final TransactionDeadlines deadlines = new TransactionDeadlines();
+    private volatile View view = new View(0, LeaderAddress.UNKNOWN_ID, false);
+
+    TransactionCoordinator(int partition, RaftGroup group, TransactionPorts ports, StoredTransactions store) {
+        this.partition = partition;
+        this.group = group;
+        this.ports = ports;
+        this.runtime = new StateMachineRuntime<>(
+                group,
+                new Machine(),
+                store,
+                OPTIONS,
+                new StateMachineRuntime.Ports(
+                        ports.worker(),
+                        ports.retention(),
+                        ports.targetAssignments().apply(group.id()),
+                        ports.fatal()));
+        deadlines.observe(runtime.state(), ports.clock().nanos());
+    }
+
+    @Override
+    public int partition() {
+        return partition;
+    }
+
+    @Override
+    public GroupId id() {
+        return group.id();
+    }
+
+    @Override
+    public View view() {
+        return view;
+    }
+
+    @Override
+    public boolean isMember() {
+        return runtime.isMember();
+    }
+
+    @Override
+    public GroupListener listener() {
+        return runtime;
+    }
+
+    /**
+     * Executes a request. The future completes once a quorum has confirmed the result.
+     *
+     * @param spareProducerId see {@link TransactionReply.NeedsProducerId}
+     * @param deadlineNanos on the broker's monotonic clock
+     */
+    public CompletableFuture<TransactionReply> submit(
+            TransactionRequest request, OptionalLong spareProducerId, long deadlineNanos) {
+        int elements = switch (request) {
+            case TransactionRequest.Register register -> register.participants().size();
+            case TransactionRequest.EndWrite end ->
+                Objects.requireNonNullElse(end.baseOffsets(), List.of()).size();
+            default -> 0;
+        };
+        TransactionCommand command = new TransactionCommand(
+                request, spareProducerId, REQUEST_BYTES + ELEMENT_BYTES * elements, deadlineNanos);
+        runtime.submit(command);
+        return command.reply();
+    }
+
+    /** Reads all ids of this partition, including every change acknowledged before this call. */
+    public CompletableFuture<TransactionsState> read(long deadlineNanos) {
+        return runtime.read(state -> state, REQUEST_BYTES, deadlineNanos);
+    }
+
+    private void publish(View next) {
+        view = next;
+        ports.leadership().onLeaderChange(group.id(), next.term(), next.leaderId());
+    }
+
+    private final class Machine implements StateMachine<TransactionsState, TransactionCommand, TransactionRecord> {
+        @Override
+        public ByteBuffer encode(Batch<TransactionRecord> batch) {
+            List<ByteBuffer> values = batch.records().stream()
+                    .map(record -> ByteBuffer.wrap(TransactionCodec.encode(record)))
+                    .toList();
+            return new RecordValues(values, batch.timeMs()).encode();
+        }
+
+        @Override
+        public Batch<TransactionRecord> decode(ByteBuffer payload) throws IOException {
+            RecordValues batch = RecordValues.decode(payload);
+            List<TransactionRecord> records = new ArrayList<>();
+            for (ByteBuffer value : batch.values()) {
+                records.add(TransactionCodec.decode(value));
+            }
+            return new Batch<>(records, batch.timeMs());
+        }
+
+        @Override
+        public TransactionsState apply(
+                TransactionsState state,
+                long index,
+                Batch<TransactionRecord> batch,
+                @Nullable TransactionsState decided) {
+            for (TransactionRecord record : batch.records()) {
+                switch (record) {
+                    case TransactionRecord.Stored(TransactionalId id) ->
+                        deadlines.observe(id, ports.clock().nanos());
+                    case TransactionRecord.Removed(String name) -> deadlines.forget(name);
+                }
+            }
+            return decided != null ? decided : state.apply(batch.records());
+        }
+
+        @Override
+        public TransactionLeader lead(long timeMs) {
+            return new TransactionLeader(runtime, group::execute, ports, deadlines);
+        }
+
+        @Override
+        public Failure redirect(int leaderId, int term) {
+            return Failure.of(
+                            ErrorReason.NOT_COORDINATOR,
+                            "the transaction coordinator is broker " + leaderId + "; retry there")
+                    .withLeader(new LeaderAddress(leaderId, "", term));
+        }
+
+        @Override
+        public void onRoleChange(RaftStatus status) {
+            publish(View.of(status));
+        }
+
+        @Override
+        public void onSnapshotInstalled(TransactionsState before, TransactionsState after) {
+            deadlines.observe(after, ports.clock().nanos());
+        }
+
+        @Override
+        public void onHalt() {
+            publish(new View(view.term(), LeaderAddress.UNKNOWN_ID, false));
+        }
+    }
+}

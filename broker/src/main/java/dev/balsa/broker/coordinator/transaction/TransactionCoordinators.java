@@ -1,0 +1,23 @@
+package dev.balsa.broker.coordinator.transaction;
+
+import dev.balsa.broker.coordinator.CoordinatorRegistry;
+import dev.balsa.raft.runtime.RaftGroup;
+import dev.balsa.raft.runtime.RaftHost;
+
+/** The registry of this broker's transaction coordinator replicas. Thread-safe. */
+public final class TransactionCoordinators extends CoordinatorRegistry<TransactionCoordinator, StoredTransactions> {
+    /** The internal topic that stores transactional ids. */
+    public static final String TOPIC = "__transactions";
+
+    private final TransactionPorts ports;
+
+    public TransactionCoordinators(RaftHost host, TransactionPorts ports) {
+        super(host, ports.stores(), ports.worker(), ports.wallClock());
+        this.ports = ports;
+    }
+
+    @Override
+    protected TransactionCoordinator create(int partition, RaftGroup group, StoredTransactions store) {
+        return new TransactionCoordinator(partition, group, ports, store);
+    }
+}

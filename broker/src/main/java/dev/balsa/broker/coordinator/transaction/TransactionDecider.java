@@ -1,0 +1,315 @@
+package dev.balsa.broker.coordinator.transaction;
+
+import dev.balsa.broker.coordinator.transaction.TransactionReply.Done;
+import dev.balsa.broker.coordinator.transaction.TransactionReply.NeedsProducerId;
+import dev.balsa.broker.coordinator.transaction.TransactionReply.Next;
+import dev.balsa.broker.coordinator.transaction.TransactionReply.Registered;
+import dev.balsa.broker.coordinator.transaction.TransactionReply.Written;
+import dev.balsa.broker.coordinator.transaction.TransactionalId.Ended;
+import dev.balsa.broker.coordinator.transaction.TransactionalId.Open;
+import dev.balsa.broker.coordinator.transaction.TransactionalId.Outcome;
+import dev.balsa.broker.coordinator.transaction.TransactionalId.Owner;
+import dev.balsa.broker.coordinator.transaction.TransactionalId.Writes;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.transaction.TransactionIdentity;
+import dev.balsa.raft.GroupId;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
+import org.pcollections.TreePSet;
+
+/** Decides the requests that share one log entry. Has no side effects, and a rejected request changes nothing. */
+final class TransactionDecider {
+    private final TransactionSettings settings;
+    private final long wallMs;
+    private final long idleClockMs;
+    private final Map<String, TransactionRecord> records = new LinkedHashMap<>();
+    private TransactionsState state;
+
+    /**
+     * @param wallMs the start time of new transactions
+     * @param idleClockMs the time from which a changed id counts as idle
+     */
+    TransactionDecider(TransactionSettings settings, TransactionsState state, long wallMs, long idleClockMs) {
+        this.settings = settings;
+        this.state = state;
+        this.wallMs = wallMs;
+        this.idleClockMs = idleClockMs;
+    }
+
+    /** One record for each changed id. */
+    List<TransactionRecord> records() {
+        return List.copyOf(records.values());
+    }
+
+    TransactionsState state() {
+        return state;
+    }
+
+    /** @param spare an unused producer id, for a new transactional id or one whose epochs are exhausted */
+    TransactionReply decide(TransactionRequest request, OptionalLong spare) throws FailureException {
+        return switch (request) {
+            case TransactionRequest.Init init -> init(init, spare);
+            case TransactionRequest.Register register -> register(register);
+            case TransactionRequest.End end -> end(end, spare);
+            case TransactionRequest.BeginWrite begin -> beginWrite(begin, spare);
+            case TransactionRequest.EndWrite end -> endWrite(end);
+            case TransactionRequest.Abort abort ->
+                abortOpen(state.existing(abort.transactionalId()), Outcome.ABORTED_BY_OPERATOR);
+            case TransactionRequest.TimeOut timeOut -> timeOut(timeOut);
+            case TransactionRequest.Complete complete -> complete(complete);
+            case TransactionRequest.Expire expire -> expire(expire);
+        };
+    }
+
+    private TransactionReply init(TransactionRequest.Init init, OptionalLong spare) throws FailureException {
+        int timeoutMs = timeoutMs(init.timeoutMs(), TransactionSettings.DEFAULT_TIMEOUT_MS);
+        TransactionalId id = state.find(init.transactionalId());
+        if (id != null
+                && !init.instanceId().isEmpty()
+                && init.instanceId().equals(id.owner().instanceId())) {
+            // A restarted process that repeats its instance id must not continue its predecessor's transaction.
+            if (!id.owner().isUnused()) {
+                throw TransactionErrors.alreadyInitialized(id.name());
+            }
+            return new Next(id.producer());
+        }
+        TransactionalId taken = takeOver(init.transactionalId(), init.instanceId(), timeoutMs, spare);
+        if (taken == null) {
+            return new NeedsProducerId();
+        }
+        WriteRequestId latest = new WriteRequestId(taken.writes().latest().sequence(), "");
+        store(taken.withWrites(taken.writes().withLatest(latest)));
+        return new Next(taken.producer());
+    }
+
+    /** Returns the id with a new owner and a new epoch, or null if that takes a producer id and there is no spare. */
+    private @Nullable TransactionalId takeOver(String name, String instanceId, int timeoutMs, OptionalLong spare)
+            throws FailureException {
+        TransactionalId id = state.find(name);
+        if (id == null) {
+            if (state.sizeBytes() >= settings.maxStateBytes() / 2) {
+                throw TransactionErrors.full();
+            }
+            Owner first = new Owner(instanceId, (short) 0, timeoutMs, true);
+            return spare.isEmpty() ? null : TransactionalId.create(name, spare.getAsLong(), first);
+        }
+        ProducerEpoch next = successor(id.producer(), spare);
+        if (next == null) {
+            return null;
+        }
+        // The former owner may still learn that its commit succeeded. For all else it is fenced.
+        Ended kept =
+                id.ended() != null && id.ended().outcome() == Outcome.COMMITTED && !id.keptEpoch() ? id.ended() : null;
+        return id.end(Outcome.ABORTED, next)
+                .withEnded(kept)
+                .withOwner(new Owner(instanceId, next.epoch(), timeoutMs, true));
+    }
+
+    private static @Nullable ProducerEpoch successor(ProducerEpoch producer, OptionalLong spare) {
+        if (producer.epoch() < ProducerEpoch.MAX_USABLE) {
+            return producer.next();
+        }
+        return spare.isEmpty() ? null : new ProducerEpoch(spare.getAsLong(), (short) 0);
+    }
+
+    private int timeoutMs(int requestedMs, int defaultMs) throws FailureException {
+        if (requestedMs < 0 || requestedMs > settings.maxTimeoutMs()) {
+            throw TransactionErrors.invalidTimeout(requestedMs, settings.maxTimeoutMs());
+        }
+        return requestedMs == 0 ? Math.min(defaultMs, settings.maxTimeoutMs()) : requestedMs;
+    }
+
+    private TransactionReply register(TransactionRequest.Register register) throws FailureException {
+        TransactionalId id = state.existing(register.transactionalId());
+        if (!isCurrent(id, register.transaction())) {
+            throw notCurrent(id, register.transaction());
+        }
+        if (id.open() != null && id.open().participants().containsAll(register.participants())) {
+            return new Registered(id.transactionNumber());
+        }
+        if (id.keptEpoch() && !register.isByProducer()) {
+            throw TransactionErrors.invalidState(
+                    register.transaction(), "does not include the partition; add it before writing");
+        }
+        TransactionalId begun = id.open() == null ? begin(id) : id;
+        Open open = Objects.requireNonNull(begun.open());
+        TreePSet<GroupId> participants = open.participants().plusAll(register.participants());
+        if (participants.size() > TransactionSettings.MAX_PARTICIPANTS) {
+            throw TransactionErrors.tooLarge();
+        }
+        TransactionalId grown = begun.withOpen(new Open(open.startedAtMs(), participants));
+        if (grown.participants() > TransactionSettings.MAX_PARTICIPANTS) {
+            throw TransactionErrors.awaitingMarkers(id.name());
+        }
+        if (state.sizeBytes() + grown.sizeBytes() - id.sizeBytes() > settings.maxStateBytes()) {
+            throw TransactionErrors.full();
+        }
+        store(grown);
+        return new Registered(grown.transactionNumber());
+    }
+
+    private TransactionalId begin(TransactionalId id) throws FailureException {
+        // Batches carry no transaction number, so two transactions of one epoch must not overlap at a participant.
+        int maxPending = id.keptEpoch() ? 1 : TransactionSettings.MAX_PENDING_MARKERS;
+        if (id.markers().size() >= maxPending) {
+            throw TransactionErrors.awaitingMarkers(id.name());
+        }
+        return id.begin(wallMs);
+    }
+
+    private TransactionReply end(TransactionRequest.End end, OptionalLong spare) throws FailureException {
+        TransactionalId id = state.existing(end.transactionalId());
+        boolean repeatsKeptEpoch = end.keepsEpoch() && id.keptEpoch() && id.open() == null;
+        if (!isCurrent(id, end.transaction()) || repeatsKeptEpoch) {
+            return endAgain(id, end, spare);
+        }
+        // An empty transaction also uses up its epoch, because one of its writes may still be in flight.
+        ProducerEpoch next = end.keepsEpoch() ? id.producer() : successor(id.producer(), spare);
+        if (next == null) {
+            return new NeedsProducerId();
+        }
+        store(id.end(end.isCommit() ? Outcome.COMMITTED : Outcome.ABORTED, next));
+        return new Next(next);
+    }
+
+    /** Answers for a transaction that has already ended, without touching a later one. */
+    private TransactionReply endAgain(TransactionalId id, TransactionRequest.End end, OptionalLong spare)
+            throws FailureException {
+        Ended ended = id.ended();
+        if (ended == null || !ended.producer().equals(ProducerEpoch.of(end.transaction()))) {
+            throw notCurrent(id, end.transaction());
+        }
+        if (end.isCommit() && ended.outcome() != Outcome.COMMITTED) {
+            throw ended.outcome() == Outcome.ABORTED
+                    ? TransactionErrors.invalidState(end.transaction(), "is aborted; write its records in a new one")
+                    : TransactionErrors.aborted(id, ended.outcome());
+        }
+        if (!end.isCommit() && ended.outcome() == Outcome.COMMITTED) {
+            throw TransactionErrors.invalidState(
+                    end.transaction(), "is committed; after a commit with an unknown outcome, repeat the commit");
+        }
+        if (ended.next().isUsable() || !ended.next().equals(id.producer())) {
+            return new Next(ended.next());
+        }
+        // The coordinator aborted the last epoch of the producer id.
+        ProducerEpoch next = successor(id.producer(), spare);
+        if (next == null) {
+            return new NeedsProducerId();
+        }
+        store(id.end(ended.outcome(), next).withEnded(new Ended(ended.producer(), ended.outcome(), next)));
+        return new Next(next);
+    }
+
+    private static boolean isCurrent(TransactionalId id, TransactionIdentity transaction) {
+        return id.producer().equals(ProducerEpoch.of(transaction))
+                && id.producer().isUsable();
+    }
+
+    private static FailureException notCurrent(TransactionalId id, TransactionIdentity transaction) {
+        Ended ended = id.ended();
+        if (ended != null
+                && ended.outcome() != Outcome.COMMITTED
+                && ended.producer().equals(ProducerEpoch.of(transaction))) {
+            return TransactionErrors.aborted(id, ended.outcome());
+        }
+        if (transaction.producerId() != id.producer().producerId()
+                || transaction.producerEpoch() < id.owner().firstEpoch()) {
+            return TransactionErrors.fenced(id.name());
+        }
+        return TransactionErrors.invalidState(
+                transaction, "is not the current one; use the producer id and epoch of the last response");
+    }
+
+    private TransactionReply beginWrite(TransactionRequest.BeginWrite begin, OptionalLong spare)
+            throws FailureException {
+        int timeoutMs = timeoutMs(begin.timeoutMs(), TransactionSettings.DEFAULT_WRITE_TIMEOUT_MS);
+        String name = begin.transactionalId();
+        WriteRequestId request = begin.request();
+        TransactionalId id = state.find(name);
+        Writes writes = id == null ? Writes.NONE : id.writes();
+        if (writes.committed().equals(request)) {
+            return new Written(writes.baseOffsets(), true);
+        }
+        if (writes.committed().sequence() == request.sequence()) {
+            throw TransactionErrors.sequenceReused(
+                    name, request.sequence(), writes.latest().sequence());
+        }
+        if (request.sequence() < writes.latest().sequence()) {
+            throw TransactionErrors.staleSequence(
+                    name, request.sequence(), writes.latest().sequence());
+        }
+        if (id != null && id.open() != null && writes.latest().equals(request)) {
+            // Attempts share the transaction. Their batches have equal sequences, so the partitions deduplicate them.
+            return new Next(id.producer());
+        }
+        TransactionalId taken = takeOver(name, "", timeoutMs, spare);
+        if (taken == null) {
+            return new NeedsProducerId();
+        }
+        store(begin(taken).withWrites(writes.withLatest(request)));
+        return new Next(taken.producer());
+    }
+
+    private TransactionReply endWrite(TransactionRequest.EndWrite end) throws FailureException {
+        TransactionalId id = state.existing(end.transactionalId());
+        if (id.writes().committed().equals(end.request())) {
+            return new Written(id.writes().baseOffsets(), true);
+        }
+        if (!isCurrent(id, end.transaction())) {
+            return new Done(false);
+        }
+        List<Long> baseOffsets = end.baseOffsets();
+        if (baseOffsets == null) {
+            return abortOpen(id, Outcome.ABORTED);
+        }
+        store(id.end(Outcome.COMMITTED, id.producer().next())
+                .withWrites(new Writes(end.request(), end.request(), baseOffsets)));
+        return new Written(baseOffsets, false);
+    }
+
+    private TransactionReply abortOpen(TransactionalId id, Outcome outcome) {
+        if (id.open() != null) {
+            store(id.end(outcome, id.producer().next()));
+        }
+        return new Done(id.open() != null);
+    }
+
+    private TransactionReply timeOut(TransactionRequest.TimeOut timeOut) {
+        TransactionalId id = state.find(timeOut.transactionalId());
+        return id != null && id.transactionNumber() == timeOut.transactionNumber()
+                ? abortOpen(id, Outcome.TIMED_OUT)
+                : new Done(false);
+    }
+
+    private TransactionReply complete(TransactionRequest.Complete complete) {
+        TransactionalId id = state.find(complete.transactionalId());
+        if (id == null
+                || id.markers().stream().noneMatch(pending -> pending.marker().equals(complete.marker()))) {
+            return new Done(false);
+        }
+        store(id.withoutMarker(complete.marker().transactionNumber()));
+        return new Done(true);
+    }
+
+    private TransactionReply expire(TransactionRequest.Expire expire) {
+        TransactionalId id = state.find(expire.transactionalId());
+        if (id == null || !id.isIdle() || id.updatedAtMs() > expire.idleSinceMs()) {
+            return new Done(false);
+        }
+        add(new TransactionRecord.Removed(id.name()));
+        return new Done(true);
+    }
+
+    private void store(TransactionalId id) {
+        add(new TransactionRecord.Stored(id.touched(idleClockMs)));
+    }
+
+    private void add(TransactionRecord record) {
+        records.put(record.name(), record);
+        state = state.apply(record);
+    }
+}

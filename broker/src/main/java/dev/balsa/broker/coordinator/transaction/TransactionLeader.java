@@ -1,0 +1,141 @@
+package dev.balsa.broker.coordinator.transaction;
+
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.broker.statemachine.Request;
+import dev.balsa.broker.statemachine.StateMachine;
+import dev.balsa.broker.statemachine.StateMachineRuntime;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The decisions, timers and marker deliveries of a transaction coordinator during one leader term. Event loop only. */
+final class TransactionLeader implements StateMachine.Leader<TransactionsState, TransactionCommand, TransactionRecord> {
+    private static final Logger LOG = LoggerFactory.getLogger(TransactionLeader.class);
+    private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long MAX_EXPIRY_CHECK_MS = 30_000;
+
+    private final StateMachineRuntime<TransactionsState, TransactionCommand, TransactionRecord> runtime;
+    private final TransactionPorts ports;
+    private final TransactionDeadlines deadlines;
+    private final PendingMarkers markers;
+
+    /** Timers pause while their earlier requests are pending, which bounds the queue. */
+    private int pendingInternal;
+
+    private long checkedNanos;
+    private long expiryCheckedNanos;
+
+    TransactionLeader(
+            StateMachineRuntime<TransactionsState, TransactionCommand, TransactionRecord> runtime,
+            Executor eventLoop,
+            TransactionPorts ports,
+            TransactionDeadlines deadlines) {
+        this.runtime = runtime;
+        this.ports = ports;
+        this.deadlines = deadlines;
+        long nowNanos = ports.clock().nanos();
+        checkedNanos = nowNanos;
+        expiryCheckedNanos = nowNanos;
+        deadlines.tighten(runtime.state(), ports.wallClock().millis(), nowNanos);
+        markers = new PendingMarkers(ports.markers(), eventLoop, nowNanos);
+        markers.onCommit(runtime.state().ids().values());
+    }
+
+    @Override
+    public StateMachine.Round<TransactionsState, TransactionCommand, TransactionRecord> newRound(
+            TransactionsState state) {
+        long wallMs = ports.wallClock().millis();
+        // Ids expire by the retention clock, which does not follow the wall clock backwards.
+        long timeMs = Math.max(wallMs, ports.retention().clock().nowMs());
+        TransactionDecider decider = new TransactionDecider(ports.settings(), state, wallMs, timeMs);
+        return new StateMachine.Round<>() {
+            @Override
+            public Consumer<TransactionsState> decide(TransactionCommand command) throws FailureException {
+                // A busy producer's completions share the record of its next request.
+                for (TransactionRequest complete : markers.completed(command.request.transactionalId())) {
+                    decider.decide(complete, OptionalLong.empty());
+                }
+                TransactionReply reply = decider.decide(command.request, command.spareProducerId);
+                return _ -> respond(command, reply);
+            }
+
+            @Override
+            public StateMachine.Batch<TransactionRecord> finish() {
+                return new StateMachine.Batch<>(decider.records(), timeMs);
+            }
+
+            @Override
+            public TransactionsState state() {
+                return decider.state();
+            }
+        };
+    }
+
+    private static void respond(TransactionCommand command, TransactionReply reply) {
+        if (command.request instanceof TransactionRequest.TimeOut timeOut
+                && reply.equals(new TransactionReply.Done(true))) {
+            LOG.info(
+                    "Aborted the transaction of {}, which exceeded its timeout",
+                    TopicName.quoted(timeOut.transactionalId()));
+        }
+        command.reply().complete(reply);
+    }
+
+    @Override
+    public void onCommit(List<TransactionRecord> records, TransactionsState state) {
+        List<TransactionalId> changed = new ArrayList<>(records.size());
+        for (TransactionRecord record : records) {
+            if (record instanceof TransactionRecord.Stored(TransactionalId id)) {
+                changed.add(id);
+            }
+        }
+        markers.onCommit(changed);
+    }
+
+    @Override
+    public void tick(long nowNanos) {
+        markers.tick(nowNanos);
+        if (pendingInternal > 0 || nowNanos - checkedNanos < CHECK_NANOS) {
+            return;
+        }
+        checkedNanos = nowNanos;
+        List<TransactionRequest> due = new ArrayList<>(deadlines.overdue(nowNanos));
+        due.addAll(markers.completed());
+        long expirationMs = ports.settings().idExpirationMs();
+        if (nowNanos - expiryCheckedNanos
+                >= TimeUnit.MILLISECONDS.toNanos(Math.min(expirationMs, MAX_EXPIRY_CHECK_MS))) {
+            expiryCheckedNanos = nowNanos;
+            long idleSinceMs = ports.retention().clock().nowMs() - expirationMs;
+            for (TransactionalId id : runtime.state().ids().values()) {
+                if (id.isIdle() && id.updatedAtMs() <= idleSinceMs) {
+                    due.add(new TransactionRequest.Expire(id.name(), idleSinceMs));
+                }
+            }
+        }
+        submit(due);
+    }
+
+    /** A request that fails is still due at the next check. */
+    private void submit(List<TransactionRequest> requests) {
+        List<TransactionCommand> commands = new ArrayList<>();
+        for (TransactionRequest request : requests) {
+            TransactionCommand command = new TransactionCommand(request, OptionalLong.empty(), 0, Request.NO_DEADLINE);
+            var _ = command.reply().whenComplete((_, _) -> pendingInternal--);
+            commands.add(command);
+        }
+        pendingInternal += commands.size();
+        runtime.submitInternal(commands);
+    }
+
+    @Override
+    public void close(Failure redirect) {
+        markers.close();
+    }
+}

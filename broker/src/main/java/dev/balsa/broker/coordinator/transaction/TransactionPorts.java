@@ -1,0 +1,30 @@
+package dev.balsa.broker.coordinator.transaction;
+
+import dev.balsa.broker.cluster.reassignment.TargetAssignment;
+import dev.balsa.broker.coordinator.Coordinator;
+import dev.balsa.broker.retention.RetentionPorts;
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.runtime.MonotonicClock;
+import java.time.InstantSource;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * Dependencies of the transaction coordinators.
+ *
+ * @param worker runs blocking disk I/O serially
+ * @param leadership notified of each role, term or leader change, on the event loop
+ * @param fatal stops the broker with the given reason; called on any thread
+ */
+public record TransactionPorts(
+        TransactionSettings settings,
+        MarkerSender markers,
+        Function<GroupId, StoredTransactions> stores,
+        Executor worker,
+        InstantSource wallClock,
+        MonotonicClock clock,
+        Coordinator.LeaderListener leadership,
+        Function<GroupId, TargetAssignment> targetAssignments,
+        RetentionPorts retention,
+        Consumer<String> fatal) {}

@@ -1,0 +1,72 @@
+package dev.balsa.broker.coordinator.transaction;
+
+import dev.balsa.broker.transaction.TransactionIdentity;
+import dev.balsa.broker.transaction.TransactionMarker;
+import dev.balsa.raft.GroupId;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** A command to the coordinator of a transactional id. Each can be repeated safely. */
+public sealed interface TransactionRequest {
+    String transactionalId();
+
+    /**
+     * Aborts the open transaction and fences earlier producers.
+     *
+     * @param timeoutMs 0 for the default
+     * @param instanceId recognizes duplicates of this request; empty if they cannot be recognized
+     */
+    record Init(String transactionalId, int timeoutMs, String instanceId) implements TransactionRequest {}
+
+    /**
+     * Adds participants, and begins the transaction if necessary.
+     *
+     * @param isByProducer true for an explicit request of the producer, false for one of a participant. A producer that
+     *     keeps its epoch must add participants itself, or a delayed write could begin a transaction
+     */
+    record Register(TransactionIdentity transaction, List<GroupId> participants, boolean isByProducer)
+            implements TransactionRequest {
+        @Override
+        public String transactionalId() {
+            return transaction.transactionalId();
+        }
+    }
+
+    /** @param keepsEpoch true for version 1 of Kafka's transaction protocol */
+    record End(TransactionIdentity transaction, boolean isCommit, boolean keepsEpoch) implements TransactionRequest {
+        @Override
+        public String transactionalId() {
+            return transaction.transactionalId();
+        }
+    }
+
+    /** An operator aborts the open transaction. */
+    record Abort(String transactionalId) implements TransactionRequest {}
+
+    /**
+     * Begins the transaction of a write request, or joins it if another attempt has begun it.
+     *
+     * @param timeoutMs 0 for the default
+     */
+    record BeginWrite(String transactionalId, WriteRequestId request, int timeoutMs) implements TransactionRequest {}
+
+    /** @param baseOffsets of the writes, to commit; null to abort */
+    record EndWrite(
+            TransactionIdentity transaction,
+            WriteRequestId request,
+            @Nullable List<Long> baseOffsets) implements TransactionRequest {
+        @Override
+        public String transactionalId() {
+            return transaction.transactionalId();
+        }
+    }
+
+    /** The transaction with this number has exceeded its timeout. */
+    record TimeOut(String transactionalId, long transactionNumber) implements TransactionRequest {}
+
+    /** All participants have confirmed the marker. */
+    record Complete(String transactionalId, TransactionMarker marker) implements TransactionRequest {}
+
+    /** Removes the id if it has been idle since {@code idleSinceMs}. */
+    record Expire(String transactionalId, long idleSinceMs) implements TransactionRequest {}
+}

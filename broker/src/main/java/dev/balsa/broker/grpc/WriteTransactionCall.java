@@ -1,0 +1,166 @@
+package dev.balsa.broker.grpc;
+
+import com.google.protobuf.MessageLite;
+import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.api.TransactionWrite;
+import dev.balsa.broker.coordinator.transaction.TransactionReply;
+import dev.balsa.broker.coordinator.transaction.TransactionSettings;
+import dev.balsa.broker.coordinator.transaction.WriteRequestId;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.protocol.CommonMessages;
+import dev.balsa.broker.protocol.GrpcErrors;
+import dev.balsa.broker.protocol.TransactionMessages;
+import dev.balsa.broker.transaction.TransactionIdentity;
+import dev.balsa.proto.v1.CommitOffsetsRequest;
+import dev.balsa.proto.v1.CommittedWrite;
+import dev.balsa.proto.v1.PartitionWrite;
+import dev.balsa.proto.v1.PartitionWriteResult;
+import dev.balsa.proto.v1.ProduceRequest;
+import dev.balsa.proto.v1.ProduceResponse;
+import dev.balsa.proto.v1.ProducerSequence;
+import dev.balsa.proto.v1.TransactionOffsets;
+import dev.balsa.proto.v1.WriteTransactionRequest;
+import dev.balsa.proto.v1.WriteTransactionResponse;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.security.DigestOutputStream;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Turns one {@code WriteTransaction} request into the produce and offset commit requests of its transaction. */
+final class WriteTransactionCall implements TransactionWrite.Content {
+    private static final int DIGEST_BYTES = 16;
+
+    private final GrpcCall call;
+    private final WriteTransactionRequest request;
+    private final ProduceService produce;
+    private final OffsetService offsets;
+
+    WriteTransactionCall(
+            GrpcCall call, WriteTransactionRequest request, ProduceService produce, OffsetService offsets) {
+        this.call = call;
+        this.request = request;
+        this.produce = produce;
+        this.offsets = offsets;
+    }
+
+    /** @throws FailureException {@code INVALID_REQUEST} */
+    TransactionWrite request() throws FailureException {
+        if (request.getWritesCount() == 0 && !request.hasOffsets()) {
+            throw invalid("the request has neither writes nor offsets; add at least one");
+        }
+        if (request.hasOffsets() && request.getOffsets().getOffsetsCount() == 0) {
+            throw invalid("offsets is set and lists no offset; add one, or omit the field");
+        }
+        List<PartitionId> partitions = new ArrayList<>();
+        for (PartitionWrite write : request.getWritesList()) {
+            if (write.getRecords().getRecordsCount() == 0
+                    || write.hasProducer()
+                    || write.getResume()
+                    || write.getLeaderEpoch() != 0) {
+                throw invalid(
+                        "a write of WriteTransaction needs a target and at least one record; omit its other fields");
+            }
+            partitions.add(CommonMessages.partition(write.getTarget()));
+        }
+        WriteRequestId id = new WriteRequestId(request.getSequence(), digest());
+        return new TransactionWrite(request.getTransactionalId(), id, partitions, request.getTimeoutMs(), this);
+    }
+
+    /** Covers what is written. It leaves out the member's identity, which may change between attempts. */
+    private String digest() {
+        MessageLite content = WriteTransactionRequest.newBuilder()
+                .addAllWrites(request.getWritesList())
+                .setOffsets(request.getOffsets().toBuilder()
+                        .clearMemberId()
+                        .clearMemberEpoch()
+                        .clearInstanceId())
+                .build();
+        try (var out = new DigestOutputStream(OutputStream.nullOutputStream(), MessageDigest.getInstance("SHA-256"))) {
+            content.writeTo(out);
+            return HexFormat.of().formatHex(out.getMessageDigest().digest(), 0, DIGEST_BYTES);
+        } catch (IOException | NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every Java platform has SHA-256, and the stream does no I/O", e);
+        }
+    }
+
+    @Override
+    public CompletableFuture<List<Long>> produce(TransactionIdentity transaction) throws FailureException {
+        if (request.getWritesCount() == 0) {
+            return CompletableFuture.completedFuture(List.of());
+        }
+        ProducerSequence producer = ProducerSequence.newBuilder()
+                .setProducerId(transaction.producerId())
+                .setProducerEpoch(transaction.producerEpoch())
+                .build();
+        ProduceRequest.Builder writes = ProduceRequest.newBuilder()
+                .setTransactionalId(transaction.transactionalId())
+                .setTimeoutMs(timeoutMs());
+        request.getWritesList()
+                .forEach(write -> writes.addWrites(write.toBuilder().setProducer(producer)));
+        return produce.produce(call, writes.build()).thenCompose(WriteTransactionCall::baseOffsets);
+    }
+
+    /** Fails with the error that a retry cannot cure, if there is one. */
+    private static CompletableFuture<List<Long>> baseOffsets(ProduceResponse response) {
+        Optional<Failure> failure = response.getResultsList().stream()
+                .filter(PartitionWriteResult::hasError)
+                .map(result -> GrpcErrors.toFailure(result.getError())
+                        .with("topic", result.getTarget().getTopic())
+                        .with("partition", Integer.toString(result.getTarget().getPartition())))
+                .min(Comparator.comparing(error -> error.reason().isRetriable()));
+        return failure.isPresent()
+                ? Futures.failed(failure.get())
+                : CompletableFuture.completedFuture(response.getResultsList().stream()
+                        .map(result -> result.getAppended().getBaseOffset())
+                        .toList());
+    }
+
+    @Override
+    public CompletableFuture<?> commitOffsets(TransactionIdentity transaction) {
+        if (!request.hasOffsets()) {
+            return CompletableFuture.completedFuture(true);
+        }
+        TransactionOffsets given = request.getOffsets();
+        CommitOffsetsRequest commit = CommitOffsetsRequest.newBuilder()
+                .setTransaction(TransactionMessages.message(transaction))
+                .setGroup(given.getGroup())
+                .addAllOffsets(given.getOffsetsList())
+                .setMemberId(given.getMemberId())
+                .setMemberEpoch(given.getMemberEpoch())
+                .setInstanceId(given.getInstanceId())
+                .build();
+        return offsets.commitInTransaction(call, commit, call.timeoutNanos(timeoutMs()));
+    }
+
+    private int timeoutMs() {
+        return request.getTimeoutMs() == 0 ? TransactionSettings.DEFAULT_WRITE_TIMEOUT_MS : request.getTimeoutMs();
+    }
+
+    WriteTransactionResponse response(TransactionReply.Written written) {
+        WriteTransactionResponse.Builder response =
+                WriteTransactionResponse.newBuilder().setDuplicate(written.isDuplicate());
+        for (int i = 0; i < request.getWritesCount(); i++) {
+            PartitionWrite write = request.getWrites(i);
+            long baseOffset = written.baseOffsets().get(i);
+            response.addWrites(CommittedWrite.newBuilder()
+                    .setTarget(write.getTarget())
+                    .setBaseOffset(baseOffset)
+                    .setLastOffset(baseOffset + write.getRecords().getRecordsCount() - 1));
+        }
+        return response.build();
+    }
+
+    private static FailureException invalid(String message) {
+        return Failure.of(ErrorReason.INVALID_REQUEST, message).toException();
+    }
+}

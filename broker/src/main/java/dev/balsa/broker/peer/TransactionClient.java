@@ -1,0 +1,83 @@
+package dev.balsa.broker.peer;
+
+import dev.balsa.broker.api.TransactionApi;
+import dev.balsa.broker.api.TransactionPeers;
+import dev.balsa.broker.coordinator.transaction.MarkerSender;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.protocol.GrpcErrors;
+import dev.balsa.broker.protocol.TransactionMessages;
+import dev.balsa.broker.transaction.TransactionIdentity;
+import dev.balsa.broker.transaction.TransactionMarker;
+import dev.balsa.proto.internal.v1.MarkerResult;
+import dev.balsa.proto.internal.v1.MarkerWrite;
+import dev.balsa.proto.internal.v1.RegisterParticipantsRequest;
+import dev.balsa.proto.internal.v1.RegisterParticipantsResponse;
+import dev.balsa.proto.internal.v1.TransactionPeerServiceGrpc;
+import dev.balsa.proto.internal.v1.WriteMarkersRequest;
+import dev.balsa.proto.v1.ListTransactionsRequest;
+import dev.balsa.proto.v1.TransactionServiceGrpc;
+import dev.balsa.raft.GroupId;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+
+/**
+ * Sends transaction requests to other brokers over gRPC.
+ *
+ * @param peers channels to peer listeners
+ * @param coordinators channels to the client services of other brokers
+ */
+public record TransactionClient(String clusterId, BrokerChannels peers, BrokerChannels coordinators)
+        implements TransactionPeers {
+    @Override
+    public CompletableFuture<Long> register(
+            int brokerId, TransactionIdentity transaction, List<GroupId> participants, long timeoutNanos) {
+        RegisterParticipantsRequest.Builder request = RegisterParticipantsRequest.newBuilder()
+                .setClusterId(clusterId)
+                .setTransaction(TransactionMessages.message(transaction));
+        participants.forEach(participant -> request.addParticipants(participant.value()));
+        return peers.call(
+                        brokerId,
+                        TransactionPeerServiceGrpc.getRegisterParticipantsMethod(),
+                        request.build(),
+                        timeoutNanos)
+                .thenApply(RegisterParticipantsResponse::getTransactionNumber);
+    }
+
+    @Override
+    public CompletableFuture<List<Optional<Failure>>> writeMarkers(
+            int brokerId, List<MarkerSender.Delivery> deliveries, long timeoutNanos) {
+        WriteMarkersRequest.Builder request = WriteMarkersRequest.newBuilder().setClusterId(clusterId);
+        for (MarkerSender.Delivery delivery : deliveries) {
+            TransactionMarker marker = delivery.marker();
+            request.addMarkers(MarkerWrite.newBuilder()
+                    .setParticipant(delivery.participant().value())
+                    .setProducerId(marker.producerId())
+                    .setProducerEpoch(marker.producerEpoch())
+                    .setTransactionNumber(marker.transactionNumber())
+                    .setCommit(marker.isCommit())
+                    .setFencesEpoch(marker.fencesEpoch()));
+        }
+        return peers.call(brokerId, TransactionPeerServiceGrpc.getWriteMarkersMethod(), request.build(), timeoutNanos)
+                .thenApply(response -> IntStream.range(0, deliveries.size())
+                        .mapToObj(index -> error(response.getResults(index)))
+                        .toList());
+    }
+
+    private static Optional<Failure> error(MarkerResult result) {
+        return result.hasError() ? Optional.of(GrpcErrors.toFailure(result.getError())) : Optional.empty();
+    }
+
+    @Override
+    public CompletableFuture<TransactionApi.Page> list(
+            int brokerId, TransactionApi.ListQuery query, long timeoutNanos) {
+        ListTransactionsRequest.Builder request = ListTransactionsRequest.newBuilder()
+                .setStartAfter(query.startAfter())
+                .setNoForward(true);
+        query.states().forEach(state -> request.addStates(TransactionMessages.state(state)));
+        return coordinators
+                .call(brokerId, TransactionServiceGrpc.getListTransactionsMethod(), request.build(), timeoutNanos)
+                .thenApply(TransactionMessages::page);
+    }
+}

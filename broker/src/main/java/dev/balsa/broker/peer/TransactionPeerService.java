@@ -1,0 +1,80 @@
+package dev.balsa.broker.peer;
+
+import dev.balsa.broker.api.BrokerIdentity;
+import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.api.MarkerRouter;
+import dev.balsa.broker.api.ParticipantRegistrar;
+import dev.balsa.broker.coordinator.transaction.MarkerSender;
+import dev.balsa.broker.protocol.GrpcErrors;
+import dev.balsa.broker.protocol.TransactionMessages;
+import dev.balsa.broker.protocol.UnaryCalls;
+import dev.balsa.broker.transaction.TransactionMarker;
+import dev.balsa.proto.internal.v1.MarkerResult;
+import dev.balsa.proto.internal.v1.MarkerWrite;
+import dev.balsa.proto.internal.v1.RegisterParticipantsRequest;
+import dev.balsa.proto.internal.v1.RegisterParticipantsResponse;
+import dev.balsa.proto.internal.v1.TransactionPeerServiceGrpc;
+import dev.balsa.proto.internal.v1.WriteMarkersRequest;
+import dev.balsa.proto.internal.v1.WriteMarkersResponse;
+import dev.balsa.raft.GroupId;
+import io.grpc.stub.StreamObserver;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** Serves the registrations and markers of other brokers. */
+public final class TransactionPeerService extends TransactionPeerServiceGrpc.TransactionPeerServiceImplBase {
+    private final BrokerIdentity identity;
+    private final ParticipantRegistrar registrar;
+    private final MarkerRouter markers;
+
+    public TransactionPeerService(BrokerIdentity identity, ParticipantRegistrar registrar, MarkerRouter markers) {
+        this.identity = identity;
+        this.registrar = registrar;
+        this.markers = markers;
+    }
+
+    @Override
+    public void registerParticipants(
+            RegisterParticipantsRequest request, StreamObserver<RegisterParticipantsResponse> observer) {
+        UnaryCalls.respond(observer, Futures.attempt(() -> {
+            identity.checkCluster(request.getClusterId());
+            List<GroupId> participants =
+                    request.getParticipantsList().stream().map(GroupId::new).toList();
+            return registrar
+                    .registerLocally(
+                            TransactionMessages.identity(request.getTransaction()),
+                            participants,
+                            UnaryCalls.timeoutNanos())
+                    .thenApply(number -> RegisterParticipantsResponse.newBuilder()
+                            .setTransactionNumber(number)
+                            .build());
+        }));
+    }
+
+    @Override
+    public void writeMarkers(WriteMarkersRequest request, StreamObserver<WriteMarkersResponse> observer) {
+        UnaryCalls.respond(observer, Futures.attempt(() -> {
+            identity.checkCluster(request.getClusterId());
+            return Futures.all(
+                            request.getMarkersList().stream().map(this::write).toList())
+                    .thenApply(results -> WriteMarkersResponse.newBuilder()
+                            .addAllResults(results)
+                            .build());
+        }));
+    }
+
+    private CompletableFuture<MarkerResult> write(MarkerWrite message) {
+        TransactionMarker marker = new TransactionMarker(
+                message.getProducerId(),
+                (short) message.getProducerEpoch(),
+                message.getTransactionNumber(),
+                message.getCommit(),
+                message.getFencesEpoch());
+        return markers.writeLocally(new MarkerSender.Delivery(new GroupId(message.getParticipant()), marker))
+                .handle((_, thrown) -> thrown == null
+                        ? MarkerResult.getDefaultInstance()
+                        : MarkerResult.newBuilder()
+                                .setError(GrpcErrors.toPartitionError(Futures.failure(thrown)))
+                                .build());
+    }
+}

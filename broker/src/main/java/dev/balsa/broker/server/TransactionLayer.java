@@ -1,0 +1,45 @@
+package dev.balsa.broker.server;
+
+import dev.balsa.broker.api.InternalTopic;
+import dev.balsa.broker.api.MarkerRouter;
+import dev.balsa.broker.api.ParticipantRegistrar;
+import dev.balsa.broker.api.ProducerIds;
+import dev.balsa.broker.api.TopicVisibility;
+import dev.balsa.broker.api.TransactionApi;
+import dev.balsa.broker.api.TransactionRouter;
+import dev.balsa.broker.coordinator.transaction.TransactionCoordinators;
+import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.peer.TransactionClient;
+import dev.balsa.broker.peer.TransactionPeerService;
+
+/** Connects this broker's transaction coordinators and participants with each other and with other brokers. */
+record TransactionLayer(TransactionApi api, ParticipantRegistrar registrar, TransactionPeerService peerService) {
+    static TransactionLayer of(
+            BrokerContext context,
+            MetadataSource metadata,
+            StateMachines machines,
+            ControlPlane control,
+            TopicVisibility visibility,
+            ProducerIds producerIds) {
+        BrokerSettings settings = context.settings();
+        int brokerId = context.brokerId();
+        var topic = new InternalTopic(
+                TransactionCoordinators.TOPIC,
+                name -> control.controller.createInternalTopic(
+                        name, settings.transactionTopicPartitions(), settings.groupTopicReplicationFactor()),
+                metadata,
+                visibility);
+        var peers = new TransactionClient(
+                context.identity().clusterId(), control.peerChannels, control.forwarding.groups());
+        var router =
+                new TransactionRouter(brokerId, topic, control.leaders, machines.transactions, metadata, producerIds);
+        var registrar = new ParticipantRegistrar(router, peers, context.clock());
+        var markers =
+                new MarkerRouter(brokerId, metadata, control.leaders, machines.replicas, machines.coordinators, peers);
+        machines.sendMarkersWith(markers);
+        return new TransactionLayer(
+                new TransactionApi(router, metadata, peers, context.threads().calls(), context.clock()),
+                registrar,
+                new TransactionPeerService(context.identity(), registrar, markers));
+    }
+}

@@ -1,0 +1,264 @@
+package dev.balsa.broker.coordinator.transaction;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.balsa.broker.store.MemoryStateStore;
+import dev.balsa.broker.testing.FakeGroup;
+import dev.balsa.broker.testing.FakeHost;
+import dev.balsa.broker.testing.FakeLog;
+import dev.balsa.broker.testing.ManualClock;
+import dev.balsa.broker.testing.NoReassignment;
+import dev.balsa.broker.testing.TestRetention;
+import dev.balsa.broker.testing.TestState;
+import dev.balsa.broker.transaction.TransactionIdentity;
+import dev.balsa.broker.transaction.TransactionMarker;
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.core.RaftSettings;
+import dev.balsa.raft.log.Entry;
+import dev.balsa.raft.membership.Configuration;
+import dev.balsa.raft.runtime.GroupDescriptor;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Assertions;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Marker delivery and timers, on Raft groups that the test drives manually. */
+class TransactionCoordinatorTest {
+    private static final String ID = "tx";
+    private static final GroupId GROUP = new GroupId(9);
+    private static final GroupId A = new GroupId(20);
+    private static final GroupId B = new GroupId(21);
+    private static final ReplicaId SELF = new ReplicaId(1, new UUID(7, 1));
+    private static final int TIMEOUT_MS = 10_000;
+    private static final long EXPIRATION_MS = 60_000;
+    private static final long DAY_MS = 86_400_000;
+
+    private record Sent(GroupId participant, TransactionMarker marker, CompletableFuture<Void> result) {}
+
+    private final ManualClock clock = new ManualClock();
+    private final List<Sent> sent = new ArrayList<>();
+    private final MemoryStateStore store = new MemoryStateStore();
+    private Replica replica;
+    private TransactionIdentity first;
+
+    @BeforeEach
+    void initialize() throws IOException {
+        clock.setWallMs(1_000 * DAY_MS);
+        replica = new Replica(store);
+        replica.raft.leadReady(1);
+        first = next(execute(new TransactionRequest.Init(ID, TIMEOUT_MS, "a")));
+        execute(new TransactionRequest.Register(first, List.of(A, B), false));
+    }
+
+    @Test
+    void markersFollowTheCommitOfTheDecisionAndNeedNoTimer() {
+        CompletableFuture<TransactionReply> reply = submit(new TransactionRequest.End(first, true, false));
+        replica.raft.durableAll();
+        assertEquals(List.of(), sent);
+        assertFalse(reply.isDone());
+
+        replica.raft.commitAll();
+        assertEquals(List.of(A, B), participants());
+        assertTrue(reply.isDone(), "the response does not wait for the markers");
+    }
+
+    @Test
+    void failedMarkerIsRetriedUntilItIsConfirmed() {
+        execute(new TransactionRequest.End(first, true, false));
+        sent.removeFirst().result().complete(null);
+        for (int i = 0; i < 3; i++) {
+            sent.removeFirst().result().completeExceptionally(new IOException("unreachable"));
+            tick(200);
+            assertEquals(List.of(B), participants());
+            assertEquals(1, state().markers().size());
+        }
+        sent.removeFirst().result().complete(null);
+        tick(200);
+
+        assertEquals(List.of(), sent);
+        assertTrue(state().isIdle());
+    }
+
+    @Test
+    void participantGetsMarkersInOrderWithoutDelayingOthers() {
+        TransactionIdentity second = next(execute(new TransactionRequest.End(first, true, false)));
+        sent.removeFirst().result().complete(null);
+        Sent slow = sent.removeFirst();
+        execute(new TransactionRequest.Register(second, List.of(A, B), false));
+        execute(new TransactionRequest.End(second, false, false));
+        assertEquals(List.of(A), participants());
+
+        slow.result().complete(null);
+        replica.raft.run();
+        assertEquals(List.of(A, B), participants());
+        assertEquals(second.producerEpoch(), sent.getLast().marker().producerEpoch());
+    }
+
+    @Test
+    void newLeaderResumesTheMarkers() throws IOException {
+        execute(new TransactionRequest.End(first, true, false));
+        TransactionMarker marker = sent.getFirst().marker();
+        sent.clear();
+        follower().leadReady(2);
+
+        assertEquals(List.of(marker, marker), sent.stream().map(Sent::marker).toList());
+    }
+
+    @Test
+    void timeoutIgnoresTheWallClock() {
+        clock.setWallMs(clock.millis() + DAY_MS);
+        tick(TIMEOUT_MS - 100);
+        assertEquals(List.of(), sent);
+
+        clock.setWallMs(clock.millis() - 2 * DAY_MS);
+        tick(300);
+        assertEquals(List.of(A, B), participants());
+        assertFalse(sent.getFirst().marker().isCommit());
+    }
+
+    @Test
+    void failoverToASlowClockDoesNotExtendTheTimeout() throws IOException {
+        FakeGroup follower = follower();
+        tick(TIMEOUT_MS - 1_000);
+        clock.setWallMs(clock.millis() - DAY_MS);
+        follower.leadReady(2);
+        tick(900);
+        assertEquals(List.of(), sent);
+
+        tick(300);
+        assertEquals(List.of(A, B), participants());
+    }
+
+    @Test
+    void restartDoesNotExtendTheTimeout() throws IOException {
+        tick(TIMEOUT_MS - 1_000);
+        List<Entry> log = List.copyOf(replica.raft.entries());
+        TransactionalId before = state();
+        replica = new Replica(store);
+        assertEquals(
+                before,
+                new StoredTransactions(store, TestState.snapshots(), GROUP)
+                        .load()
+                        .find(ID));
+        replica.raft.follow(1, 2);
+        replica.raft.receive(log);
+        replica.raft.leadReady(2);
+        tick(900);
+        assertEquals(List.of(), sent);
+
+        tick(300);
+        assertEquals(List.of(A, B), participants());
+    }
+
+    @Test
+    void idleIdExpiresButNotWhenTheClockJumps() {
+        execute(new TransactionRequest.End(first, true, false));
+        sent.forEach(marker -> marker.result().complete(null));
+        tick(15_000);
+        clock.setWallMs(clock.millis() + DAY_MS);
+        tick(16_000);
+        assertNotNull(state());
+
+        tick(EXPIRATION_MS);
+        assertNull(state());
+    }
+
+    /** Replaces the leader with a follower that has applied its log. */
+    private FakeGroup follower() throws IOException {
+        List<Entry> log = List.copyOf(replica.raft.entries());
+        replica = new Replica(new MemoryStateStore());
+        replica.raft.follow(1, 2);
+        replica.raft.receive(log);
+        replica.raft.commitAll();
+        return replica.raft;
+    }
+
+    private CompletableFuture<TransactionReply> submit(TransactionRequest request) {
+        CompletableFuture<TransactionReply> reply =
+                replica.coordinator.submit(request, OptionalLong.of(1), clock.inMs(1_000));
+        replica.raft.run();
+        return reply;
+    }
+
+    private TransactionReply execute(TransactionRequest request) {
+        CompletableFuture<TransactionReply> reply = submit(request);
+        replica.raft.commitAll();
+        return reply.resultNow();
+    }
+
+    private TransactionalId state() {
+        CompletableFuture<TransactionsState> state = replica.coordinator.read(clock.inMs(1_000));
+        replica.raft.run();
+        return state.resultNow().find(ID);
+    }
+
+    private void tick(long forMs) {
+        for (long ms = 0; ms < forMs; ms += 50) {
+            replica.raft.run();
+            clock.advanceMs(50);
+            replica.raft.tick(clock);
+            replica.raft.commitAll();
+        }
+    }
+
+    private List<GroupId> participants() {
+        return sent.stream().map(Sent::participant).toList();
+    }
+
+    private static TransactionIdentity next(TransactionReply reply) {
+        ProducerEpoch producer = ((TransactionReply.Next) reply).producer();
+        return new TransactionIdentity(ID, producer.producerId(), producer.epoch());
+    }
+
+    private CompletableFuture<Void> send(MarkerSender.Delivery delivery) {
+        sent.add(new Sent(delivery.participant(), delivery.marker(), new CompletableFuture<>()));
+        return sent.getLast().result();
+    }
+
+    private final class Replica {
+        final FakeGroup raft;
+        final TransactionCoordinator coordinator;
+
+        Replica(MemoryStateStore store) throws IOException {
+            FakeHost host = new FakeHost();
+            TransactionCoordinators coordinators = new TransactionCoordinators(
+                    host,
+                    new TransactionPorts(
+                            new TransactionSettings(TIMEOUT_MS, EXPIRATION_MS, 1 << 20),
+                            deliveries -> deliveries.stream()
+                                    .map(TransactionCoordinatorTest.this::send)
+                                    .toList(),
+                            group -> new StoredTransactions(store, TestState.snapshots(), group),
+                            Runnable::run,
+                            () -> Instant.ofEpochMilli(clock.millis()),
+                            clock,
+                            (_, _, _) -> {},
+                            _ -> new NoReassignment(),
+                            new TestRetention().ports(clock),
+                            Assertions::fail));
+            coordinators.start(
+                    new FakeLog(new GroupDescriptor(
+                            GROUP,
+                            TransactionCoordinators.TOPIC,
+                            new UUID(2, 2),
+                            0,
+                            SELF,
+                            Configuration.ofVoters(List.of(SELF)))),
+                    RaftSettings.DEFAULT);
+            raft = host.group(GROUP);
+            raft.confirmsReads(true);
+            coordinator = coordinators.find(GROUP);
+        }
+    }
+}
