@@ -7,8 +7,10 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.PartitionId;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 
 /**
  * Routes requests to the coordinator of their key, creating the internal topic on first use. Thread-safe.
@@ -93,6 +95,24 @@ abstract class CoordinatorRouter<C extends Coordinator> {
         return view.term() > known.leaderEpoch()
                 ? new LeaderAddress(view.leaderId(), leaders.endpoint(view.leaderId()), view.term())
                 : known;
+    }
+
+    /** The partitions that this broker is believed to lead. */
+    final List<Integer> localPartitions() {
+        return IntStream.range(0, partitions())
+                .filter(partition -> leader(partition).leaderId() == brokerId)
+                .boxed()
+                .toList();
+    }
+
+    /** The other brokers that are believed to lead a partition. */
+    final List<Integer> remoteLeaders() {
+        return IntStream.range(0, partitions())
+                .mapToObj(this::leader)
+                .filter(leader -> leader.isKnown() && leader.leaderId() != brokerId)
+                .map(LeaderAddress::leaderId)
+                .distinct()
+                .toList();
     }
 
     private CompletableFuture<CoordinatorLocation> locate(String key) throws FailureException {

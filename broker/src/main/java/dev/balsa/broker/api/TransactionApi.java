@@ -9,7 +9,6 @@ import dev.balsa.broker.coordinator.transaction.TransactionsState;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionAssignment;
@@ -156,16 +155,12 @@ public final class TransactionApi {
         long timeoutNanos = context.timeoutNanos();
         int partitions = router.partitions();
         List<CompletableFuture<Page>> pages = new ArrayList<>();
-        SortedSet<Integer> remote = new TreeSet<>();
-        for (int i = 0; i < partitions; i++) {
-            int partition = i;
-            LeaderAddress leader = router.leader(partition);
-            if (leader.leaderId() == router.brokerId()) {
-                pages.add(router.onReplica(partition, coordinator -> coordinator.read(clock.nanos() + timeoutNanos))
-                        .thenApplyAsync(state -> page(partition, state, query), executor));
-            } else if (leader.isKnown() && !localOnly && remote.add(leader.leaderId())) {
-                pages.add(peers.list(leader.leaderId(), query, timeoutNanos));
-            }
+        for (int partition : router.localPartitions()) {
+            pages.add(router.onReplica(partition, coordinator -> coordinator.read(clock.nanos() + timeoutNanos))
+                    .thenApplyAsync(state -> page(partition, state, query), executor));
+        }
+        if (!localOnly) {
+            router.remoteLeaders().forEach(leader -> pages.add(peers.list(leader, query, timeoutNanos)));
         }
         pages.replaceAll(page -> page.exceptionally(_ -> new Page(List.of(), "", List.of())));
         return Futures.all(pages).thenApply(TransactionApi::merge).thenCompose(page -> {

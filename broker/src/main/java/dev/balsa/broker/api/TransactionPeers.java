@@ -6,6 +6,7 @@ import dev.balsa.broker.transaction.TransactionIdentity;
 import dev.balsa.raft.GroupId;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /** Transaction requests to other brokers. Thread-safe and non-blocking. */
@@ -17,6 +18,10 @@ public interface TransactionPeers {
     /** Calls {@link MarkerRouter#writeLocally} on another broker, and returns the error of each delivery, if any. */
     CompletableFuture<List<Optional<Failure>>> writeMarkers(
             int brokerId, List<MarkerSender.Delivery> deliveries, long timeoutNanos);
+
+    /** Calls {@link UnfinishedTransactions#findLocally} on another broker. */
+    CompletableFuture<UnfinishedTransactions.Found> findUnfinished(
+            int brokerId, Set<Long> producerIds, long timeoutNanos);
 
     /** Lists the transactional ids that another broker coordinates. */
     CompletableFuture<TransactionApi.Page> list(int brokerId, TransactionApi.ListQuery query, long timeoutNanos);

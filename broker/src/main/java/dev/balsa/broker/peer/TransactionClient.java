@@ -2,23 +2,28 @@ package dev.balsa.broker.peer;
 
 import dev.balsa.broker.api.TransactionApi;
 import dev.balsa.broker.api.TransactionPeers;
+import dev.balsa.broker.api.UnfinishedTransactions;
 import dev.balsa.broker.coordinator.transaction.MarkerSender;
+import dev.balsa.broker.coordinator.transaction.ProducerEpoch;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.protocol.GrpcErrors;
 import dev.balsa.broker.protocol.TransactionMessages;
 import dev.balsa.broker.transaction.TransactionIdentity;
 import dev.balsa.broker.transaction.TransactionMarker;
+import dev.balsa.proto.internal.v1.FindUnfinishedRequest;
 import dev.balsa.proto.internal.v1.MarkerResult;
 import dev.balsa.proto.internal.v1.MarkerWrite;
 import dev.balsa.proto.internal.v1.RegisterParticipantsRequest;
 import dev.balsa.proto.internal.v1.RegisterParticipantsResponse;
 import dev.balsa.proto.internal.v1.TransactionPeerServiceGrpc;
+import dev.balsa.proto.internal.v1.UnfinishedTransaction;
 import dev.balsa.proto.internal.v1.WriteMarkersRequest;
 import dev.balsa.proto.v1.ListTransactionsRequest;
 import dev.balsa.proto.v1.TransactionServiceGrpc;
 import dev.balsa.raft.GroupId;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
@@ -63,6 +68,27 @@ public record TransactionClient(String clusterId, BrokerChannels peers, BrokerCh
                 .thenApply(response -> IntStream.range(0, deliveries.size())
                         .mapToObj(index -> error(response.getResults(index)))
                         .toList());
+    }
+
+    @Override
+    public CompletableFuture<UnfinishedTransactions.Found> findUnfinished(
+            int brokerId, Set<Long> producerIds, long timeoutNanos) {
+        FindUnfinishedRequest request = FindUnfinishedRequest.newBuilder()
+                .setClusterId(clusterId)
+                .addAllProducerIds(producerIds)
+                .build();
+        return peers.call(brokerId, TransactionPeerServiceGrpc.getFindUnfinishedMethod(), request, timeoutNanos)
+                .thenApply(response -> new UnfinishedTransactions.Found(
+                        response.getTransactionsList().stream()
+                                .map(TransactionClient::unfinished)
+                                .toList(),
+                        response.getCoveredPartitionsList()));
+    }
+
+    private static UnfinishedTransactions.Unfinished unfinished(UnfinishedTransaction message) {
+        return new UnfinishedTransactions.Unfinished(
+                new ProducerEpoch(message.getProducerId(), (short) message.getProducerEpoch()),
+                message.getTransactionNumber());
     }
 
     private static Optional<Failure> error(MarkerResult result) {

@@ -4,21 +4,26 @@ import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.MarkerRouter;
 import dev.balsa.broker.api.ParticipantRegistrar;
+import dev.balsa.broker.api.UnfinishedTransactions;
 import dev.balsa.broker.coordinator.transaction.MarkerSender;
 import dev.balsa.broker.protocol.GrpcErrors;
 import dev.balsa.broker.protocol.TransactionMessages;
 import dev.balsa.broker.protocol.UnaryCalls;
 import dev.balsa.broker.transaction.TransactionMarker;
+import dev.balsa.proto.internal.v1.FindUnfinishedRequest;
+import dev.balsa.proto.internal.v1.FindUnfinishedResponse;
 import dev.balsa.proto.internal.v1.MarkerResult;
 import dev.balsa.proto.internal.v1.MarkerWrite;
 import dev.balsa.proto.internal.v1.RegisterParticipantsRequest;
 import dev.balsa.proto.internal.v1.RegisterParticipantsResponse;
 import dev.balsa.proto.internal.v1.TransactionPeerServiceGrpc;
+import dev.balsa.proto.internal.v1.UnfinishedTransaction;
 import dev.balsa.proto.internal.v1.WriteMarkersRequest;
 import dev.balsa.proto.internal.v1.WriteMarkersResponse;
 import dev.balsa.raft.GroupId;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /** Serves the registrations and markers of other brokers. */
@@ -26,11 +31,17 @@ public final class TransactionPeerService extends TransactionPeerServiceGrpc.Tra
     private final BrokerIdentity identity;
     private final ParticipantRegistrar registrar;
     private final MarkerRouter markers;
+    private final UnfinishedTransactions unfinished;
 
-    public TransactionPeerService(BrokerIdentity identity, ParticipantRegistrar registrar, MarkerRouter markers) {
+    public TransactionPeerService(
+            BrokerIdentity identity,
+            ParticipantRegistrar registrar,
+            MarkerRouter markers,
+            UnfinishedTransactions unfinished) {
         this.identity = identity;
         this.registrar = registrar;
         this.markers = markers;
+        this.unfinished = unfinished;
     }
 
     @Override
@@ -61,6 +72,28 @@ public final class TransactionPeerService extends TransactionPeerServiceGrpc.Tra
                             .addAllResults(results)
                             .build());
         }));
+    }
+
+    @Override
+    public void findUnfinished(FindUnfinishedRequest request, StreamObserver<FindUnfinishedResponse> observer) {
+        UnaryCalls.respond(observer, Futures.attempt(() -> {
+            identity.checkCluster(request.getClusterId());
+            return unfinished
+                    .findLocally(Set.copyOf(request.getProducerIdsList()))
+                    .thenApply(TransactionPeerService::response);
+        }));
+    }
+
+    private static FindUnfinishedResponse response(UnfinishedTransactions.Found found) {
+        FindUnfinishedResponse.Builder response =
+                FindUnfinishedResponse.newBuilder().addAllCoveredPartitions(found.coveredPartitions());
+        for (UnfinishedTransactions.Unfinished transaction : found.transactions()) {
+            response.addTransactions(UnfinishedTransaction.newBuilder()
+                    .setProducerId(transaction.producer().producerId())
+                    .setProducerEpoch(transaction.producer().epoch())
+                    .setTransactionNumber(transaction.transactionNumber()));
+        }
+        return response.build();
     }
 
     private CompletableFuture<MarkerResult> write(MarkerWrite message) {

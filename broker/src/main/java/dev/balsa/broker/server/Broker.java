@@ -22,6 +22,7 @@ import org.slf4j.LoggerFactory;
 public final class Broker implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Broker.class);
     private static final long TICK_INTERVAL_MS = 50;
+    private static final long ORPHAN_SWEEP_INTERVAL_MS = 3_000;
     /** Bounds the log that a restart has to replay. */
     private static final long STATE_FLUSH_INTERVAL_MS = 60_000;
     /** Bounds how long segment deletion waits for the producer state to be flushed. */
@@ -53,7 +54,7 @@ public final class Broker implements AutoCloseable {
             control = new ControlPlane(context, node, metadata, replication, machines, this::registration);
             ApplicationLayer layer = ApplicationLayer.of(context, metadata, replication.host, machines, control);
             listeners = new Listeners(context, node, replication, control, layer);
-            schedulePeriodicTasks();
+            schedulePeriodicTasks(layer);
             started = true;
         } finally {
             if (!started) {
@@ -111,9 +112,13 @@ public final class Broker implements AutoCloseable {
                 FeatureRange.SUPPORTED);
     }
 
-    private void schedulePeriodicTasks() {
+    private void schedulePeriodicTasks(ApplicationLayer layer) {
         List<Future<?>> tasks = List.of(
                 schedule(0, TICK_INTERVAL_MS, context.faults().periodic(this::tick)),
+                schedule(
+                        ORPHAN_SWEEP_INTERVAL_MS,
+                        ORPHAN_SWEEP_INTERVAL_MS,
+                        layer.transactions().orphans()::sweep),
                 schedule(STATE_FLUSH_INTERVAL_MS, STATE_FLUSH_INTERVAL_MS, machines.producers::flush),
                 schedule(
                         REQUESTED_FLUSH_INTERVAL_MS,

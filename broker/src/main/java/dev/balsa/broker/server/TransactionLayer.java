@@ -2,18 +2,24 @@ package dev.balsa.broker.server;
 
 import dev.balsa.broker.api.InternalTopic;
 import dev.balsa.broker.api.MarkerRouter;
+import dev.balsa.broker.api.OrphanedTransactions;
 import dev.balsa.broker.api.ParticipantRegistrar;
 import dev.balsa.broker.api.ProducerIds;
 import dev.balsa.broker.api.TopicVisibility;
 import dev.balsa.broker.api.TransactionApi;
 import dev.balsa.broker.api.TransactionRouter;
+import dev.balsa.broker.api.UnfinishedTransactions;
 import dev.balsa.broker.coordinator.transaction.TransactionCoordinators;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.peer.TransactionClient;
 import dev.balsa.broker.peer.TransactionPeerService;
 
 /** Connects this broker's transaction coordinators and participants with each other and with other brokers. */
-record TransactionLayer(TransactionApi api, ParticipantRegistrar registrar, TransactionPeerService peerService) {
+record TransactionLayer(
+        TransactionApi api,
+        ParticipantRegistrar registrar,
+        TransactionPeerService peerService,
+        OrphanedTransactions orphans) {
     static TransactionLayer of(
             BrokerContext context,
             MetadataSource metadata,
@@ -36,10 +42,14 @@ record TransactionLayer(TransactionApi api, ParticipantRegistrar registrar, Tran
         var registrar = new ParticipantRegistrar(router, peers, context.clock());
         var markers =
                 new MarkerRouter(brokerId, metadata, control.leaders, machines.replicas, machines.coordinators, peers);
+        var unfinished =
+                new UnfinishedTransactions(router, peers, context.threads().calls(), context.clock());
         machines.sendMarkersWith(markers);
         return new TransactionLayer(
                 new TransactionApi(router, metadata, peers, context.threads().calls(), context.clock()),
                 registrar,
-                new TransactionPeerService(context.identity(), registrar, markers));
+                new TransactionPeerService(context.identity(), registrar, markers, unfinished),
+                new OrphanedTransactions(
+                        metadata, machines.replicas, machines.coordinators, unfinished, context.clock()));
     }
 }
