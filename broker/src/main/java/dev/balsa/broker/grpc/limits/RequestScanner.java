@@ -42,6 +42,7 @@ final class RequestScanner {
             "balsa.v1.GroupHeartbeatRequest.heartbeat_interval_ms",
             "balsa.v1.GroupHeartbeatRequest.session_timeout_ms",
             "balsa.v1.InitTransactionsRequest.transaction_timeout_ms",
+            "balsa.v1.OffsetCommit.expected_offset",
             "balsa.v1.OffsetCommit.leader_epoch",
             "balsa.v1.OffsetCommit.offset",
             "balsa.v1.ProduceStreamRequest.correlation_id",
