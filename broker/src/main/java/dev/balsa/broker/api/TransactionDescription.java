@@ -1,9 +1,9 @@
 package dev.balsa.broker.api;
 
-import dev.balsa.broker.coordinator.transaction.ProducerEpoch;
 import dev.balsa.broker.coordinator.transaction.TransactionalId;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.transaction.ProducerEpoch;
 import dev.balsa.raft.GroupId;
 import java.util.Comparator;
 import java.util.List;

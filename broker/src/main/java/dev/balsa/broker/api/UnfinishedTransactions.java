@@ -1,8 +1,8 @@
 package dev.balsa.broker.api;
 
-import dev.balsa.broker.coordinator.transaction.ProducerEpoch;
 import dev.balsa.broker.coordinator.transaction.TransactionalId;
 import dev.balsa.broker.coordinator.transaction.TransactionsState;
+import dev.balsa.broker.transaction.ProducerEpoch;
 import dev.balsa.broker.transaction.TransactionMarker;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.ArrayList;

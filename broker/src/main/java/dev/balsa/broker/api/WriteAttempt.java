@@ -1,11 +1,11 @@
 package dev.balsa.broker.api;
 
-import dev.balsa.broker.coordinator.transaction.ProducerEpoch;
 import dev.balsa.broker.coordinator.transaction.TransactionCoordinator;
 import dev.balsa.broker.coordinator.transaction.TransactionReply;
 import dev.balsa.broker.coordinator.transaction.TransactionRequest;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.transaction.ProducerEpoch;
 import dev.balsa.broker.transaction.TransactionIdentity;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.List;

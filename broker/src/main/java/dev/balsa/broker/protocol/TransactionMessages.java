@@ -2,10 +2,10 @@ package dev.balsa.broker.protocol;
 
 import dev.balsa.broker.api.TransactionApi;
 import dev.balsa.broker.api.TransactionDescription;
-import dev.balsa.broker.coordinator.transaction.ProducerEpoch;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.transaction.ProducerEpoch;
 import dev.balsa.broker.transaction.TransactionIdentity;
 import dev.balsa.proto.v1.ListTransactionsResponse;
 import dev.balsa.proto.v1.TransactionState;

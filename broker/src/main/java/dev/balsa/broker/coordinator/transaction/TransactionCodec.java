@@ -6,6 +6,7 @@ import dev.balsa.broker.coordinator.transaction.TransactionalId.Outcome;
 import dev.balsa.broker.coordinator.transaction.TransactionalId.Owner;
 import dev.balsa.broker.coordinator.transaction.TransactionalId.PendingMarker;
 import dev.balsa.broker.coordinator.transaction.TransactionalId.Writes;
+import dev.balsa.broker.transaction.ProducerEpoch;
 import dev.balsa.broker.transaction.TransactionMarker;
 import dev.balsa.proto.internal.v1.StoredEndedTransaction;
 import dev.balsa.proto.internal.v1.StoredOpenTransaction;

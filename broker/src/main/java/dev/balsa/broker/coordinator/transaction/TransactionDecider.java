@@ -11,6 +11,7 @@ import dev.balsa.broker.coordinator.transaction.TransactionalId.Outcome;
 import dev.balsa.broker.coordinator.transaction.TransactionalId.Owner;
 import dev.balsa.broker.coordinator.transaction.TransactionalId.Writes;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.transaction.ProducerEpoch;
 import dev.balsa.broker.transaction.TransactionIdentity;
 import dev.balsa.raft.GroupId;
 import java.util.LinkedHashMap;

@@ -14,6 +14,7 @@ import dev.balsa.broker.testing.ManualClock;
 import dev.balsa.broker.testing.NoReassignment;
 import dev.balsa.broker.testing.TestRetention;
 import dev.balsa.broker.testing.TestState;
+import dev.balsa.broker.transaction.ProducerEpoch;
 import dev.balsa.broker.transaction.TransactionIdentity;
 import dev.balsa.broker.transaction.TransactionMarker;
 import dev.balsa.raft.GroupId;

@@ -11,6 +11,7 @@ import dev.balsa.broker.coordinator.transaction.TransactionReply.Next;
 import dev.balsa.broker.coordinator.transaction.TransactionReply.Written;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.transaction.ProducerEpoch;
 import dev.balsa.broker.transaction.TransactionIdentity;
 import dev.balsa.broker.transaction.TransactionMarker;
 import dev.balsa.raft.GroupId;
