@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Lines appear in call order, so an operation's invocation and completion enclose everything that happened during
  * it. The queue is bounded: callers block when it is full, and no event is dropped.
  */
-public final class HistoryWriter implements AutoCloseable {
+public final class HistoryWriter implements HistoryRecorder, AutoCloseable {
     /** Queue capacity. An event weighs one, plus one per record. */
     private static final int MAX_QUEUED_WEIGHT = 200_000;
 
@@ -65,7 +65,7 @@ public final class HistoryWriter implements AutoCloseable {
         return writer;
     }
 
-    /** Records an invocation; call before sending the request. Returns the operation id for its completion. */
+    @Override
     public long invoked(int process, Request request) {
         lock.lock();
         try {
@@ -77,21 +77,22 @@ public final class HistoryWriter implements AutoCloseable {
         }
     }
 
-    /** Records a success; call after the response arrives. Each operation completes exactly once. */
+    @Override
     public void succeeded(int process, long operation, Request request, Response response) {
         append(new HistoryEvent.Succeeded(process, operation, request.function(), response), 1 + weight(response));
     }
 
-    /** Records a definite failure: the operation did not and will never take effect. */
+    @Override
     public void rejected(int process, long operation, Request request, String error) {
         append(new HistoryEvent.Rejected(process, operation, request.function(), error), 1);
     }
 
+    @Override
     public void unknown(int process, long operation, Request request, String error) {
         append(new HistoryEvent.Unknown(process, operation, request.function(), error), 1);
     }
 
-    /** Records an event that is not part of an operation. */
+    @Override
     public void event(HistoryEvent event) {
         switch (event) {
             case HistoryEvent.Invoked _, HistoryEvent.Succeeded _, HistoryEvent.Rejected _, HistoryEvent.Unknown _ ->

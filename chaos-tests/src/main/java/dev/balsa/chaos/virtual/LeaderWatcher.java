@@ -1,5 +1,8 @@
 package dev.balsa.chaos.virtual;
 
+import dev.balsa.chaos.workload.ClientProcess;
+import dev.balsa.chaos.workload.RawClient;
+import dev.balsa.chaos.workload.WorkloadContext;
 import dev.balsa.proto.v1.FindCoordinatorRequest;
 import dev.balsa.proto.v1.GetMetadataRequest;
 import dev.balsa.proto.v1.GetMetadataResponse;
@@ -14,16 +17,15 @@ import java.util.Map;
  * Tracks the partition leaders, controller and group coordinator, so that faults can target them. Its view may be
  * stale.
  */
-final class LeaderWatcher extends VirtualClient {
-    private static final long PAUSE_MS = 75;
+final class LeaderWatcher extends RawClient {
 
     private final Map<String, Integer> leaders = new HashMap<>();
     private int controller;
     private int coordinator;
     private int turn;
 
-    LeaderWatcher(VirtualClientContext context, int number) {
-        super(context, number);
+    LeaderWatcher(ClientProcess process, WorkloadContext context) {
+        super(process, context);
     }
 
     /** Returns the last known leader, or 0. */
@@ -42,27 +44,7 @@ final class LeaderWatcher extends VirtualClient {
     }
 
     @Override
-    String load() {
-        throw new IllegalStateException("this client is not part of a workload");
-    }
-
-    @Override
-    VirtualClient successor(int other) {
-        throw new IllegalStateException("this client never crashes");
-    }
-
-    @Override
-    void start() {
-        scheduleNext();
-    }
-
-    @Override
-    long pauseUs() {
-        return VirtualRun.us(PAUSE_MS) * Math.ceilDiv(context.slowdown(), 2);
-    }
-
-    @Override
-    void act() {
+    public void act() {
         if (turn++ % 2 == 0) {
             fetchMetadata();
         } else {
@@ -78,22 +60,22 @@ final class LeaderWatcher extends VirtualClient {
                     onMetadata(response);
                     // A partitioned broker has stale metadata.
                     switchBroker();
-                    scheduleNext();
+                    endTurn();
                 },
-                failure -> scheduleNext());
+                failure -> endTurn());
     }
 
     private void findCoordinator() {
         call(
                 GroupServiceGrpc.getFindCoordinatorMethod(),
-                FindCoordinatorRequest.newBuilder().setGroup(GroupMember.GROUP).build(),
+                FindCoordinatorRequest.newBuilder().setGroup(context.group()).build(),
                 response -> {
                     if (response.getCoordinator().getLeaderId() > 0) {
                         coordinator = response.getCoordinator().getLeaderId();
                     }
-                    scheduleNext();
+                    endTurn();
                 },
-                failure -> scheduleNext());
+                failure -> endTurn());
     }
 
     private void onMetadata(GetMetadataResponse response) {

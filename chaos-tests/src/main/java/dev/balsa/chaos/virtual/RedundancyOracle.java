@@ -1,5 +1,6 @@
 package dev.balsa.chaos.virtual;
 
+import dev.balsa.chaos.workload.TopicChurn;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.core.Role;
@@ -66,7 +67,7 @@ final class RedundancyOracle {
             for (RaftGroup group : machine.runningReplicas()) {
                 GroupDescriptor descriptor = group.log().descriptor();
                 // The replicas of a topic that is being deleted disappear one by one.
-                if (!descriptor.topic().startsWith(TopicChurner.TOPIC_PREFIX)) {
+                if (!TopicChurn.owns(descriptor.topic())) {
                     replicas.computeIfAbsent(descriptor.topic() + "-" + descriptor.partition(), _ -> new ArrayList<>())
                             .add(group.status());
                 }

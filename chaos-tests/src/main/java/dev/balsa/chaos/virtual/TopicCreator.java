@@ -1,22 +1,24 @@
 package dev.balsa.chaos.virtual;
 
 import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.chaos.workload.ClientProcess;
+import dev.balsa.chaos.workload.RawClient;
+import dev.balsa.chaos.workload.WorkloadContext;
 import dev.balsa.proto.v1.CreateTopicRequest;
 import dev.balsa.proto.v1.TopicServiceGrpc;
 
 /** Creates a topic, retrying until the cluster is available. */
-final class TopicCreator extends VirtualClient {
+final class TopicCreator extends RawClient {
     private static final String EXISTS = ErrorReason.TOPIC_EXISTS.name();
-    private static final long PAUSE_MS = 200;
 
     private final CreateTopicRequest request;
     private boolean isCreated;
 
-    TopicCreator(VirtualClientContext context, int number, String topic, int partitions, int replicas) {
-        super(context, number);
+    TopicCreator(ClientProcess process, WorkloadContext context, int replicas) {
+        super(process, context);
         this.request = CreateTopicRequest.newBuilder()
-                .setName(topic)
-                .setPartitions(partitions)
+                .setName(context.topic())
+                .setPartitions(context.partitions().size())
                 .setReplicationFactor(replicas)
                 .build();
     }
@@ -26,33 +28,17 @@ final class TopicCreator extends VirtualClient {
     }
 
     @Override
-    String load() {
-        throw new IllegalStateException("this client is not part of a workload");
-    }
-
-    @Override
-    VirtualClient successor(int other) {
-        throw new IllegalStateException("this client never crashes");
-    }
-
-    @Override
-    void start() {
-        scheduleNext();
-    }
-
-    @Override
-    long pauseUs() {
-        return VirtualRun.us(PAUSE_MS);
-    }
-
-    @Override
-    void act() {
-        call(TopicServiceGrpc.getCreateTopicMethod(), request, response -> isCreated = true, failure -> {
-            if (failure.reason().equals(EXISTS)) {
-                isCreated = true;
-            } else {
-                scheduleNext();
-            }
-        });
+    public void act() {
+        call(
+                TopicServiceGrpc.getCreateTopicMethod(),
+                request,
+                response -> {
+                    isCreated = true;
+                    endTurn();
+                },
+                failure -> {
+                    isCreated |= failure.reason().equals(EXISTS);
+                    endTurn();
+                });
     }
 }

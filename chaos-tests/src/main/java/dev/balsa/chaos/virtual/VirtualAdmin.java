@@ -1,6 +1,9 @@
 package dev.balsa.chaos.virtual;
 
 import dev.balsa.chaos.history.HistoryEvent;
+import dev.balsa.chaos.workload.ClientProcess;
+import dev.balsa.chaos.workload.RawClient;
+import dev.balsa.chaos.workload.WorkloadContext;
 import dev.balsa.proto.v1.ClusterProblem;
 import dev.balsa.proto.v1.ClusterServiceGrpc;
 import dev.balsa.proto.v1.GetClusterRequest;
@@ -13,17 +16,17 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /** The operator's client. It polls cluster health on each broker in turn, records every verdict, and runs recoveries. */
-final class VirtualAdmin extends VirtualClient {
+final class VirtualAdmin extends RawClient {
     private static final long REQUEST_TIMEOUT_MS = 5_000;
     private static final long WAIT_TIMEOUT_MS = 60_000;
 
-    private record Waiter(boolean clearsQuarantine, long deadlineUs, Runnable then) {}
+    private record Waiter(boolean clearsQuarantine, long deadlineMs, Runnable then) {}
 
     private final List<VirtualMachine> machines;
     private final List<Waiter> waiters = new ArrayList<>();
 
-    VirtualAdmin(VirtualClientContext context, List<VirtualMachine> machines) {
-        super(context, 0);
+    VirtualAdmin(ClientProcess process, WorkloadContext context, List<VirtualMachine> machines) {
+        super(process, context);
         this.machines = machines;
     }
 
@@ -33,18 +36,18 @@ final class VirtualAdmin extends VirtualClient {
      * @param clearsQuarantine whether to resolve a reported divergence by removing that broker's quarantined data
      */
     void whenHealthy(boolean clearsQuarantine, Runnable then) {
-        waiters.add(new Waiter(clearsQuarantine, deadlineUs(), then));
+        waiters.add(new Waiter(clearsQuarantine, deadlineMs(), then));
     }
 
     /** Runs {@code cluster recover} to completion, then {@code then}; fails the run on a timeout. */
     void recover(Runnable then) {
-        recover(deadlineUs(), then);
+        recover(deadlineMs(), then);
     }
 
-    private void recover(long deadlineUs, Runnable then) {
+    private void recover(long deadlineMs, Runnable then) {
         Consumer<Object> retry = outcome -> {
-            failAfter(deadlineUs, "cluster recover did not complete", outcome);
-            process.in(pauseUs(), () -> recover(deadlineUs, then));
+            failAfter(deadlineMs, "cluster recover did not complete", outcome);
+            process.schedule(pauseMs(), () -> recover(deadlineMs, then));
         };
         call(
                 MaintenanceServiceGrpc.getRecoverClusterMethod(),
@@ -60,7 +63,7 @@ final class VirtualAdmin extends VirtualClient {
     }
 
     @Override
-    void act() {
+    public void act() {
         List<Waiter> waiting = List.copyOf(waiters);
         RedundancyOracle oracle = new RedundancyOracle(machines);
         call(
@@ -82,7 +85,7 @@ final class VirtualAdmin extends VirtualClient {
         if (response.getHealthy()) {
             waiters.removeAll(waiting);
             waiting.forEach(waiter -> waiter.then().run());
-            scheduleNext();
+            endTurn();
             return;
         }
         if (waiting.stream().anyMatch(Waiter::clearsQuarantine)) {
@@ -96,42 +99,27 @@ final class VirtualAdmin extends VirtualClient {
     }
 
     private void keepWaiting(List<Waiter> waiting, Object cause) {
-        waiting.forEach(waiter -> failAfter(waiter.deadlineUs(), "the cluster did not become healthy", cause));
-        scheduleNext();
+        waiting.forEach(waiter -> failAfter(waiter.deadlineMs(), "the cluster did not become healthy", cause));
+        endTurn();
     }
 
-    private long deadlineUs() {
-        return context.world().queue().nowUs() + VirtualRun.us(WAIT_TIMEOUT_MS);
+    private long deadlineMs() {
+        return process.nowMs() + WAIT_TIMEOUT_MS;
     }
 
-    private void failAfter(long deadlineUs, String message, Object cause) {
-        if (context.world().queue().nowUs() > deadlineUs) {
+    private void failAfter(long deadlineMs, String message, Object cause) {
+        if (process.nowMs() > deadlineMs) {
             throw new InvariantViolation("liveness", message + " within " + WAIT_TIMEOUT_MS + " ms: " + cause);
         }
     }
 
-    @Override
-    void start() {
-        scheduleNext();
+    /** Returns the pause before the next request, which is shorter while someone waits. */
+    long pauseMs() {
+        return random.between(10, waiters.isEmpty() ? 1_000 : 200);
     }
 
     @Override
-    long pauseUs() {
-        return VirtualRun.us(random.between(10, waiters.isEmpty() ? 1_000 : 200));
-    }
-
-    @Override
-    long timeoutMs() {
+    protected long timeoutMs() {
         return REQUEST_TIMEOUT_MS;
-    }
-
-    @Override
-    String load() {
-        throw new IllegalStateException("the operator is not part of a workload");
-    }
-
-    @Override
-    VirtualClient successor(int other) {
-        throw new IllegalStateException("the operator's client never crashes");
     }
 }

@@ -1,32 +1,17 @@
 package dev.balsa.chaos.virtual;
 
-import dev.balsa.client.TopicPartition;
+import dev.balsa.chaos.workload.WorkloadContext;
 import java.util.List;
 
 /**
  * State shared by the simulated clients.
  *
  * @param brokers all broker ids
- * @param slowdown multiplier for the pauses between a client's requests
+ * @param slowdown multiplier for the pauses between a client's turns
  */
 record VirtualClientContext(
-        VirtualWorld world,
-        VirtualNetwork network,
-        VirtualHistory history,
-        List<Integer> brokers,
-        List<TopicPartition> partitions,
-        Numbers numbers,
-        int slowdown) {
-    /** Generates unique record values. */
-    static final class Numbers {
-        private long next = 1;
-
-        long[] take(int count) {
-            long[] taken = new long[count];
-            for (int i = 0; i < count; i++) {
-                taken[i] = next++;
-            }
-            return taken;
-        }
+        VirtualWorld world, VirtualNetwork network, WorkloadContext workload, List<Integer> brokers, int slowdown) {
+    VirtualClientProcess newProcess() {
+        return new VirtualClientProcess(this, workload.processes().getAndIncrement());
     }
 }

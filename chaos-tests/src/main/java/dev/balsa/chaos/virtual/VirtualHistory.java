@@ -4,6 +4,7 @@ import dev.balsa.chaos.history.History;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.history.HistoryHeader;
 import dev.balsa.chaos.history.HistoryLine;
+import dev.balsa.chaos.history.HistoryRecorder;
 import dev.balsa.chaos.history.Request;
 import dev.balsa.chaos.history.Response;
 import dev.balsa.simulation.engine.Trace;
@@ -13,7 +14,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /** The history of a simulated run, which is short enough to keep in memory. */
-final class VirtualHistory implements History {
+final class VirtualHistory implements History, HistoryRecorder {
     private final VirtualWorld world;
     private final HistoryHeader header;
     private final List<HistoryLine> lines = new ArrayList<>();
@@ -42,30 +43,35 @@ final class VirtualHistory implements History {
         return acknowledged;
     }
 
-    void event(HistoryEvent event) {
+    @Override
+    public void event(HistoryEvent event) {
         long timeNs = TimeUnit.MICROSECONDS.toNanos(world.queue().nowUs());
         lines.add(new HistoryLine(lines.size() + 2, timeNs, event));
         world.trace().record(Trace.NO_NODE, event.getClass().getSimpleName(), lines.size(), event);
     }
 
-    long invoked(int process, Request request) {
+    @Override
+    public long invoked(int process, Request request) {
         long operation = nextOperation++;
         event(new HistoryEvent.Invoked(process, operation, request));
         return operation;
     }
 
-    void succeeded(int process, long operation, Request request, Response response) {
+    @Override
+    public void succeeded(int process, long operation, Request request, Response response) {
         if (response instanceof Response.Sent && request instanceof Request.Send send) {
             acknowledged += send.values().length;
         }
         event(new HistoryEvent.Succeeded(process, operation, request.function(), response));
     }
 
-    void rejected(int process, long operation, Request request, String error) {
+    @Override
+    public void rejected(int process, long operation, Request request, String error) {
         event(new HistoryEvent.Rejected(process, operation, request.function(), error));
     }
 
-    void unknown(int process, long operation, Request request, String error) {
+    @Override
+    public void unknown(int process, long operation, Request request, String error) {
         event(new HistoryEvent.Unknown(process, operation, request.function(), error));
     }
 }

@@ -11,6 +11,8 @@ import dev.balsa.chaos.plan.Plan;
 import dev.balsa.chaos.plan.PlanGenerator;
 import dev.balsa.chaos.plan.PlanOptions;
 import dev.balsa.chaos.plan.PlanText;
+import dev.balsa.chaos.workload.RawClient;
+import dev.balsa.chaos.workload.WorkloadContext;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.simulation.engine.EventQueue;
 import dev.balsa.simulation.engine.InvariantViolation;
@@ -30,6 +32,7 @@ import java.util.stream.IntStream;
  */
 public final class VirtualRun {
     private static final String TOPIC = "orders";
+    private static final String GROUP = "readers";
     private static final int PARTITIONS = 2;
     private static final int REPLICAS = 3;
     private static final long MAX_EVENTS = 20_000_000;
@@ -37,13 +40,15 @@ public final class VirtualRun {
     private static final long QUIET_MS = 1_000;
     private static final long HEALED_MS = 4_000;
     /** The call timeout plus time for the response to arrive. */
-    private static final long LAST_CALLS_MS = VirtualClient.TIMEOUT_MS + 1_000;
+    private static final long LAST_CALLS_MS = RawClient.MAX_TIMEOUT_MS + 1_000;
 
     private static final long FINAL_READ_MS = 30_000;
     /** Operator faults take many seconds each, and a lighter load keeps such a seed cheap. */
     private static final int OPERATOR_SLOWDOWN = 10;
 
     private static final long MIN_OPERATOR_OPERATIONS = 300;
+    private static final long CREATE_PAUSE_MS = 200;
+    private static final long WATCH_PAUSE_MS = 75;
     private static final long STEP_MS = 50;
 
     private static final long GAP_MIN_MS = 700;
@@ -60,7 +65,9 @@ public final class VirtualRun {
     private final VirtualHistory history;
     private final VirtualClientContext context;
     private final VirtualWorkload workload;
+    private final VirtualClientProcess watcherProcess;
     private final LeaderWatcher watcher;
+    private final VirtualClientProcess adminProcess;
     private final VirtualAdmin admin;
     private final VirtualInjector injector;
 
@@ -80,25 +87,19 @@ public final class VirtualRun {
         context = new VirtualClientContext(
                 world,
                 network,
-                history,
+                WorkloadContext.of(history, TOPIC, PARTITIONS, GROUP),
                 machines.stream().map(VirtualMachine::id).toList(),
-                partitions(),
-                new VirtualClientContext.Numbers(),
                 options.operatorFaults() > 0 ? OPERATOR_SLOWDOWN : 1);
         workload = new VirtualWorkload(context);
-        watcher = new LeaderWatcher(context, workload.takeNumber());
-        admin = new VirtualAdmin(context, machines);
+        adminProcess = context.newProcess();
+        admin = new VirtualAdmin(adminProcess, context.workload(), machines);
+        watcherProcess = context.newProcess();
+        watcher = new LeaderWatcher(watcherProcess, context.workload());
         injector = new VirtualInjector(world, network, history, machines, watcher, workload, admin);
     }
 
     static long us(long ms) {
         return TimeUnit.MILLISECONDS.toMicros(ms);
-    }
-
-    private static List<TopicPartition> partitions() {
-        return IntStream.range(0, PARTITIONS)
-                .mapToObj(number -> new TopicPartition(TOPIC, number))
-                .toList();
     }
 
     /** Returns the fault plan for this seed and options. */
@@ -115,8 +116,10 @@ public final class VirtualRun {
                 0,
                 0,
                 VirtualInjector.KINDS,
-                partitions().stream().map(TopicPartition::toString).toList(),
-                List.of(GroupMember.GROUP));
+                IntStream.range(0, PARTITIONS)
+                        .mapToObj(number -> TOPIC + "-" + number)
+                        .toList(),
+                List.of(GROUP));
         return options.operatorFaults() > 0
                 ? OperatorPlan.generate(seed, ordinary, options.operatorFaults())
                 : PlanGenerator.generate(seed, ordinary);
@@ -188,17 +191,19 @@ public final class VirtualRun {
     /** Starts the brokers on empty disks and creates the topic. */
     private void formCluster() {
         injector.bootstrap(plan);
-        TopicCreator creator = new TopicCreator(context, workload.takeNumber(), TOPIC, PARTITIONS, REPLICAS);
-        creator.start();
+        VirtualClientProcess process = context.newProcess();
+        TopicCreator creator = new TopicCreator(process, context.workload(), REPLICAS);
+        process.start(creator, () -> CREATE_PAUSE_MS);
         await("the topic is created", SETUP_MS, creator::isCreated);
+        process.stop();
         await("the crashes during bootstrap are over", SETUP_MS, injector::isIdle);
-        admin.start();
+        adminProcess.start(admin, admin::pauseMs);
         awaitHealthy();
     }
 
     private void runPhases() {
         phase(Phase.QUIET);
-        watcher.start();
+        watcherProcess.start(watcher, () -> WATCH_PAUSE_MS * Math.ceilDiv(context.slowdown(), 2));
         workload.start();
         advance(QUIET_MS);
         phase(Phase.FAULTS);
@@ -207,16 +212,19 @@ public final class VirtualRun {
         phase(Phase.HEALED);
         awaitHealthy();
         advance(HEALED_MS);
-        admin.stop();
-        watcher.stop();
+        adminProcess.stop();
+        watcherProcess.stop();
         workload.stop();
         advance(LAST_CALLS_MS);
         phase(Phase.FINAL_READ);
         List<FinalReader> readers = new ArrayList<>();
-        for (TopicPartition partition : context.partitions()) {
-            readers.add(new FinalReader(context, workload.takeNumber(), partition));
+        for (TopicPartition partition : context.workload().partitions()) {
+            VirtualClientProcess process = context.newProcess();
+            FinalReader reader = new FinalReader(process, context.workload(), partition);
+            // Joins no workload, since its operation count depends only on how much was written.
+            process.start(reader, () -> 1);
+            readers.add(reader);
         }
-        readers.forEach(FinalReader::start);
         await(
                 "the final read is complete",
                 FINAL_READ_MS,

@@ -1,8 +1,20 @@
 package dev.balsa.chaos.virtual;
 
 import dev.balsa.chaos.history.AckLevel;
+import dev.balsa.chaos.history.HistoryEvent;
+import dev.balsa.chaos.workload.ClientProcess;
+import dev.balsa.chaos.workload.EndOffsetPoller;
+import dev.balsa.chaos.workload.RawClient;
+import dev.balsa.chaos.workload.RawCommitter;
+import dev.balsa.chaos.workload.RawMember;
+import dev.balsa.chaos.workload.RawReader;
+import dev.balsa.chaos.workload.RawSender;
+import dev.balsa.chaos.workload.StormSender;
+import dev.balsa.chaos.workload.TopicChurn;
+import dev.balsa.chaos.workload.WorkloadContext;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 
 /** The clients of a simulated run. A crashed client is replaced by another of the same kind. */
 final class VirtualWorkload {
@@ -13,59 +25,80 @@ final class VirtualWorkload {
      */
     private static final int MEMBERS = 2;
 
+    private static final int SESSION_MS = 3_000;
+
+    /** The range of the pause between a client's turns. */
+    private record Pace(long minMs, long maxMs, int slowdown) {}
+
+    /** @param load the workload's name in the history */
+    private record Kind(String load, Pace pace, Function<ClientProcess, RawClient> factory) {}
+
+    private record Running(Kind kind, VirtualClientProcess process) {}
+
     private final VirtualClientContext context;
-    private final List<VirtualClient> clients = new ArrayList<>();
-    private int nextNumber = 1;
+    private final List<Running> clients = new ArrayList<>();
     private boolean isStopping;
 
     VirtualWorkload(VirtualClientContext context) {
         this.context = context;
     }
 
-    int takeNumber() {
-        return nextNumber++;
+    void start() {
+        WorkloadContext shared = context.workload();
+        Pace steady = new Pace(1, 60, context.slowdown());
+        for (AckLevel acks : List.of(AckLevel.ALL, AckLevel.ALL, AckLevel.LEADER, AckLevel.NONE)) {
+            add(1, "raw-acks-" + acks.text(), steady, process -> new RawSender(process, shared, acks));
+        }
+        add(shared.partitions().size(), "storm", steady, process -> new StormSender(process, shared));
+        add(2, "raw-read", steady, process -> new RawReader(process, shared, shared.partitions()));
+        add(1, "raw-commit", steady, process -> new RawCommitter(process, shared));
+        add(1, "ends", steady, process -> new EndOffsetPoller(process, shared));
+        // A member must stay within its session timeout.
+        Pace member = new Pace(1, 60, Math.min(2, context.slowdown()));
+        add(MEMBERS, "raw-group", member, process -> new RawMember(process, shared, shared.group(), SESSION_MS));
+        Pace churn = new Pace(20, 150, Math.ceilDiv(context.slowdown(), 2));
+        add(1, "churn", churn, process -> new TopicChurn(process, shared));
+        clients.forEach(this::start);
     }
 
-    void start() {
-        clients.add(new PlainSender(context, takeNumber(), AckLevel.ALL));
-        clients.add(new PlainSender(context, takeNumber(), AckLevel.ALL));
-        clients.add(new PlainSender(context, takeNumber(), AckLevel.LEADER));
-        clients.add(new PlainSender(context, takeNumber(), AckLevel.NONE));
-        for (int i = 0; i < context.partitions().size(); i++) {
-            clients.add(new StormingSender(context, takeNumber()));
+    private void add(int count, String load, Pace pace, Function<ClientProcess, RawClient> factory) {
+        for (int i = 0; i < count; i++) {
+            clients.add(new Running(new Kind(load, pace, factory), context.newProcess()));
         }
-        clients.add(new PartitionReader(context, takeNumber(), context.partitions()));
-        clients.add(new PartitionReader(context, takeNumber(), context.partitions()));
-        clients.add(new OffsetCommitter(context, takeNumber()));
-        clients.add(new EndOffsetPoller(context, takeNumber()));
-        for (int i = 0; i < MEMBERS; i++) {
-            clients.add(new GroupMember(context, takeNumber()));
-        }
-        clients.add(new TopicChurner(context, takeNumber()));
-        clients.forEach(VirtualClient::start);
+    }
+
+    private void start(Running client) {
+        VirtualClientProcess process = client.process();
+        Pace pace = client.kind().pace();
+        context.workload()
+                .history()
+                .event(new HistoryEvent.Joined(process.number(), client.kind().load()));
+        process.start(
+                client.kind().factory().apply(process),
+                () -> process.random().between(pace.minMs(), pace.maxMs()) * pace.slowdown());
     }
 
     /** Returns the host numbers of the current clients. */
     List<Integer> hosts() {
-        return clients.stream().map(client -> client.process.host()).toList();
+        return clients.stream().map(client -> client.process().host()).toList();
     }
 
     void crash(int pick) {
         int index = pick % clients.size();
-        VirtualClient crashed = clients.get(index);
-        crashed.crash();
-        VirtualClient next = crashed.successor(takeNumber());
+        Running crashed = clients.get(index);
+        crashed.process().crash();
+        Running next = new Running(crashed.kind(), context.newProcess());
         clients.set(index, next);
         context.world().queue().in(VirtualRun.us(REPLACEMENT_DELAY_MS), () -> {
             if (!isStopping) {
-                next.start();
+                start(next);
             }
         });
     }
 
-    /** Stops starting operations. In-flight operations run to completion. */
+    /** Stops starting turns. In-flight operations run to completion. */
     void stop() {
         isStopping = true;
-        clients.forEach(VirtualClient::stop);
+        clients.forEach(client -> client.process().stop());
     }
 }

@@ -14,10 +14,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import java.util.function.IntFunction;
-import java.util.stream.IntStream;
 
 /** Runs the concurrent clients of the selected workloads, and the final read of all partitions. */
 public final class Load implements AutoCloseable {
@@ -30,6 +28,7 @@ public final class Load implements AutoCloseable {
             new Sender.Style(AckLevel.LEADER, false, 2),
             new Sender.Style(AckLevel.NONE, false, 2));
     private static final int MEMBERS = 3;
+    private static final int SESSION_MS = 6_000;
     private static final int READERS = 2;
     private static final int REGISTER_CLIENTS = 4;
     private static final int STORMS = 2;
@@ -39,6 +38,8 @@ public final class Load implements AutoCloseable {
     private static final Duration END_OFFSET_TIMEOUT = Duration.ofSeconds(10);
     private static final String SETUP_TIMEOUT_MS = "30000";
 
+    private final String bootstrap;
+    private final HistoryWriter history;
     private final WorkloadContext context;
     private final Set<LoadKind> kinds;
     /** Stopped first, so that the other clients can read their records. */
@@ -62,16 +63,9 @@ public final class Load implements AutoCloseable {
             int sendsPerSecond,
             String group) {
         this.kinds = Set.copyOf(kinds);
-        this.context = new WorkloadContext(
-                bootstrap,
-                history,
-                topic,
-                IntStream.range(0, partitionCount)
-                        .mapToObj(number -> new TopicPartition(topic, number))
-                        .toList(),
-                group,
-                new AtomicInteger(),
-                new AtomicLong(1));
+        this.bootstrap = bootstrap;
+        this.history = history;
+        this.context = WorkloadContext.of(history, topic, partitionCount, group);
         for (LoadKind kind : LoadKind.values()) {
             if (kinds.contains(kind)) {
                 add(kind, sendsPerSecond);
@@ -83,30 +77,37 @@ public final class Load implements AutoCloseable {
         switch (kind) {
             case MIXED -> mixed(sendsPerSecond);
             case RAW -> {
-                sender(kind, sendsPerSecond, process -> new RawSender(process, context, AckLevel.ALL));
-                sender(kind, sendsPerSecond, process -> new RawSender(process, context, AckLevel.LEADER));
-                other(kind, 2 * READS_PER_SECOND, process -> new RawReader(process, context));
-                other(kind, QUERIES_PER_SECOND, process -> new RawCommitter(process, context));
+                sender(kind, sendsPerSecond, raw(process -> new RawSender(process, context, AckLevel.ALL)));
+                sender(kind, sendsPerSecond, raw(process -> new RawSender(process, context, AckLevel.LEADER)));
+                other(
+                        kind,
+                        2 * READS_PER_SECOND,
+                        raw(process -> new RawReader(process, context, context.partitions())));
+                other(kind, QUERIES_PER_SECOND, raw(process -> new RawCommitter(process, context)));
+                other(kind, QUERIES_PER_SECOND, raw(process -> new EndOffsetPoller(process, context)));
             }
             case STORM -> {
                 for (int i = 0; i < STORMS; i++) {
-                    sender(kind, sendsPerSecond, process -> new StormSender(process, context));
+                    sender(kind, sendsPerSecond, raw(process -> new StormSender(process, context)));
                 }
             }
             case MEMBERS -> {
                 String group = context.group() + "-plain";
                 for (int i = 0; i < MEMBERS; i++) {
-                    crashTargets.add(other(kind, READS_PER_SECOND, process -> new RawMember(process, context, group)));
+                    crashTargets.add(other(
+                            kind,
+                            READS_PER_SECOND,
+                            raw(process -> new RawMember(process, context, group, SESSION_MS))));
                 }
                 other(kind, QUERIES_PER_SECOND, process -> inspector(process, group));
             }
             case REGISTER -> {
                 for (int i = 0; i < REGISTER_CLIENTS; i++) {
-                    other(kind, 2 * QUERIES_PER_SECOND, process -> new RegisterClient(process, context));
+                    other(kind, 2 * QUERIES_PER_SECOND, raw(process -> new RegisterClient(process, context)));
                 }
             }
-            case ADMIN -> other(kind, QUERIES_PER_SECOND, process -> new TopicChurn(process, context));
-            case MOVES -> other(kind, MOVES_PER_SECOND, process -> new Reassigner(process, context));
+            case ADMIN -> other(kind, QUERIES_PER_SECOND, raw(process -> new TopicChurn(process, context)));
+            case MOVES -> other(kind, MOVES_PER_SECOND, process -> new Reassigner(process, context, admin()));
         }
     }
 
@@ -121,24 +122,33 @@ public final class Load implements AutoCloseable {
             other(
                     LoadKind.MIXED,
                     READS_PER_SECOND,
-                    process -> new Reader(process, context.history(), context.bootstrap(), context.partitions()));
+                    process -> new Reader(process, history, bootstrap, context.partitions()));
         }
         for (int i = 0; i < MEMBERS; i++) {
             other(
                     LoadKind.MIXED,
                     READS_PER_SECOND,
-                    process -> new Member(
-                            process, context.history(), context.bootstrap(), context.group(), context.topic()));
+                    process -> new Member(process, history, bootstrap, context.group(), context.topic()));
         }
         other(LoadKind.MIXED, QUERIES_PER_SECOND, process -> inspector(process, context.group()));
     }
 
+    private IntFunction<Client> raw(Function<ClientProcess, RawClient> factory) {
+        return number -> new RealProcess(number, bootstrap, factory);
+    }
+
+    /** Creates an admin client with short timeouts. */
+    private BalsaAdmin admin() {
+        return new BalsaAdmin(
+                Map.of("bootstrap.servers", bootstrap, "request.timeout.ms", "2000", "default.api.timeout.ms", "4000"));
+    }
+
     private Sender sender(int process, List<TopicPartition> targets, Sender.Style style) {
-        return new Sender(process, context.history(), context.bootstrap(), targets, style, context.values());
+        return new Sender(process, history, bootstrap, targets, style, context.values());
     }
 
     private Inspector inspector(int process, String group) {
-        return new Inspector(process, context.history(), context.admin(), group, context.partitions());
+        return new Inspector(process, history, admin(), group, context.partitions());
     }
 
     private void sender(LoadKind kind, int perSecond, IntFunction<Client> factory) {
@@ -157,7 +167,7 @@ public final class Load implements AutoCloseable {
     public void start() {
         if (kinds.contains(LoadKind.REGISTER)) {
             try (BalsaAdmin admin = new BalsaAdmin(
-                    Map.of("bootstrap.servers", context.bootstrap(), "default.api.timeout.ms", SETUP_TIMEOUT_MS))) {
+                    Map.of("bootstrap.servers", bootstrap, "default.api.timeout.ms", SETUP_TIMEOUT_MS))) {
                 admin.createTopic(new NewTopic(context.registerTopic(), 1, 0));
             }
         }
@@ -195,8 +205,8 @@ public final class Load implements AutoCloseable {
     }
 
     private void readAll(TopicPartition partition, long deadlineNanos) throws IOException {
-        try (Reader reader = new Reader(
-                context.processes().getAndIncrement(), context.history(), context.bootstrap(), List.of(partition))) {
+        try (Reader reader =
+                new Reader(context.processes().getAndIncrement(), history, bootstrap, List.of(partition))) {
             long end = reader.endOffset(partition, END_OFFSET_TIMEOUT);
             while (reader.position(partition) < end) {
                 if (System.nanoTime() - deadlineNanos > 0) {
@@ -205,7 +215,7 @@ public final class Load implements AutoCloseable {
                 }
                 reader.act();
             }
-            context.history().event(new HistoryEvent.Drained(partition.toString(), end));
+            history.event(new HistoryEvent.Drained(partition.toString(), end));
         } catch (BalsaException e) {
             throw new IOException("the final read of " + partition + " failed: " + e.getMessage(), e);
         }

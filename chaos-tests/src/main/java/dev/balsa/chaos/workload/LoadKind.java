@@ -11,7 +11,7 @@ import java.util.Set;
 public enum LoadKind {
     MIXED("producers at every acks level, consumers, a consumer group and admin queries, using the "
             + "client library"),
-    RAW("produce, fetch and commit requests over raw gRPC, without the client library"),
+    RAW("produce, fetch and offset requests over raw gRPC, without the client library"),
     STORM("idempotent batches, each sent repeatedly to all brokers in parallel"),
     MEMBERS("group members over raw gRPC, which crash without leaving the group"),
     REGISTER("topic configs, checked as linearizable registers"),

@@ -1,219 +1,300 @@
 package dev.balsa.chaos.workload;
 
 import dev.balsa.chaos.history.HistoryEvent;
-import dev.balsa.chaos.history.Request;
 import dev.balsa.chaos.history.Response;
 import dev.balsa.client.TopicPartition;
+import dev.balsa.proto.v1.GroupHeartbeatRequest;
+import dev.balsa.proto.v1.GroupHeartbeatResponse;
+import dev.balsa.proto.v1.GroupPartitions;
+import dev.balsa.proto.v1.GroupPartitionsList;
+import dev.balsa.proto.v1.GroupServiceGrpc;
+import dev.balsa.proto.v1.GroupSubscription;
+import dev.balsa.proto.v1.LeaveGroupRequest;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
 
 /**
- * A consumer group member that implements the group protocol with raw calls. A crash only drops its connections, so the
- * coordinator must detect it. The member periodically leaves and rejoins to force rebalances. Like a zombie consumer,
- * it also commits for partitions it no longer owns, which the coordinator must reject.
+ * A consumer group member that heartbeats, reads its assignment, and commits after each non-empty fetch. A crash only
+ * drops its connections, so the coordinator must detect it. The member periodically leaves and rejoins to force
+ * rebalances. Like a zombie consumer, it also commits for partitions it no longer owns, which the coordinator must
+ * reject.
  */
-final class RawMember implements Client {
-    static final int SESSION_MS = 6_000;
+public final class RawMember extends RawClient {
     private static final int MAX_STALE_COMMITS = 8;
-    private static final long STAY_NANOS = TimeUnit.SECONDS.toNanos(6);
-    /** Staggers the members' first departures, starting early in the run. */
-    private static final int STAGGER_SLOTS = 3;
-
-    private static final long STAGGER_NANOS = TimeUnit.SECONDS.toNanos(2);
+    private static final long STAY_MIN_MS = 2_000;
+    private static final long STAY_MAX_MS = 8_000;
 
     /** Shorter than required, so that a rebalance completes before the next fault. */
-    private static final long HEARTBEAT_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
-    /** Short enough to send every stale commit between two rebalances. */
-    private static final long STALE_COMMIT_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long HEARTBEAT_MS = 300;
 
-    private final int process;
-    private final WorkloadContext context;
+    /** Short enough to send every stale commit between two rebalances. */
+    private static final long STALE_COMMIT_INTERVAL_MS = 200;
+
     private final String group;
-    private final RawCalls calls;
+    private final int sessionMs;
+    private final RawOffsets offsets;
     /** The fetch position of each owned partition. */
     private final Map<TopicPartition, Long> positions = new TreeMap<>();
     /** Commits for partitions no longer owned: the newest first, then the least recently sent. */
     private final ArrayDeque<RawOffsets.CommitAttempt> staleCommits = new ArrayDeque<>();
-
-    private final String memberId = UUID.randomUUID().toString();
     /** The latest assignment, including partitions not yet being read. */
     private List<TopicPartition> assigned = List.of();
 
+    private String memberId;
     private long epoch;
     private long sequence;
-    private long nextHeartbeatNanos = System.nanoTime();
-    private long nextStaleCommitNanos = System.nanoTime();
-    private long lastHeartbeatNanos;
-    private long leavesNanos;
+    private long nextHeartbeatMs;
+    private long nextStaleCommitMs;
+    private long lastHeartbeatMs;
+    private long leavesMs;
     private int turn;
 
-    RawMember(int process, WorkloadContext context, String group) {
-        this.process = process;
-        this.context = context;
+    /** @param sessionMs the session timeout, from which the member's other timeouts are derived */
+    public RawMember(ClientProcess process, WorkloadContext context, String group, int sessionMs) {
+        super(process, context);
         this.group = group;
-        this.calls = new RawCalls(context.bootstrap(), process);
-        this.leavesNanos = System.nanoTime() + (1 + process % STAGGER_SLOTS) * STAGGER_NANOS;
+        this.sessionMs = sessionMs;
+        this.offsets = new RawOffsets(this, group);
+        this.memberId = newId();
+        this.nextHeartbeatMs = process.nowMs();
+        this.nextStaleCommitMs = process.nowMs();
+        scheduleLeave();
+    }
+
+    private String newId() {
+        return new UUID(random.nextLong(), random.nextLong()).toString();
+    }
+
+    private void scheduleLeave() {
+        leavesMs = process.nowMs() + random.between(STAY_MIN_MS, STAY_MAX_MS);
     }
 
     private String member() {
-        return "m" + process;
+        return "m" + process.number();
+    }
+
+    /** Leaves time to try another broker within the session. */
+    @Override
+    protected long timeoutMs() {
+        return 2_000;
+    }
+
+    /** Takes every step that is due, so that slow heartbeats do not starve the others. */
+    @Override
+    public void act() {
+        heartbeatIfDue(() -> sendStaleCommitIfDue(() -> leaveIfDue(this::pollAndCommit)));
     }
 
     @Override
-    public void act() {
-        if (System.nanoTime() - nextHeartbeatNanos >= 0) {
-            heartbeat();
-        }
-        if (System.nanoTime() - nextStaleCommitNanos >= 0) {
-            nextStaleCommitNanos = System.nanoTime() + STALE_COMMIT_INTERVAL_NANOS;
-            sendStaleCommit();
-        }
-        if (System.nanoTime() - leavesNanos >= 0) {
-            release(List.copyOf(positions.keySet()), epoch, false);
-            RawHeartbeat.leave(calls, group, memberId, epoch);
-            rejoin();
-            leavesNanos = System.nanoTime() + STAY_NANOS;
-        }
-        // Round-robin, so that no partition starves.
-        List<TopicPartition> own = List.copyOf(positions.keySet());
-        if (!own.isEmpty()) {
-            poll(own.get(turn++ % own.size()));
-        }
+    public void shutDown() {
+        leave("the run is over", this::endTurn);
     }
 
-    private void heartbeat() {
-        long sentNanos = System.nanoTime();
-        RawHeartbeat beat = new RawHeartbeat(group, memberId, epoch, context.topic(), SESSION_MS, positions.keySet());
-        switch (beat.send(calls)) {
-            case RawCalls.Outcome.Done<RawHeartbeat.Assignment>(RawHeartbeat.Assignment response) -> {
-                lastHeartbeatNanos = sentNanos;
-                nextHeartbeatNanos = sentNanos + HEARTBEAT_NANOS;
-                if (response.epoch() != epoch) {
-                    long epochBefore = epoch;
-                    epoch = response.epoch();
-                    assigned = response.assigned();
-                    List<TopicPartition> revoked = new ArrayList<>(positions.keySet());
-                    revoked.removeAll(assigned);
-                    release(revoked, epochBefore, false);
-                    // Heartbeat immediately to acknowledge the revocation.
-                    nextHeartbeatNanos = sentNanos;
-                }
-                startAssignedPartitions();
-            }
-            case RawCalls.Outcome.Failed<RawHeartbeat.Assignment>(FailedCall failure) -> {
-                boolean isRemoved = failure.reason().equals("UNKNOWN_MEMBER")
-                        || failure.reason().equals("FENCED_MEMBER_EPOCH");
-                boolean isSessionExpired =
-                        epoch > 0 && System.nanoTime() - lastHeartbeatNanos > TimeUnit.MILLISECONDS.toNanos(SESSION_MS);
-                if (isRemoved || isSessionExpired) {
-                    rejoin();
-                }
-            }
+    // ---- membership ---------------------------------------------------------------------------------------------
+
+    private void heartbeatIfDue(Runnable then) {
+        long sentMs = process.nowMs();
+        if (sentMs < nextHeartbeatMs) {
+            then.run();
+            return;
         }
+        call(
+                GroupServiceGrpc.getGroupHeartbeatMethod(),
+                heartbeat(),
+                response -> {
+                    onHeartbeatResponse(response, sentMs);
+                    startAssignedPartitions(then);
+                },
+                failure -> {
+                    boolean isRemoved = failure.reason().equals("UNKNOWN_MEMBER")
+                            || failure.reason().equals("FENCED_MEMBER_EPOCH");
+                    if (isRemoved || isSessionExpired()) {
+                        rejoin();
+                    }
+                    then.run();
+                });
     }
 
-    /**
-     * Rejoins with the same member id, which avoids waiting for a session timeout; earlier in-flight requests must be
-     * fenced by their epoch. The commit sequence continues, since the coordinator may not have seen the member leave.
-     */
-    private void rejoin() {
-        release(List.copyOf(positions.keySet()), epoch, true);
-        assigned = List.of();
-        epoch = 0;
+    private GroupHeartbeatRequest heartbeat() {
+        GroupHeartbeatRequest.Builder request = GroupHeartbeatRequest.newBuilder()
+                .setGroup(group)
+                .setMemberId(memberId)
+                .setMemberEpoch(epoch)
+                .setSessionTimeoutMs(sessionMs)
+                .setHeartbeatIntervalMs(sessionMs / 6)
+                .setRebalanceTimeoutMs(sessionMs * 5 / 3);
+        if (epoch == 0) {
+            return request.setSubscription(GroupSubscription.newBuilder().addTopics(context.topic()))
+                    .build();
+        }
+        GroupPartitionsList.Builder owned = GroupPartitionsList.newBuilder();
+        if (!positions.isEmpty()) {
+            owned.addTopics(GroupPartitions.newBuilder()
+                    .setTopic(context.topic())
+                    .addAllPartitions(positions.keySet().stream()
+                            .map(TopicPartition::partition)
+                            .toList()));
+        }
+        return request.setOwned(owned).build();
     }
 
-    /** Fetches the committed offsets of newly assigned partitions. A failure is retried after the next heartbeat. */
-    private void startAssignedPartitions() {
+    private void onHeartbeatResponse(GroupHeartbeatResponse response, long sentMs) {
+        lastHeartbeatMs = sentMs;
+        if (response.getMemberEpoch() == epoch) {
+            nextHeartbeatMs = sentMs + HEARTBEAT_MS;
+            return;
+        }
+        // The next heartbeat stays due, to acknowledge the revocation immediately.
+        assigned = response.getAssignment().getTopicsList().stream()
+                .flatMap(topic ->
+                        topic.getPartitionsList().stream().map(number -> new TopicPartition(topic.getTopic(), number)))
+                .toList();
+        List<TopicPartition> revoked = new ArrayList<>(positions.keySet());
+        revoked.removeAll(assigned);
+        release(revoked, false);
+        epoch = response.getMemberEpoch();
+    }
+
+    private boolean isSessionExpired() {
+        return epoch > 0 && process.nowMs() - lastHeartbeatMs > sessionMs;
+    }
+
+    /** Fetches the committed offsets of newly assigned partitions. */
+    private void startAssignedPartitions(Runnable then) {
         List<TopicPartition> gained = assigned.stream()
                 .filter(partition -> !positions.containsKey(partition))
                 .toList();
-        if (!gained.isEmpty()
-                && RawOffsets.committed(calls, group)
-                        instanceof
-                        RawCalls.Outcome.Done<Map<TopicPartition, Long>>(Map<TopicPartition, Long> committed)) {
-            gained.forEach(partition -> positions.put(partition, committed.getOrDefault(partition, 0L)));
-            context.history().event(new HistoryEvent.Gained(process, group, member(), Response.NONE, names(gained)));
+        if (gained.isEmpty()) {
+            then.run();
+            return;
+        }
+        offsets.fetch(
+                committed -> {
+                    if (isSessionExpired()) {
+                        // The response was delayed, so the partitions may have been assigned to another member.
+                        rejoin();
+                    } else {
+                        gained.forEach(partition ->
+                                positions.put(partition, committed.getOrDefault(partition.toString(), 0L)));
+                        context.history()
+                                .event(new HistoryEvent.Gained(
+                                        process.number(), group, member(), Response.NONE, names(gained)));
+                    }
+                    then.run();
+                },
+                failure -> {
+                    // The member either starts over or retries after the next heartbeat.
+                    if (random.chance(0.5)) {
+                        rejoin();
+                    }
+                    then.run();
+                });
+    }
+
+    private void leaveIfDue(Runnable then) {
+        if (process.nowMs() < leavesMs) {
+            then.run();
+            return;
+        }
+        release(List.copyOf(positions.keySet()), false);
+        leave("it will rejoin", () -> {
+            rejoin();
+            scheduleLeave();
+            then.run();
+        });
+    }
+
+    /** Leaves the group without retrying. If the request is lost, the session timeout removes the member. */
+    private void leave(String cause, Runnable then) {
+        if (epoch == 0) {
+            then.run();
+            return;
+        }
+        LeaveGroupRequest request = LeaveGroupRequest.newBuilder()
+                .setGroup(group)
+                .setMemberId(memberId)
+                .setMemberEpoch(epoch)
+                .setCause(cause)
+                .build();
+        call(GroupServiceGrpc.getLeaveGroupMethod(), request, response -> then.run(), failure -> then.run());
+    }
+
+    /**
+     * Makes the next heartbeat a join, half of the time with a new member id. With the same id, earlier in-flight requests
+     * must be fenced by their epoch, and the commit sequence continues, since the coordinator may not have seen the
+     * member leave.
+     */
+    private void rejoin() {
+        release(List.copyOf(positions.keySet()), true);
+        assigned = List.of();
+        epoch = 0;
+        if (random.chance(0.5)) {
+            memberId = newId();
+            sequence = 0;
         }
     }
 
-    /** @param lastEpoch the last epoch in which the member owned the partitions */
-    private void release(List<TopicPartition> partitions, long lastEpoch, boolean isLost) {
-        if (!partitions.isEmpty()) {
-            partitions.forEach(partition -> staleCommits.addFirst(new RawOffsets.CommitAttempt(
-                    group, memberId, lastEpoch, sequence, partition, positions.getOrDefault(partition, 0L))));
-            while (staleCommits.size() > MAX_STALE_COMMITS) {
-                staleCommits.removeLast();
-            }
-            partitions.forEach(positions::remove);
-            context.history().event(new HistoryEvent.Revoked(process, group, member(), names(partitions), isLost));
+    /** Must be called before the epoch changes. */
+    private void release(List<TopicPartition> partitions, boolean isLost) {
+        if (partitions.isEmpty()) {
+            return;
         }
+        for (TopicPartition partition : partitions) {
+            // A stale commit looks like either a retry of the last commit or a new one.
+            sequence += random.between(0, 1);
+            staleCommits.addFirst(attempt(partition));
+            positions.remove(partition);
+        }
+        while (staleCommits.size() > MAX_STALE_COMMITS) {
+            staleCommits.removeLast();
+        }
+        context.history().event(new HistoryEvent.Revoked(process.number(), group, member(), names(partitions), isLost));
     }
 
     private static List<String> names(List<TopicPartition> partitions) {
         return partitions.stream().map(TopicPartition::toString).sorted().toList();
     }
 
-    private void poll(TopicPartition partition) {
-        Request request = new Request.Poll(group);
-        long operation = context.history().invoked(process, request);
-        switch (RawFetch.fetch(calls, partition, positions.getOrDefault(partition, 0L))) {
-            case RawCalls.Outcome.Done<RawRead>(RawRead read) -> {
-                boolean hasRecords = read.nextOffset() > positions.getOrDefault(partition, 0L);
-                positions.put(partition, read.nextOffset());
-                context.history()
-                        .succeeded(process, operation, request, new Response.Polled(List.of(read.batch(partition))));
-                if (hasRecords) {
-                    commit(partition, read.nextOffset());
-                }
-            }
-            case RawCalls.Outcome.Failed<RawRead>(FailedCall failure) ->
-                context.history().unknown(process, operation, request, failure.reason());
+    // ---- reading ------------------------------------------------------------------------------------------------
+
+    private void pollAndCommit() {
+        if (positions.isEmpty()) {
+            endTurn();
+            return;
         }
+        // Round-robin, so that no partition starves.
+        TopicPartition partition = List.copyOf(positions.keySet()).get(turn++ % positions.size());
+        long offset = positions.getOrDefault(partition, 0L);
+        poll(group, partition, offset, nextOffset -> {
+            if (nextOffset > offset) {
+                positions.put(partition, nextOffset);
+                sequence++;
+                offsets.commit(member(), attempt(partition), _ -> endTurn());
+            } else {
+                endTurn();
+            }
+        });
+    }
+
+    private RawOffsets.CommitAttempt attempt(TopicPartition partition) {
+        return new RawOffsets.CommitAttempt(
+                memberId, epoch, sequence, partition, positions.getOrDefault(partition, 0L));
     }
 
     /** Sends the next stale commit, unless its partition has been assigned to this member again. */
-    private void sendStaleCommit() {
-        RawOffsets.CommitAttempt commit = staleCommits.poll();
-        if (commit != null && !assigned.contains(commit.partition())) {
-            staleCommits.addLast(commit);
-            commit(commit);
+    private void sendStaleCommitIfDue(Runnable then) {
+        staleCommits.removeIf(commit -> assigned.contains(commit.partition()));
+        if (staleCommits.isEmpty() || process.nowMs() < nextStaleCommitMs) {
+            then.run();
+            return;
         }
-    }
-
-    private void commit(TopicPartition partition, long offset) {
-        commit(new RawOffsets.CommitAttempt(group, memberId, epoch, ++sequence, partition, offset));
-    }
-
-    private void commit(RawOffsets.CommitAttempt commit) {
-        Map<String, Long> names = new HashMap<>();
-        names.put(commit.partition().toString(), commit.offset());
-        Request request = new Request.Commit(group, member(), names, false);
-        long operation = context.history().invoked(process, request);
-        FailedCall failure = RawOffsets.commit(calls, commit);
-        if (failure == null) {
-            context.history().succeeded(process, operation, request, new Response.Done());
-        } else if (failure.isDefinite()) {
-            context.history().rejected(process, operation, request, failure.reason());
-        } else {
-            context.history().unknown(process, operation, request, failure.reason());
-        }
-    }
-
-    /** Disconnects without leaving the group. */
-    @Override
-    public void crash() {
-        calls.close();
-    }
-
-    @Override
-    public void close() {
-        RawHeartbeat.leave(calls, group, memberId, epoch);
-        calls.close();
+        nextStaleCommitMs = process.nowMs() + STALE_COMMIT_INTERVAL_MS;
+        RawOffsets.CommitAttempt commit = staleCommits.removeFirst();
+        staleCommits.addLast(commit);
+        offsets.commit(member(), commit, _ -> then.run());
     }
 }

@@ -1,23 +1,65 @@
 package dev.balsa.chaos.workload;
 
+import com.google.protobuf.ByteString;
 import dev.balsa.chaos.history.AckLevel;
 import dev.balsa.chaos.history.Response;
 import dev.balsa.client.TopicPartition;
+import dev.balsa.common.record.ProducerStamp;
+import dev.balsa.common.record.RecordBatchBuilder;
 import dev.balsa.proto.v1.Appended;
+import dev.balsa.proto.v1.PartitionWrite;
+import dev.balsa.proto.v1.ProduceRequest;
+import dev.balsa.proto.v1.Record;
+import dev.balsa.proto.v1.RecordList;
+import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.stream.LongStream;
 
 /** Converts between history types and protobuf messages. */
-public final class RawProduce {
+final class RawProduce {
+    /** Below the default call timeout, so that the broker's own timeout is exercised. */
+    static final int TIMEOUT_MS = 2_000;
+
     private RawProduce() {}
 
-    public static dev.balsa.proto.v1.TopicPartition wire(TopicPartition partition) {
+    /** Returns a request with plain records, which the broker encodes. */
+    static ProduceRequest request(TopicPartition partition, AckLevel acks, long[] values) {
+        RecordList.Builder records = RecordList.newBuilder();
+        for (long value : values) {
+            records.addRecords(Record.newBuilder().setValue(ByteString.copyFrom(RecordValue.encode(value))));
+        }
+        return request(
+                acks, PartitionWrite.newBuilder().setTarget(wire(partition)).setRecords(records));
+    }
+
+    /** Returns an acks=all request with an encoded batch. */
+    static ProduceRequest request(TopicPartition partition, ProducerStamp stamp, long[] values) {
+        RecordBatchBuilder batch = new RecordBatchBuilder(1_024);
+        for (long value : values) {
+            batch.append(value, null, ByteBuffer.wrap(RecordValue.encode(value)), List.of());
+        }
+        ByteString bytes = ByteString.copyFrom(batch.build(stamp));
+        return request(
+                AckLevel.ALL,
+                PartitionWrite.newBuilder().setTarget(wire(partition)).setEncodedBatch(bytes));
+    }
+
+    private static ProduceRequest request(AckLevel acks, PartitionWrite.Builder write) {
+        return ProduceRequest.newBuilder()
+                .setAcks(wire(acks))
+                .setTimeoutMs(TIMEOUT_MS)
+                .addWrites(write)
+                .build();
+    }
+
+    static dev.balsa.proto.v1.TopicPartition wire(TopicPartition partition) {
         return dev.balsa.proto.v1.TopicPartition.newBuilder()
                 .setTopic(partition.topic())
                 .setPartition(partition.partition())
                 .build();
     }
 
-    public static dev.balsa.proto.v1.AckLevel wire(AckLevel acks) {
+    static dev.balsa.proto.v1.AckLevel wire(AckLevel acks) {
         return switch (acks) {
             case NONE -> dev.balsa.proto.v1.AckLevel.ACK_LEVEL_NONE;
             case LEADER -> dev.balsa.proto.v1.AckLevel.ACK_LEVEL_LEADER;
@@ -25,7 +67,7 @@ public final class RawProduce {
         };
     }
 
-    public static Response.Sent sent(Appended appended) {
+    static Response.Sent sent(Appended appended) {
         AckLevel reached = switch (appended.getReached()) {
             case ACK_LEVEL_QUORUM -> AckLevel.ALL;
             case ACK_LEVEL_LEADER -> AckLevel.LEADER;

@@ -10,9 +10,9 @@ import dev.balsa.proto.v1.Record;
  *
  * @param nextOffset the offset to fetch next
  */
-public record RawRead(FetchedData data, long nextOffset) {
+record RawRead(FetchedData data, long nextOffset) {
     /** @param offset the requested offset */
-    public static RawRead of(FetchedData data, long offset) {
+    static RawRead of(FetchedData data, long offset) {
         int count = data.getRecords().getRecordsCount();
         return new RawRead(
                 data,
@@ -20,7 +20,7 @@ public record RawRead(FetchedData data, long nextOffset) {
     }
 
     /** Converts the result to its history representation. */
-    public Response.Batch batch(TopicPartition partition) {
+    Response.Batch batch(TopicPartition partition) {
         long[] offsets = new long[data.getRecords().getRecordsCount()];
         long[] values = new long[offsets.length];
         for (int i = 0; i < offsets.length; i++) {

@@ -1,57 +1,35 @@
 package dev.balsa.chaos.workload;
 
 import dev.balsa.chaos.history.HistoryEvent;
-import dev.balsa.chaos.history.Request;
-import dev.balsa.chaos.history.Response;
 import dev.balsa.client.TopicPartition;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Reads partitions round-robin from the beginning, with raw calls to any broker. */
-final class RawReader implements Client {
-    private final int process;
-    private final WorkloadContext context;
-    private final RawCalls calls;
+/** Reads partitions round-robin, each from the beginning. */
+public class RawReader extends RawClient {
+    private final List<TopicPartition> partitions;
     private final Map<TopicPartition, Long> positions = new HashMap<>();
     private int turn;
 
-    RawReader(int process, WorkloadContext context) {
-        this.process = process;
-        this.context = context;
-        this.calls = new RawCalls(context.bootstrap(), process);
-        context.history()
-                .event(new HistoryEvent.Assigned(
-                        process,
-                        context.partitions().stream()
-                                .map(TopicPartition::toString)
-                                .toList()));
+    public RawReader(ClientProcess process, WorkloadContext context, List<TopicPartition> partitions) {
+        super(process, context);
+        this.partitions = List.copyOf(partitions);
+        List<String> names = partitions.stream().map(TopicPartition::toString).toList();
+        context.history().event(new HistoryEvent.Assigned(process.number(), names));
+    }
+
+    /** Returns the offset to fetch next. */
+    protected final long position(TopicPartition partition) {
+        return positions.getOrDefault(partition, 0L);
     }
 
     @Override
     public void act() {
-        TopicPartition partition =
-                context.partitions().get(turn++ % context.partitions().size());
-        Request request = new Request.Poll(null);
-        long operation = context.history().invoked(process, request);
-        switch (RawFetch.fetch(calls, partition, positions.getOrDefault(partition, 0L))) {
-            case RawCalls.Outcome.Done<RawRead>(RawRead read) -> {
-                positions.put(partition, read.nextOffset());
-                context.history()
-                        .succeeded(process, operation, request, new Response.Polled(List.of(read.batch(partition))));
-            }
-            case RawCalls.Outcome.Failed<RawRead>(FailedCall failure) ->
-                context.history().unknown(process, operation, request, failure.reason());
-        }
-    }
-
-    @Override
-    public void crash() {
-        close();
-    }
-
-    @Override
-    public void close() {
-        calls.close();
+        TopicPartition partition = partitions.get(turn++ % partitions.size());
+        poll(null, partition, position(partition), nextOffset -> {
+            positions.put(partition, nextOffset);
+            endTurn();
+        });
     }
 }

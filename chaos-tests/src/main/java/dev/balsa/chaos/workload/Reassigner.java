@@ -21,10 +21,10 @@ final class Reassigner implements Client {
     private final BalsaAdmin admin;
     private int turn;
 
-    Reassigner(int process, WorkloadContext context) {
+    Reassigner(int process, WorkloadContext context, BalsaAdmin admin) {
         this.process = process;
         this.context = context;
-        this.admin = context.admin();
+        this.admin = admin;
     }
 
     @Override

@@ -2,27 +2,22 @@ package dev.balsa.chaos.workload;
 
 import dev.balsa.chaos.history.Request;
 import dev.balsa.chaos.history.Response;
-import dev.balsa.proto.v1.GetTopicResponse;
+import dev.balsa.proto.v1.TopicServiceGrpc;
 import java.util.List;
 
 /**
  * Writes and reads the configs of one topic, concurrently with other such clients. Each config is a numeric register.
  */
-final class RegisterClient implements Client {
+final class RegisterClient extends TopicClient {
     private static final List<String> OPTIONS = List.of("retention.ms", "retention.bytes", "segment.ms");
     /** Large enough that no value triggers retention or a segment roll. */
     private static final long BASE = 1_000_000_000_000L;
 
-    private final int process;
-    private final WorkloadContext context;
-    private final TopicCalls calls;
     private int turn;
 
-    RegisterClient(int process, WorkloadContext context) {
-        this.process = process;
-        this.context = context;
-        this.calls = new TopicCalls(context.bootstrap(), process);
-        this.turn = process;
+    RegisterClient(ClientProcess process, WorkloadContext context) {
+        super(process, context);
+        this.turn = process.number();
     }
 
     @Override
@@ -42,37 +37,21 @@ final class RegisterClient implements Client {
 
     private void write(String option) {
         long value = BASE + context.values().getAndIncrement();
-        Request request = new Request.Write(register(option), value);
-        long operation = context.history().invoked(process, request);
-        Changes.record(context, process, operation, request, calls.alter(context.registerTopic(), option, value));
+        change(
+                new Request.Write(register(option), value),
+                TopicServiceGrpc.getAlterTopicMethod(),
+                setConfig(context.registerTopic(), option, value),
+                () -> {});
     }
 
     private void read(String option) {
-        Request request = new Request.Read(register(option));
-        long operation = context.history().invoked(process, request);
-        switch (calls.describe(context.registerTopic())) {
-            case RawCalls.Outcome.Done<GetTopicResponse>(GetTopicResponse topic) -> {
-                String text = topic.getConfigsMap().get(option);
-                context.history()
-                        .succeeded(
-                                process,
-                                operation,
-                                request,
-                                new Response.Value(text == null ? null : Long.valueOf(text)));
-            }
-            case RawCalls.Outcome.Failed<GetTopicResponse>(FailedCall failure) ->
-                // Reads have no side effects, so the failure is definite.
-                context.history().rejected(process, operation, request, failure.reason());
-        }
-    }
-
-    @Override
-    public void crash() {
-        close();
-    }
-
-    @Override
-    public void close() {
-        calls.close();
+        PendingOperation operation = invoke(new Request.Read(register(option)));
+        describe(
+                context.registerTopic(),
+                topic -> {
+                    String text = topic.getConfigsMap().get(option);
+                    operation.succeeded(new Response.Value(text == null ? null : Long.valueOf(text)));
+                },
+                operation::rejected);
     }
 }

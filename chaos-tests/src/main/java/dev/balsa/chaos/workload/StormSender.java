@@ -1,59 +1,44 @@
 package dev.balsa.chaos.workload;
 
-import com.google.common.util.concurrent.ListenableFuture;
-import com.google.protobuf.ByteString;
 import dev.balsa.chaos.history.AckLevel;
 import dev.balsa.chaos.history.Request;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.common.record.ProducerStamp;
-import dev.balsa.common.record.RecordBatchBuilder;
-import dev.balsa.proto.v1.Appended;
 import dev.balsa.proto.v1.InitProducerRequest;
 import dev.balsa.proto.v1.InitProducerResponse;
-import dev.balsa.proto.v1.PartitionWrite;
 import dev.balsa.proto.v1.PartitionWriteResult;
 import dev.balsa.proto.v1.ProduceRequest;
-import dev.balsa.proto.v1.ProduceResponse;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
-import io.grpc.Channel;
-import io.grpc.StatusRuntimeException;
-import java.nio.ByteBuffer;
-import java.util.List;
-import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
-import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An idempotent producer that creates a retry storm: it repeatedly sends each batch to all brokers until one
- * acknowledges it, so duplicates arrive both concurrently and much later. The batch must appear in the log once.
+ * An idempotent producer that creates a retry storm: it resends each batch, to all brokers or to one at a time, until it
+ * is acknowledged, so duplicates arrive both concurrently and much later. The batch must appear in the log once.
  * Sequences are per partition, so it writes to only one. Abandoning a batch bumps the epoch, so that delayed copies
  * cannot be appended after later batches.
  */
-final class StormSender implements Client {
-    private static final int BATCH = 3;
-    private static final int TIMEOUT_MS = 2_000;
+public final class StormSender extends RawClient {
     /** Interval between rounds. Copies from earlier rounds may still be in flight. */
     private static final long ROUND_MS = 150;
 
-    private static final int MAX_ROUNDS = 40;
+    private static final int MIN_ROUNDS = 40;
+    private static final int MAX_ROUNDS = 60;
+    private static final double BROADCAST_CHANCE = 0.75;
 
-    private final int process;
-    private final WorkloadContext context;
     private final TopicPartition partition;
-    private final RawCalls calls;
     private @Nullable InitProducerResponse producer;
     private int epoch;
     private int sequence;
 
-    StormSender(int process, WorkloadContext context) {
-        this.process = process;
-        this.context = context;
-        this.partition = context.partitions().get(process % context.partitions().size());
-        this.calls = new RawCalls(context.bootstrap(), process);
+    public StormSender(ClientProcess process, WorkloadContext context) {
+        super(process, context);
+        this.partition = context.partition(process.number());
+    }
+
+    /** Either the client or the broker may time out first. */
+    @Override
+    protected long timeoutMs() {
+        return random.chance(0.5) ? RawProduce.TIMEOUT_MS : TIMEOUT_MS;
     }
 
     @Override
@@ -61,130 +46,90 @@ final class StormSender implements Client {
         InitProducerResponse known = producer;
         if (known == null) {
             initProducer();
-            return;
-        }
-        long[] numbers = LongStream.generate(context.values()::getAndIncrement)
-                .limit(BATCH)
-                .toArray();
-        Request.Send request = new Request.Send(partition.toString(), AckLevel.ALL, true, numbers);
-        ProduceRequest produce = request(known, numbers);
-        long operation = context.history().invoked(process, request);
-        Storm storm = new Storm();
-        storm.run(produce);
-        Appended appended = storm.appended;
-        if (appended != null) {
-            context.history().succeeded(process, operation, request, RawProduce.sent(appended));
-            sequence = ProducerStamp.sequenceAfter(sequence, BATCH);
-            return;
-        }
-        if (storm.isAllDefinite) {
-            context.history().rejected(process, operation, request, storm.error);
         } else {
-            context.history().unknown(process, operation, request, storm.error);
+            long[] values = context.nextValues(random.between(2, 3));
+            new Storm(new ProducerStamp(known.getProducerId(), (short) epoch, sequence, false), values).round();
         }
-        epoch++;
-        sequence = 0;
     }
 
     private void initProducer() {
-        RawCalls.Outcome<InitProducerResponse> outcome =
-                calls.call(channel -> ProduceServiceGrpc.newBlockingStub(channel)
-                        .withDeadlineAfter(TIMEOUT_MS, TimeUnit.MILLISECONDS)
-                        .initProducer(InitProducerRequest.getDefaultInstance()));
-        if (outcome instanceof RawCalls.Outcome.Done<InitProducerResponse>(InitProducerResponse response)) {
-            producer = response;
-            epoch = response.getProducerEpoch();
-        }
-    }
-
-    private ProduceRequest request(InitProducerResponse known, long[] numbers) {
-        RecordBatchBuilder batch = new RecordBatchBuilder(1_024);
-        for (long number : numbers) {
-            batch.append(number, null, ByteBuffer.wrap(RecordValue.encode(number)), List.of());
-        }
-        ByteBuffer bytes = batch.build(new ProducerStamp(known.getProducerId(), (short) epoch, sequence, false));
-        return ProduceRequest.newBuilder()
-                .setAcks(RawProduce.wire(AckLevel.ALL))
-                .setTimeoutMs(TIMEOUT_MS)
-                .addWrites(PartitionWrite.newBuilder()
-                        .setTarget(RawProduce.wire(partition))
-                        .setEncodedBatch(ByteString.copyFrom(bytes)))
-                .build();
+        call(
+                ProduceServiceGrpc.getInitProducerMethod(),
+                InitProducerRequest.getDefaultInstance(),
+                response -> {
+                    producer = response;
+                    epoch = response.getProducerEpoch();
+                    endTurn();
+                },
+                failure -> endTurn());
     }
 
     /** All copies of one batch. */
     private final class Storm {
-        private @Nullable Appended appended;
+        private final PendingOperation operation;
+        private final ProduceRequest request;
+        private final int records;
+        private final int copiesPerRound = random.chance(BROADCAST_CHANCE) ? process.brokerCount() : 1;
+        private int roundsLeft = random.between(MIN_ROUNDS, MAX_ROUNDS);
+        private int inFlight;
         private boolean isAllDefinite = true;
+        private boolean isDone;
         private String error = "no response";
 
-        void run(ProduceRequest produce) {
-            BlockingQueue<Future<ProduceResponse>> responses = new LinkedBlockingQueue<>();
-            int inFlight = 0;
-            for (int round = 0; round < MAX_ROUNDS && appended == null; round++) {
-                for (Channel channel : calls.all()) {
-                    ListenableFuture<ProduceResponse> copy = ProduceServiceGrpc.newFutureStub(channel)
-                            .withDeadlineAfter(TIMEOUT_MS, TimeUnit.MILLISECONDS)
-                            .produce(produce);
-                    copy.addListener(() -> responses.add(copy), Runnable::run);
-                    inFlight++;
-                }
-                inFlight -= awaitResponses(responses, System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(ROUND_MS));
-            }
-            // A request still in flight may yet be written.
-            isAllDefinite &= inFlight == 0;
+        Storm(ProducerStamp stamp, long[] values) {
+            this.operation = invoke(new Request.Send(partition.toString(), AckLevel.ALL, true, values));
+            this.request = RawProduce.request(partition, stamp, values);
+            this.records = values.length;
         }
 
-        /** Returns the number of responses received. */
-        private int awaitResponses(BlockingQueue<Future<ProduceResponse>> responses, long untilNanos) {
-            int received = 0;
-            try {
-                while (appended == null) {
-                    Future<ProduceResponse> next = responses.poll(untilNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
-                    if (next == null) {
-                        return received;
-                    }
-                    received++;
-                    onResponse(next);
-                }
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
+        void round() {
+            if (isDone) {
+                return;
             }
-            return received;
-        }
-
-        private void onResponse(Future<ProduceResponse> response) throws InterruptedException {
-            try {
-                onResponse(response.get().getResults(0));
-            } catch (ExecutionException e) {
-                onFailure(
-                        e.getCause() instanceof StatusRuntimeException status
-                                ? FailedCall.of(status)
-                                : new FailedCall(String.valueOf(e.getCause()), false));
+            if (roundsLeft-- == 0) {
+                abandon();
+                return;
             }
+            int first = random.between(0, process.brokerCount() - 1);
+            for (int i = 0; i < copiesPerRound; i++) {
+                inFlight++;
+                call(
+                        (first + i) % process.brokerCount(),
+                        ProduceServiceGrpc.getProduceMethod(),
+                        request,
+                        response -> onResponse(response.getResults(0)),
+                        this::onFailure);
+            }
+            process.schedule(ROUND_MS, this::round);
         }
 
         private void onResponse(PartitionWriteResult result) {
-            if (result.hasAppended()) {
-                appended = result.getAppended();
-            } else {
+            if (!result.hasAppended()) {
                 onFailure(FailedCall.of(result.getError()));
+                return;
+            }
+            inFlight--;
+            if (!isDone) {
+                isDone = true;
+                operation.succeeded(RawProduce.sent(result.getAppended()));
+                sequence = ProducerStamp.sequenceAfter(sequence, records);
+                endTurn();
             }
         }
 
         private void onFailure(FailedCall failure) {
+            inFlight--;
             error = failure.reason();
             isAllDefinite &= failure.isDefinite();
         }
-    }
 
-    @Override
-    public void crash() {
-        close();
-    }
-
-    @Override
-    public void close() {
-        calls.close();
+        private void abandon() {
+            isDone = true;
+            // A request still in flight may yet be written.
+            operation.failed(new FailedCall(error, isAllDefinite && inFlight == 0));
+            epoch++;
+            sequence = 0;
+            endTurn();
+        }
     }
 }

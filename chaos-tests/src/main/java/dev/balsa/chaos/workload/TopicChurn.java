@@ -2,33 +2,38 @@ package dev.balsa.chaos.workload;
 
 import dev.balsa.chaos.history.Request;
 import dev.balsa.chaos.history.Response;
-import dev.balsa.proto.v1.GetTopicResponse;
+import dev.balsa.proto.v1.AddPartitionsRequest;
+import dev.balsa.proto.v1.CreateTopicRequest;
+import dev.balsa.proto.v1.DeleteTopicRequest;
+import dev.balsa.proto.v1.TopicServiceGrpc;
+import io.grpc.MethodDescriptor;
 
 /**
  * Repeatedly creates a topic, adds partitions, alters its config and deletes it, describing it after each step. The
  * partition count is checked as a linearizable register, which detects both lost and resurrected topics.
  */
-final class TopicChurn implements Client {
+public final class TopicChurn extends TopicClient {
+    private static final String INFIX = "-churn-";
     private static final int MAX_PARTITIONS = 3;
     /** Register value of a deleted topic. A topic that never existed has no value. */
     private static final long DELETED = 0;
 
-    private final int process;
-    private final WorkloadContext context;
-    private final TopicCalls calls;
     private int topics;
     private int step;
     private boolean isKnownToHaveExisted;
     private boolean isDeleting;
 
-    TopicChurn(int process, WorkloadContext context) {
-        this.process = process;
-        this.context = context;
-        this.calls = new TopicCalls(context.bootstrap(), process);
+    public TopicChurn(ClientProcess process, WorkloadContext context) {
+        super(process, context);
+    }
+
+    /** Whether this workload created the topic, and so may delete it at any time. */
+    public static boolean owns(String topic) {
+        return topic.contains(INFIX);
     }
 
     private String topic() {
-        return context.topic() + "-churn-" + process + "-" + topics;
+        return context.topic() + INFIX + process.number() + "-" + topics;
     }
 
     private String register() {
@@ -38,70 +43,71 @@ final class TopicChurn implements Client {
     @Override
     public void act() {
         switch (step++) {
-            case 0 -> change(1, calls -> calls.create(topic(), 1));
-            case 2 -> change(2, calls -> calls.addPartitions(topic(), 2));
-            case 4 -> alter();
-            case 5 -> change(MAX_PARTITIONS, calls -> calls.addPartitions(topic(), MAX_PARTITIONS));
-            case 7 -> {
+            case 0 ->
+                set(
+                        1,
+                        TopicServiceGrpc.getCreateTopicMethod(),
+                        CreateTopicRequest.newBuilder()
+                                .setName(topic())
+                                .setPartitions(1)
+                                .build());
+            case 2 -> addPartitions(2);
+            case 4 ->
+                change(
+                        new Request.Admin("set retention.ms of " + topic()),
+                        TopicServiceGrpc.getAlterTopicMethod(),
+                        setConfig(topic(), "retention.ms", 3_600_000),
+                        () -> isKnownToHaveExisted = true);
+            case 6 -> addPartitions(MAX_PARTITIONS);
+            case 8 -> {
                 isDeleting = true;
-                change(DELETED, calls -> calls.delete(topic()));
+                set(
+                        DELETED,
+                        TopicServiceGrpc.getDeleteTopicMethod(),
+                        DeleteTopicRequest.newBuilder().setName(topic()).build());
             }
-            case 9 -> {
+            case 10 -> {
                 topics++;
                 step = 0;
                 isKnownToHaveExisted = false;
                 isDeleting = false;
+                endTurn();
             }
-            default -> describe();
+            default -> read();
         }
     }
 
-    private interface Change {
-        RawCalls.Outcome<?> at(TopicCalls calls);
+    private void addPartitions(int total) {
+        set(
+                total,
+                TopicServiceGrpc.getAddPartitionsMethod(),
+                AddPartitionsRequest.newBuilder()
+                        .setName(topic())
+                        .setPartitions(total)
+                        .build());
     }
 
-    private void change(long partitions, Change change) {
-        Request request = new Request.Write(register(), partitions);
-        long operation = context.history().invoked(process, request);
-        isKnownToHaveExisted |= Changes.record(context, process, operation, request, change.at(calls));
+    private <Q, S> void set(long partitions, MethodDescriptor<Q, S> method, Q request) {
+        change(new Request.Write(register(), partitions), method, request, () -> isKnownToHaveExisted = true);
     }
 
-    private void alter() {
-        Request request = new Request.Admin("set retention.ms of " + topic());
-        long operation = context.history().invoked(process, request);
-        Changes.record(context, process, operation, request, calls.alter(topic(), "retention.ms", 3_600_000));
-    }
-
-    private void describe() {
-        Request request = new Request.Read(register());
-        long operation = context.history().invoked(process, request);
-        switch (calls.describe(topic())) {
-            case RawCalls.Outcome.Done<GetTopicResponse>(GetTopicResponse found) -> {
-                isKnownToHaveExisted = true;
-                long partitions = found.getTopic().getPartitionsCount();
-                context.history().succeeded(process, operation, request, new Response.Value(partitions));
-            }
-            case RawCalls.Outcome.Failed<GetTopicResponse>(FailedCall failure) -> notFound(operation, request, failure);
-        }
-    }
-
-    private void notFound(long operation, Request request, FailedCall failure) {
-        // Unless the topic is known to have existed, it may be either deleted or never created.
-        boolean isConclusive = !isDeleting || isKnownToHaveExisted;
-        if (failure.reason().equals(TopicCalls.UNKNOWN_TOPIC) && isConclusive) {
-            context.history().succeeded(process, operation, request, new Response.Value(isDeleting ? DELETED : null));
-        } else {
-            context.history().rejected(process, operation, request, failure.reason());
-        }
-    }
-
-    @Override
-    public void crash() {
-        close();
-    }
-
-    @Override
-    public void close() {
-        calls.close();
+    private void read() {
+        PendingOperation operation = invoke(new Request.Read(register()));
+        describe(
+                topic(),
+                found -> {
+                    isKnownToHaveExisted = true;
+                    operation.succeeded(
+                            new Response.Value((long) found.getTopic().getPartitionsCount()));
+                },
+                failure -> {
+                    // Unless the topic is known to have existed, it may be either deleted or never created.
+                    boolean isConclusive = !isDeleting || isKnownToHaveExisted;
+                    if (failure.reason().equals("UNKNOWN_TOPIC") && isConclusive) {
+                        operation.succeeded(new Response.Value(isDeleting ? DELETED : null));
+                    } else {
+                        operation.rejected(failure);
+                    }
+                });
     }
 }

@@ -1,37 +1,46 @@
 package dev.balsa.chaos.workload;
 
-import dev.balsa.chaos.history.HistoryWriter;
+import dev.balsa.chaos.history.HistoryRecorder;
 import dev.balsa.client.TopicPartition;
-import dev.balsa.client.admin.BalsaAdmin;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 
 /**
- * State shared by all clients of a run.
+ * State shared by all clients of a run. Thread-safe if the history is.
  *
  * @param topic the main topic, and the prefix of other topic names
  * @param group the main consumer group, and the prefix of other group ids
  * @param processes source of process numbers
  * @param values source of unique record and register values
  */
-record WorkloadContext(
-        String bootstrap,
-        HistoryWriter history,
+public record WorkloadContext(
+        HistoryRecorder history,
         String topic,
         List<TopicPartition> partitions,
         String group,
         AtomicInteger processes,
         AtomicLong values) {
-    WorkloadContext {
+    public WorkloadContext {
         partitions = List.copyOf(partitions);
     }
 
-    /** Creates an admin client with short timeouts. */
-    BalsaAdmin admin() {
-        return new BalsaAdmin(
-                Map.of("bootstrap.servers", bootstrap, "request.timeout.ms", "2000", "default.api.timeout.ms", "4000"));
+    public static WorkloadContext of(HistoryRecorder history, String topic, int partitionCount, String group) {
+        List<TopicPartition> partitions = IntStream.range(0, partitionCount)
+                .mapToObj(number -> new TopicPartition(topic, number))
+                .toList();
+        return new WorkloadContext(history, topic, partitions, group, new AtomicInteger(), new AtomicLong(1));
+    }
+
+    /** Returns the partitions round-robin. */
+    TopicPartition partition(int turn) {
+        return partitions.get(turn % partitions.size());
+    }
+
+    long[] nextValues(int count) {
+        return LongStream.generate(values::getAndIncrement).limit(count).toArray();
     }
 
     /** Returns the topic whose configs serve as registers. */
