@@ -17,7 +17,7 @@ const SERVICES = [FetchService, GroupService, MetadataService, OffsetService, Pr
 
 type Interceptor<Request, Response, Reply> = (request: Request, forward: () => Promise<Response>) => Promise<Reply>;
 
-/** What a client sees when its connection breaks. */
+/** The error that a client gets when its connection breaks. */
 export const CONNECTION_LOST = Object.assign(new Error('connection lost'), { code: status.UNAVAILABLE });
 
 /** A new topic on a real cluster, and clients that reach the cluster only through a proxy that can inject faults. */

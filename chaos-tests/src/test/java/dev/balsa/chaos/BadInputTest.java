@@ -62,8 +62,7 @@ class BadInputTest {
         cluster = ProcessCluster.in(
                 Path.of("target/chaos/bad-input").toAbsolutePath(),
                 3,
-                Stream.concat(Settings.SMALL_JOURNAL.stream(), Stream.of("auto.create.topics.enable=false"))
-                        .toList());
+                Settings.SMALL_JOURNAL);
         cluster.up();
         cluster.balsa("topic", "create", TOPIC, "--partitions", "2", "--replication-factor", "3")
                 .expectSuccess();

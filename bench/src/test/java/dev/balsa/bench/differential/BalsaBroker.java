@@ -17,7 +17,7 @@ final class BalsaBroker implements Broker, AutoCloseable {
     private final BalsaAdmin admin;
 
     BalsaBroker(Path directory) throws IOException {
-        cluster = ProcessCluster.in(directory, 1, List.of("auto.create.topics.enable=false"));
+        cluster = ProcessCluster.in(directory, 1, List.of());
         cluster.up();
         admin = new BalsaAdmin(Map.of("bootstrap.servers", bootstrap()));
     }

@@ -110,17 +110,8 @@ public record MetadataImage(
         return placed;
     }
 
+    /** @throws IllegalStateException if the version would decrease */
     public MetadataImage withVersion(long newVersion) {
-        return new MetadataImage(
-                newVersion,
-                nextGroupId,
-                nextProducerId,
-                plainProducerIdLimit,
-                brokers,
-                topics,
-                topicNames,
-                partitions,
-                featureLevel,
-                fenced);
+        return new ImageBuilder(this).version(newVersion).image();
     }
 }

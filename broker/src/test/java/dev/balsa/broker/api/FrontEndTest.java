@@ -13,6 +13,7 @@ import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.ReplicaFixture;
+import dev.balsa.broker.testing.TestContext;
 import dev.balsa.common.record.ProducerStamp;
 import dev.balsa.raft.GroupId;
 import java.util.List;
@@ -21,14 +22,14 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Uses the application layer as a front end without gRPC would. */
-class FrontEndTest implements RequestContext, LeaderLookup {
+class FrontEndTest implements LeaderLookup {
     private static final PartitionId LOCAL = new PartitionId("orders", 0);
     private static final PartitionId REMOTE = new PartitionId("logs", 0);
     private static final LeaderAddress REMOTE_LEADER = new LeaderAddress(2, "broker2:9092", 5);
 
     private final ReplicaFixture world = new ReplicaFixture();
     private final ClientMemory budgets = ClientMemory.withDefaults();
-    private final MemoryAccount account = new MemoryAccount(budgets, new ClientMemory.Shares());
+    private final TestContext context = new TestContext(budgets);
     private final PartitionRouter router = new PartitionRouter(1, this, world.replicas);
     private final ProducerIds ids = (onId, _) -> onId.accept(1);
     private final ProduceApi produce = new ProduceApi(
@@ -39,7 +40,6 @@ class FrontEndTest implements RequestContext, LeaderLookup {
             budgets.produce(),
             world.clock);
     private final FetchApi fetch = new FetchApi(router, world.clock, Runnable::run);
-    private Runnable cancelHandler = () -> {};
 
     @BeforeEach
     void lead() {
@@ -49,7 +49,7 @@ class FrontEndTest implements RequestContext, LeaderLookup {
     @Test
     void longPollReturnsTheProducedBatchAndStaysChargedUntilTheAccountCloses() throws FailureException {
         var fetched = longPoll();
-        var produced = produce.produce(this, request(LOCAL), null);
+        var produced = produce.produce(context, request(LOCAL), null);
         world.group.run();
         assertFalse(fetched.isDone() || produced.isDone());
 
@@ -59,21 +59,21 @@ class FrontEndTest implements RequestContext, LeaderLookup {
         assertEquals(1, records.nextOffset());
         assertEquals(
                 records.batches().getFirst().remaining(), budgets.responses().usedBytes());
-        account.close();
+        context.memory().close();
         assertEquals(0, budgets.responses().usedBytes() + budgets.produce().usedBytes());
     }
 
     @Test
     void cancellingALongPollCancelsItsFuture() throws FailureException {
         var fetched = longPoll();
-        cancelHandler.run();
+        context.cancel();
         assertTrue(fetched.isCancelled());
     }
 
     @Test
     void remotePartitionNamesItsLeaderWithoutForwarding() throws FailureException {
         Failure failure =
-                failure(produce.produce(this, request(REMOTE), null).resultNow().getFirst());
+                failure(produce.produce(context, request(REMOTE), null).resultNow().getFirst());
         assertEquals(ErrorReason.NOT_LEADER, failure.reason());
         assertEquals(REMOTE_LEADER, failure.leader());
     }
@@ -81,13 +81,13 @@ class FrontEndTest implements RequestContext, LeaderLookup {
     @Test
     void incompleteForwardedResponseLeavesTheOutcomeUnknown() throws FailureException {
         var produced =
-                produce.produce(this, request(REMOTE), (_, _, _) -> CompletableFuture.completedFuture(List.of()));
+                produce.produce(context, request(REMOTE), (_, _, _) -> CompletableFuture.completedFuture(List.of()));
         assertFalse(failure(produced.resultNow().getFirst()).definitelyNotWritten());
     }
 
     private CompletableFuture<List<Result<FetchedRecords>>> longPoll() throws FailureException {
         var fetched = fetch.fetch(
-                this,
+                context,
                 new FetchApi.Request(
                         List.of(new FetchApi.Partition(LOCAL, 0, 0, 0)),
                         10_000,
@@ -116,40 +116,5 @@ class FrontEndTest implements RequestContext, LeaderLookup {
     @Override
     public String endpoint(int brokerId) {
         return REMOTE_LEADER.endpoint();
-    }
-
-    @Override
-    public String principal() {
-        return ANONYMOUS;
-    }
-
-    @Override
-    public String listener() {
-        return "test";
-    }
-
-    @Override
-    public String clientHost() {
-        return "";
-    }
-
-    @Override
-    public long remainingNanos() {
-        return Long.MAX_VALUE;
-    }
-
-    @Override
-    public boolean isCancelled() {
-        return false;
-    }
-
-    @Override
-    public void onCancel(Runnable handler) {
-        cancelHandler = handler;
-    }
-
-    @Override
-    public MemoryAccount memory() {
-        return account;
     }
 }

@@ -62,7 +62,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What is acknowledged is readable: validation, decoded fetches, timestamps and lookups by time, over gRPC. */
+/** Acknowledged records are readable: validation, decoded fetches, timestamps and lookups by time, over gRPC. */
 class RecordPathTest {
     private static final long NOW_MS = Batches.TIME_MS;
     private static final int ATTRIBUTES_AT = 21;

@@ -50,7 +50,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a broker rejects as malformed, ambiguous or too large, and what it must still accept. */
+/** A broker rejects malformed, ambiguous and oversized requests, and still accepts similar valid ones. */
 class InvalidRequestTest {
     private static final TopicPartition ORDERS = target("orders", 0);
 

@@ -6,9 +6,17 @@ import dev.balsa.broker.api.RequestContext;
 
 /** A request without a deadline, which the test can cancel. */
 public final class TestContext implements RequestContext {
-    private final MemoryAccount memory = new MemoryAccount(ClientMemory.withDefaults(), new ClientMemory.Shares());
+    private final MemoryAccount memory;
     private Runnable cancelHandler = () -> {};
     private boolean isCancelled;
+
+    public TestContext() {
+        this(ClientMemory.withDefaults());
+    }
+
+    public TestContext(ClientMemory budgets) {
+        this.memory = new MemoryAccount(budgets, new ClientMemory.Shares());
+    }
 
     public void cancel() {
         isCancelled = true;

@@ -24,6 +24,7 @@ import java.util.stream.Stream;
  */
 public final class ProcessCluster implements AutoCloseable {
     private static final String DISTRIBUTION = "balsa.distribution";
+    private static final String AUTO_CREATE_TOPICS = "auto.create.topics.enable=";
     private static final long COMMAND_TIMEOUT_SECONDS = 120;
 
     private final Path home;
@@ -45,7 +46,8 @@ public final class ProcessCluster implements AutoCloseable {
      * Prepares a new cluster without starting it.
      *
      * @param home holds the cluster directory and profile; a cluster left by an earlier run is stopped and deleted
-     * @param configs broker options, each as {@code key=value}
+     * @param configs broker options, each as {@code key=value}. As in production, and unlike under plain {@code balsa up},
+     *     topics are not created automatically by default: a late write must not bring back a lost or deleted topic.
      */
     public static ProcessCluster in(Path home, int brokers, List<String> configs) throws IOException {
         Files.createDirectories(home);
@@ -67,6 +69,9 @@ public final class ProcessCluster implements AutoCloseable {
                 directory().toString()));
         if (!Files.exists(directory().resolve("cluster.properties"))) {
             arguments.addAll(List.of("--port", Integer.toString(ports.first())));
+        }
+        if (configs.stream().noneMatch(config -> config.startsWith(AUTO_CREATE_TOPICS))) {
+            arguments.addAll(List.of("--config", AUTO_CREATE_TOPICS + false));
         }
         configs.forEach(config -> arguments.addAll(List.of("--config", config)));
         return balsa(arguments.toArray(String[]::new)).expectSuccess();

@@ -13,7 +13,7 @@ final class AssignedPartition {
     static final long NO_POSITION = -1;
 
     /**
-     * What the application has asked for since it last assigned, paused or moved the partition. Other calls also run
+     * The application's demand since it last assigned, paused or moved the partition. Other calls also run
      * the event loop, and must not resolve or reset a position as a side effect.
      */
     private enum Demand {

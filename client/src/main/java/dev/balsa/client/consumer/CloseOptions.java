@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The arguments of {@link Consumer#close(CloseOptions)}. Not thread-safe. */
 public final class CloseOptions {
-    /** What happens to the group membership. */
+    /** The effect of closing on the group membership. */
     public enum GroupMembershipOperation {
         /** Leave the group and release the partitions, even as a static member. */
         LEAVE_GROUP,
