@@ -59,10 +59,7 @@ class BadInputTest {
 
     @BeforeAll
     static void startCluster() throws IOException {
-        cluster = ProcessCluster.in(
-                Path.of("target/chaos/bad-input").toAbsolutePath(),
-                3,
-                Settings.SMALL_JOURNAL);
+        cluster = ProcessCluster.in(Path.of("target/chaos/bad-input").toAbsolutePath(), 3, Settings.SMALL_JOURNAL);
         cluster.up();
         cluster.balsa("topic", "create", TOPIC, "--partitions", "2", "--replication-factor", "3")
                 .expectSuccess();

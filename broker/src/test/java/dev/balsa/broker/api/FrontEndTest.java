@@ -72,8 +72,8 @@ class FrontEndTest implements LeaderLookup {
 
     @Test
     void remotePartitionNamesItsLeaderWithoutForwarding() throws FailureException {
-        Failure failure =
-                failure(produce.produce(context, request(REMOTE), null).resultNow().getFirst());
+        Failure failure = failure(
+                produce.produce(context, request(REMOTE), null).resultNow().getFirst());
         assertEquals(ErrorReason.NOT_LEADER, failure.reason());
         assertEquals(REMOTE_LEADER, failure.leader());
     }

@@ -62,15 +62,10 @@ public final class RawMember extends RawClient {
         this.memberId = newId();
         this.nextHeartbeatMs = process.nowMs();
         this.nextStaleCommitMs = process.nowMs();
-        scheduleLeave();
     }
 
     private String newId() {
         return new UUID(random.nextLong(), random.nextLong()).toString();
-    }
-
-    private void scheduleLeave() {
-        leavesMs = process.nowMs() + random.between(STAY_MIN_MS, STAY_MAX_MS);
     }
 
     private String member() {
@@ -148,6 +143,10 @@ public final class RawMember extends RawClient {
             nextHeartbeatMs = sentMs + HEARTBEAT_MS;
             return;
         }
+        if (epoch == 0) {
+            // The stay starts only now, so that a member of a slow cluster still gets to read.
+            leavesMs = process.nowMs() + random.between(STAY_MIN_MS, STAY_MAX_MS);
+        }
         // The next heartbeat stays due, to acknowledge the revocation immediately.
         assigned = response.getAssignment().getTopicsList().stream()
                 .flatMap(topic ->
@@ -196,14 +195,13 @@ public final class RawMember extends RawClient {
     }
 
     private void leaveIfDue(Runnable then) {
-        if (process.nowMs() < leavesMs) {
+        if (epoch == 0 || process.nowMs() < leavesMs) {
             then.run();
             return;
         }
         release(List.copyOf(positions.keySet()), false);
         leave("it will rejoin", () -> {
             rejoin();
-            scheduleLeave();
             then.run();
         });
     }
