@@ -99,7 +99,7 @@ class RequestFuzzTest {
                 assertEquals(List.of(), steady.failures());
                 assertEquals(0, steady.unread(), "records that were written and not read");
                 assertTrue(steady.latencyMs(1) < MAX_LATENCY_MS, "a record took " + steady.latencyMs(1) + " ms");
-                assertTrue(fuzzer.served().size() >= 25, "requests get past validation only in " + fuzzer.served());
+                assertTrue(fuzzer.served().size() >= 29, "requests get past validation only in " + fuzzer.served());
             }
         }
     }

@@ -23,7 +23,7 @@ import java.util.zip.CRC32C;
 
 /**
  * Generates encoded requests from their descriptors. Most values are plausible for their field, so that requests get
- * past validation and act on each other's topics and groups; the rest are extreme, ill-typed or corrupt.
+ * past validation and act on each other's topics, groups and transactional ids; the rest are extreme, ill-typed or corrupt.
  */
 final class RequestGenerator {
     private static final int MAX_BYTES = 8 << 20;
@@ -65,6 +65,7 @@ final class RequestGenerator {
 
     private final Random random;
     private final long producerId;
+    private long sequence;
     private double hostility;
     private boolean isHuge;
     private boolean mayWait;
@@ -183,6 +184,7 @@ final class RequestGenerator {
         }
         return switch (name) {
             case "producer_id" -> producerId;
+            case "sequence" -> ++sequence - random.nextInt(3);
             case "session_timeout_ms" -> 6_000;
             case "max_wait_ms" -> random.nextInt(20);
             case "partition", "replication_factor", "replicas" -> random.nextInt(2);
@@ -203,6 +205,10 @@ final class RequestGenerator {
         return switch (field.getName()) {
             case "topic", "topics", "name" -> "fuzz-" + random.nextInt(6);
             case "group" -> "group-" + random.nextInt(6);
+            case "transactional_id" ->
+                field.getContainingType().getName().startsWith("Produce") && random.nextInt(4) > 0
+                        ? ""
+                        : "transaction-" + random.nextInt(6);
             case "member_id" -> random.nextInt(4) == 0 ? "" : "member-" + random.nextInt(4);
             case "instance_id" -> random.nextInt(4) == 0 ? "instance-" + random.nextInt(2) : "";
             case "topic_id" -> random.nextInt(8) == 0 ? new UUID(random.nextLong(), 1).toString() : "";
