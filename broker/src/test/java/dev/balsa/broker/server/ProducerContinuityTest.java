@@ -14,12 +14,14 @@ import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.producer.BalsaProducer;
 import dev.balsa.client.producer.Producer;
 import dev.balsa.client.producer.ProducerRecord;
+import dev.balsa.client.producer.RecordMetadata;
 import dev.balsa.client.serialization.StringSerializer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -92,23 +94,32 @@ class ProducerContinuityTest {
 
     @Test
     void followsRecreatedTopicAndLogsFailuresWithoutCallback() throws Exception {
-        send(0, "before");
-        send(1, "before");
-        try (BalsaAdmin admin = new BalsaAdmin(options)) {
-            admin.deleteTopic(TOPIC);
-        }
-        BrokerCalls.create(brokers, 1, TOPIC, 1, 1);
+        // The record stays buffered until flush. Sent after the topic has shrunk, it would wait for metadata instead.
+        producer.close();
+        producer = new BalsaProducer<>(
+                Map.of("bootstrap.servers", address(1), "linger.ms", "90000"),
+                new StringSerializer(),
+                new StringSerializer());
+        producer.send(new ProducerRecord<>(TOPIC, 0, null, "before"));
+        producer.send(new ProducerRecord<>(TOPIC, 1, null, "before"));
+        producer.flush();
+        Future<RecordMetadata> buffered = producer.send(new ProducerRecord<>(TOPIC, 1, null, "lost"));
         Logger logger = (Logger) LoggerFactory.getLogger("dev.balsa.client.producer");
         ListAppender<ILoggingEvent> log = new ListAppender<>();
         log.start();
         logger.addAppender(log);
-        try {
-            ExecutionException failed = assertThrows(ExecutionException.class, () -> send(1, "lost"));
+        try (BalsaAdmin admin = new BalsaAdmin(options)) {
+            admin.deleteTopic(TOPIC);
+            BrokerCalls.create(brokers, 1, TOPIC, 1, 1);
+            producer.flush();
+            ExecutionException failed = assertThrows(ExecutionException.class, buffered::get);
             assertInstanceOf(UnknownTopicOrPartitionException.class, failed.getCause());
         } finally {
             logger.detachAppender(log);
         }
         assertTrue(log.list.toString().contains("Failed to send 1 records to logs-1"), log.list::toString);
-        assertEquals(0, send(0, "after"));
+        Future<RecordMetadata> after = producer.send(new ProducerRecord<>(TOPIC, 0, null, "after"));
+        producer.flush();
+        assertEquals(0, after.get().offset());
     }
 }
