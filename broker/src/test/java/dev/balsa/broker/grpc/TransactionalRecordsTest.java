@@ -10,12 +10,17 @@ import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.fetch.OffsetBounds;
 import dev.balsa.broker.partition.produce.Acks;
+import dev.balsa.broker.partition.produce.BatchProposal;
+import dev.balsa.broker.partition.produce.CheckedBatch;
+import dev.balsa.broker.partition.producerstate.MarkerPayload;
+import dev.balsa.broker.retention.ControlProposal;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.FakeGroup;
 import dev.balsa.broker.testing.FakeLog;
 import dev.balsa.broker.testing.FakeRegistrar;
 import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.broker.transaction.TransactionIdentity;
+import dev.balsa.broker.transaction.TransactionMarker;
 import dev.balsa.common.record.ProducerStamp;
 import dev.balsa.proto.v1.AckLevel;
 import dev.balsa.proto.v1.FetchPartition;
@@ -40,13 +45,18 @@ import dev.balsa.proto.v1.RecordFormat;
 import dev.balsa.proto.v1.SubscribeRequest;
 import dev.balsa.proto.v1.SubscribeResponse;
 import dev.balsa.raft.GroupId;
+import dev.balsa.raft.core.Proposal;
 import dev.balsa.raft.core.RaftSettings;
+import dev.balsa.raft.log.Entry;
+import dev.balsa.raft.log.EntryKind;
 import io.grpc.Channel;
 import io.grpc.Status;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -240,6 +250,67 @@ class TransactionalRecordsTest {
         var _ = world.mark(PRODUCER, 1, false);
         commit();
         assertEquals(301, lookUp(byTime, COMMITTED));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void recordsThatSurviveADeletionShareTheOutcomeOfTheirTransaction(boolean isCommit) {
+        var stamp = new ProducerStamp(PRODUCER, (short) 0, 0, true);
+        world.produce(Batches.checked(Batches.bytes(stamp, "a", "b")), Acks.QUORUM);
+        commit();
+        world.replica.deleteRecords(1, _ -> {}, _ -> {});
+        commit();
+        var byTime = ListOffsetsPartition.newBuilder().setTimestampMs(0);
+        assertEquals("[] next 1 stable 1", text(fetch(false, fetchFrom(1))));
+        assertEquals(-1, lookUp(byTime, COMMITTED));
+        var _ = world.mark(PRODUCER, 0, isCommit);
+        commit();
+        assertEquals((isCommit ? "[1]" : "[]") + " next 2 stable 2", text(fetch(false, fetchFrom(1))));
+        assertEquals(isCommit ? 1 : -1, lookUp(byTime, COMMITTED));
+    }
+
+    @Test
+    void controlBatchCannotEndATransaction() {
+        ByteBuffer batch = Batches.bytes(new ProducerStamp(PRODUCER, (short) 0, 0, true), "a");
+        byte[] control = ByteString.copyFrom(batch).toByteArray();
+        // Sets the control attribute, and the checksum that covers it.
+        control[22] |= 0x20;
+        CRC32C crc = new CRC32C();
+        crc.update(control, 21, control.length - 21);
+        ByteBuffer.wrap(control).putInt(17, (int) crc.getValue());
+        var write = write(PRODUCER).clearProducer().setEncodedBatch(ByteString.copyFrom(control));
+        assertTrue(produce(false, request().addWrites(write))
+                .getError()
+                .getMessage()
+                .contains("control batch"));
+    }
+
+    @Test
+    void oneFetchExaminesABoundedAmountOfAbortedData() throws IOException {
+        var request = FetchRequest.newBuilder().setIsolationLevel(COMMITTED);
+        var stamp = new ProducerStamp(PRODUCER, (short) 0, 0, true);
+        CheckedBatch batch = Batches.checked(Batches.bytes(stamp, "x".repeat(1_000_000)));
+        List<FakeGroup> groups = new ArrayList<>();
+        for (int partition = 1; partition <= 20; partition++) {
+            FakeGroup group = startLeader(new GroupId(1 + partition), partition);
+            var abort = new TransactionMarker(PRODUCER, (short) 0, 1, false, true);
+            for (Proposal proposal : List.of(
+                    new BatchProposal(batch), new ControlProposal(EntryKind.MARKER, MarkerPayload.encode(abort)))) {
+                Entry last = group.entries().getLast();
+                group.receive(List.of(group.factory().create(last, last.index() + 1, 1, proposal)));
+            }
+            group.commitAll();
+            groups.add(group);
+            request.addPartitionsBuilder()
+                    .setTarget(GrpcFixture.TARGET.toBuilder().setPartition(partition));
+        }
+        var call = fetch(false, request);
+        groups.forEach(FakeGroup::run);
+        assertEquals(
+                17,
+                call.response().getPartitionsList().stream()
+                        .mapToLong(partition -> partition.getData().getNextOffset())
+                        .sum());
     }
 
     /** Offset 0 is committed, 1, 2 and 4 are aborted, 5 is open, and 3 and 6 are not transactional. */

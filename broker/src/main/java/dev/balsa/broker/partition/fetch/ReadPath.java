@@ -362,7 +362,9 @@ public final class ReadPath {
             if (scan.fromOffset() < startOffset()) {
                 retry.run();
             } else {
-                Callbacks.complete(found, match.filter(record -> record.offset() < highWatermark));
+                // The last stable offset may lie inside a batch if the log start offset does.
+                long endOffset = Math.min(highWatermark, scan.stableOffset());
+                Callbacks.complete(found, match.filter(record -> record.offset() < endOffset));
             }
         };
         Consumer<Exception> broken = problem -> {
