@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -41,6 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
  *
  * <p>{@code -Dbalsa.fuzz.requests=1000000} scales the run, and {@code -Dbalsa.fuzz.seed=N} selects other requests.
  */
+@Tag("long")
 class RequestFuzzTest {
     private static final long REQUESTS = Long.getLong("balsa.fuzz.requests", 10_000);
     private static final long MAX_LATENCY_MS = 30_000;

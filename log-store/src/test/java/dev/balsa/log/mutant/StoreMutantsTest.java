@@ -11,6 +11,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.LongFunction;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Checks that the store's tests detect every mutant within a seed budget. {@code -Dbalsa.mutants=<regular expression>}
  * selects mutants.
  */
+@Tag("long")
 class StoreMutantsTest {
     private static final int SEED_BUDGET = 150;
 

@@ -26,6 +26,7 @@ import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests that the simulator detects mutants within a few seeds. Runs a time-limited subset that rotates daily; {@code
  * -Dbalsa.mutants.rotation=<number>} overrides the rotation and {@code simulation/mutants} runs them all.
  */
+@Tag("long")
 class MutantsTest {
     private static final List<Mutant> ALL = new MutantCatalogue(Path.of("")).mutants();
     private static final int MIN_MUTANTS = 3;
