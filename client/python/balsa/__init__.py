@@ -1,20 +1,23 @@
 """Producer, consumer and admin client for Balsa. Durations are in seconds, timestamps in milliseconds since 1970."""
 
-from ._admin import Admin, TopicDescription
+from ._admin import Admin, TopicDescription, TransactionDescription
 from ._consumer import Consumer
 from ._errors import BalsaError
 from ._partitioner import partition_for_key
 from ._producer import Producer
-from ._records import ConsumerRecord, RecordMetadata, TopicPartition
+from ._records import ConsumerRecord, GroupOffsets, ProducerRecord, RecordMetadata, TopicPartition
 
 __all__ = [
     "Admin",
     "BalsaError",
     "Consumer",
     "ConsumerRecord",
+    "GroupOffsets",
     "Producer",
+    "ProducerRecord",
     "RecordMetadata",
     "TopicDescription",
     "TopicPartition",
+    "TransactionDescription",
     "partition_for_key",
 ]

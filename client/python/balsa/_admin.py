@@ -4,8 +4,8 @@ from typing import Any, TypeVar
 
 from ._cluster import Cluster
 from ._errors import AttemptError, of_partition
-from ._records import TopicPartition, target
-from .v1 import fetch_pb2, group_pb2, offset_pb2, topic_pb2
+from ._records import IsolationLevel, TopicPartition, isolation, target
+from .v1 import fetch_pb2, group_pb2, offset_pb2, topic_pb2, transaction_pb2
 
 Response = TypeVar("Response")
 
@@ -22,8 +22,42 @@ class TopicDescription:
     configs: Mapping[str, str]
 
 
+@dataclass(frozen=True)
+class TransactionDescription:
+    """A transactional id and its latest transaction.
+
+    Attributes:
+        state: EMPTY, ONGOING, PREPARE_COMMIT, PREPARE_ABORT, COMPLETE_COMMIT or COMPLETE_ABORT.
+        started_at_ms: None if no transaction is open.
+        partitions: those of the open transaction; not filled by list_transactions.
+        last_sequence: the highest sequence of Producer.write_transaction, or 0.
+    """
+
+    transactional_id: str
+    state: str
+    producer_id: int
+    producer_epoch: int
+    timeout: float
+    started_at_ms: int | None
+    partitions: Sequence[TopicPartition]
+    last_sequence: int
+
+
+def _transaction(message: transaction_pb2.TransactionDescription) -> TransactionDescription:
+    return TransactionDescription(
+        message.transactional_id,
+        transaction_pb2.TransactionState.Name(message.state).removeprefix("TRANSACTION_STATE_"),
+        message.producer_id,
+        message.producer_epoch,
+        message.transaction_timeout_ms / 1000,
+        message.started_at_ms if message.HasField("started_at_ms") else None,
+        [TopicPartition(entry.topic, entry.partition) for entry in message.partitions],
+        message.last_sequence,
+    )
+
+
 class Admin:
-    """Manages topics and consumer groups. Thread-safe.
+    """Manages topics, consumer groups and transactions. Thread-safe.
 
     Methods raise BalsaError. A change whose outcome is unknown is not retried.
 
@@ -81,9 +115,9 @@ class Admin:
         """Returns the log start offset."""
         return self._list_offset(fetch_pb2.ListOffsetsPartition(target=target(partition), earliest=True))
 
-    def end_offset(self, partition: TopicPartition) -> int:
-        """Returns the high watermark."""
-        return self._list_offset(fetch_pb2.ListOffsetsPartition(target=target(partition), latest=True))
+    def end_offset(self, partition: TopicPartition, isolation_level: IsolationLevel = "read_uncommitted") -> int:
+        """Returns the high watermark, or with "read_committed" the last stable offset."""
+        return self._list_offset(fetch_pb2.ListOffsetsPartition(target=target(partition), latest=True), isolation_level)
 
     def offset_for_time(self, partition: TopicPartition, timestamp_ms: int) -> int | None:
         """Returns the offset of the first record with at least this timestamp, or None."""
@@ -91,7 +125,7 @@ class Admin:
         return None if offset < 0 else offset
 
     def group_offsets(self, group: str) -> dict[TopicPartition, int]:
-        """Returns the committed offsets of a group."""
+        """Returns the committed offsets of a group. Those of a transaction appear shortly after its commit."""
         response = self._read(offset_pb2.FetchOffsetsRequest(group=group), offset_pb2.FetchOffsetsResponse)
         return {
             TopicPartition(entry.target.topic, entry.target.partition): entry.offset
@@ -102,6 +136,27 @@ class Admin:
     def delete_group(self, group: str) -> None:
         """Deletes a group without members, and its committed offsets."""
         self._change(group_pb2.DeleteGroupRequest(group=group), group_pb2.DeleteGroupResponse)
+
+    def list_transactions(self) -> list[TransactionDescription]:
+        """Returns all transactional ids, in order."""
+        found: list[TransactionDescription] = []
+        request = transaction_pb2.ListTransactionsRequest()
+        while True:
+            page = self._read(request, transaction_pb2.ListTransactionsResponse)
+            found += map(_transaction, page.transactions)
+            if not page.next_start_after:
+                return found
+            request.start_after = page.next_start_after
+
+    def describe_transaction(self, transactional_id: str) -> TransactionDescription:
+        """Raises UNKNOWN_TRANSACTIONAL_ID if the id was never used or has expired."""
+        request = transaction_pb2.DescribeTransactionRequest(transactional_id=transactional_id)
+        return _transaction(self._read(request, transaction_pb2.DescribeTransactionResponse).transaction)
+
+    def abort_transaction(self, transactional_id: str) -> bool:
+        """Aborts the id's open transaction, as its timeout would. Returns False if there is none."""
+        request = transaction_pb2.AbortTransactionRequest(transactional_id=transactional_id)
+        return bool(self._change(request, transaction_pb2.AbortTransactionResponse).aborted)
 
     def close(self) -> None:
         self._cluster.close()
@@ -115,12 +170,12 @@ class Admin:
     def _read(self, request: Any, response: type[Response]) -> Response:
         return self._cluster.request(request, response, self._timeout)
 
-    def _change(self, request: Any, response: type[Response]) -> None:
+    def _change(self, request: Any, response: type[Response]) -> Response:
         # Finds a live broker first, because a refused connection looks like an unknown outcome.
         self._cluster.refresh((), self._timeout)
-        self._cluster.request(request, response, self._timeout, idempotent=False)
+        return self._cluster.request(request, response, self._timeout, idempotent=False)
 
-    def _list_offset(self, query: fetch_pb2.ListOffsetsPartition) -> int:
+    def _list_offset(self, query: fetch_pb2.ListOffsetsPartition, level: IsolationLevel = "read_uncommitted") -> int:
         def check(response: fetch_pb2.ListOffsetsResponse) -> None:
             if not response.offsets[0].HasField("error"):
                 return
@@ -131,6 +186,6 @@ class Admin:
                     raise AttemptError("NO_LEADER", error.message)
             raise error
 
-        request = fetch_pb2.ListOffsetsRequest(partitions=[query])
+        request = fetch_pb2.ListOffsetsRequest(partitions=[query], isolation_level=isolation(level))
         response = self._cluster.request(request, fetch_pb2.ListOffsetsResponse, self._timeout, check=check)
         return int(response.offsets[0].offset)

@@ -8,14 +8,21 @@ from ._cluster import Cluster
 from ._errors import BalsaError, of_partition
 from ._fetcher import Cursor, Fetcher, OffsetReset
 from ._member import GroupOptions, Member, Membership
-from ._records import ConsumerRecord, TopicPartition, target
-from .v1.offset_pb2 import CommitOffsetsRequest, CommitOffsetsResponse, OffsetCommit
+from ._records import (
+    MAX_COMMIT_OFFSETS,
+    ConsumerRecord,
+    GroupOffsets,
+    IsolationLevel,
+    TopicPartition,
+    isolation,
+    offset_commits,
+)
+from .v1.offset_pb2 import CommitOffsetsRequest, CommitOffsetsResponse
 
 RebalanceCallback = Callable[[list[TopicPartition]], object]
 log = logging.getLogger("balsa")
 
 _AUTO_COMMIT_TIMEOUT = 5.0
-_MAX_COMMIT_OFFSETS = 5_000
 _TICK = 0.1
 
 
@@ -34,6 +41,7 @@ class Consumer:
             OFFSET_OUT_OF_RANGE. With "latest", a partition created after the subscription is read from its start.
         auto_commit_interval: seconds between commits of the records that earlier polls returned; None disables them.
             Automatic commits also precede a revocation and close.
+        isolation_level: with "read_committed", poll omits aborted transactions and stops at the first open one.
         session_timeout: seconds without a heartbeat after which the coordinator removes this member.
         heartbeat_interval: seconds between heartbeats, which a background thread sends.
         max_poll_interval: seconds without a poll after which this member leaves its group.
@@ -49,6 +57,7 @@ class Consumer:
         single_address: bool = False,
         auto_offset_reset: OffsetReset = "latest",
         auto_commit_interval: float | None = 5.0,
+        isolation_level: IsolationLevel = "read_uncommitted",
         session_timeout: float = 45.0,
         heartbeat_interval: float = 3.0,
         max_poll_interval: float = 300.0,
@@ -59,6 +68,7 @@ class Consumer:
             raise ValueError(f"auto_offset_reset is {auto_offset_reset!r}; use 'earliest', 'latest' or 'none'")
         if not 0 < heartbeat_interval < session_timeout or max_poll_interval <= 0:
             raise ValueError("intervals must be positive, and heartbeat_interval must be below session_timeout")
+        level = isolation(isolation_level)
         self._options = GroupOptions(
             group or "", client_id, assignor, session_timeout, heartbeat_interval, max_poll_interval
         )
@@ -66,7 +76,7 @@ class Consumer:
         self._next_auto_commit = time.monotonic() + (auto_commit_interval or 0)
         self._wake = threading.Event()
         self._cluster = Cluster(bootstrap, single_address, self._wake.set)
-        self._fetcher = Fetcher(self._cluster, group or None, auto_offset_reset, self._wake.set)
+        self._fetcher = Fetcher(self._cluster, group or None, auto_offset_reset, level, self._wake.set)
         self._cursors = self._fetcher.cursors
         self._member: Member | None = None
         # The membership that the cursors reflect, which may be older than the heartbeat thread's.
@@ -156,23 +166,15 @@ class Consumer:
             self._wake.wait(min(remaining, _TICK))
 
     def __iter__(self) -> Iterator[ConsumerRecord]:
-        """Yields records until the consumer is closed. The position never passes the last record yielded."""
+        """Yields records until the consumer is closed. The position never passes a record that is to come."""
         while not self._closed:
             yield from self.poll(math.inf, max_records=1)
 
     def commit(self, offsets: Mapping[TopicPartition, int] | None = None, timeout: float = 60.0) -> None:
         """Commits the offsets of the next records to read, by default the positions, and waits for the response."""
-        if not self._options.group:
-            raise ValueError("commit needs a group; pass one to the constructor")
-        if offsets is None:
-            offsets = {name: cursor.position for name, cursor in self._cursors.items() if cursor.position is not None}
-        commits = []
-        for partition, offset in offsets.items():
-            cursor = self._cursor(partition) if self._member else self._cursors.get(partition)
-            topic_id = cursor.topic_id if cursor else ""
-            commits.append(OffsetCommit(target=target(TopicPartition(*partition)), topic_id=topic_id, offset=offset))
-        for start in range(0, len(commits), _MAX_COMMIT_OFFSETS):
-            request = CommitOffsetsRequest(group=self._options.group, offsets=commits[start:][:_MAX_COMMIT_OFFSETS])
+        commits = offset_commits(self._group_offsets(offsets))
+        for start in range(0, len(commits), MAX_COMMIT_OFFSETS):
+            request = CommitOffsetsRequest(group=self._options.group, offsets=commits[start:][:MAX_COMMIT_OFFSETS])
             if self._membership:
                 self._commit_sequence += 1
                 request.member_id, request.member_epoch = self._membership.member_id, self._membership.epoch
@@ -180,6 +182,12 @@ class Consumer:
             for result in self._cluster.request(request, CommitOffsetsResponse, timeout).offsets:
                 if result.HasField("error"):
                     raise of_partition(result.error)
+
+    def group_offsets(self, offsets: Mapping[TopicPartition, int] | None = None) -> GroupOffsets:
+        """Returns offsets for a transaction, by default the positions, with the membership that entitles to them."""
+        if self._auto_commit_interval is not None:
+            raise ValueError("automatic commits would bypass the transaction; set auto_commit_interval=None")
+        return self._group_offsets(offsets)
 
     def position(self, partition: TopicPartition, timeout: float = 60.0) -> int:
         """Returns the offset of the next record, and looks it up if necessary."""
@@ -206,6 +214,11 @@ class Consumer:
     def seek_to_end(self, partition: TopicPartition) -> None:
         """Takes effect at the next poll or position."""
         self._restart(partition).reset = "latest"
+
+    def seek_to_committed(self) -> None:
+        """Returns all assigned partitions to their committed offsets. Call it after an aborted transaction."""
+        for old in list(self._cursors.values()):
+            self._restart(old.partition).reset_offset = old.reset_offset
 
     def pause(self, partitions: Iterable[TopicPartition]) -> None:
         """Stops returning records of these partitions, until resume or until they are revoked."""
@@ -245,6 +258,15 @@ class Consumer:
         if partition not in self._cursors:
             raise BalsaError("PARTITION_NOT_OWNED", f"{partition} is not assigned to this consumer; see assignment()")
         return self._cursors[partition]
+
+    def _group_offsets(self, offsets: Mapping[TopicPartition, int] | None) -> GroupOffsets:
+        if not self._options.group:
+            raise ValueError("committing needs a group; pass one to the constructor")
+        if offsets is None:
+            offsets = {name: cursor.position for name, cursor in self._cursors.items() if cursor.position is not None}
+        topic_ids = {name: self._cursor(name).topic_id for name in offsets if self._member or name in self._cursors}
+        member_id, epoch = (self._membership.member_id, self._membership.epoch) if self._membership else ("", 0)
+        return GroupOffsets(self._options.group, dict(offsets), {}, member_id, epoch, topic_ids)
 
     def _restart(self, partition: TopicPartition) -> Cursor:
         old = self._cursor(partition)

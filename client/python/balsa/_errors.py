@@ -15,6 +15,7 @@ _RETRIABLE = _UNKNOWN_OUTCOME | {
     "THROTTLED",
     "DISK_FULL",
     "NOT_COORDINATOR",
+    "UNSTABLE_OFFSET",
 }
 
 
@@ -23,9 +24,14 @@ class BalsaError(Exception):
 
     Attributes:
         reason: a reason of docs/reference/errors.md, the name of a gRPC status code, or one of the client's reasons
-            TIMEOUT, BUFFER_FULL, NO_OFFSET and CLOSED.
+            TIMEOUT, BUFFER_FULL, NO_OFFSET, ILLEGAL_STATE and CLOSED.
         definitely_not_written: True if the operation had and will have no effect, False if its outcome is unknown.
+        abortable: True if the transaction cannot commit. After its abort, the producer can continue.
+        fatal: True if the transactional producer can only be closed, for example because a newer one has fenced it.
     """
+
+    abortable = False
+    fatal = False
 
     def __init__(self, reason: str, message: str, definitely_not_written: bool = True) -> None:
         super().__init__(reason, message, definitely_not_written)

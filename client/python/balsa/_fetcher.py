@@ -34,6 +34,10 @@ class Cursor:
     reset: OffsetReset | None = None
     paused: bool = False
     buffer: deque[common_pb2.Record] = field(default_factory=deque)
+    # The position after the buffer, which also passes aborted records.
+    next_offset: int = 0
+    # Where the last reset led. It stands in for a missing committed offset, so that a rewind skips no records.
+    reset_offset: int | None = None
     busy: bool = False
     retry_at: float = 0.0
     error: BalsaError | None = None
@@ -53,12 +57,18 @@ class Fetcher:
     """Finds positions and prefetches records. Never blocks; used only by the application thread."""
 
     def __init__(
-        self, cluster: Cluster, group: str | None, auto_reset: OffsetReset, on_response: Callable[[], None]
+        self,
+        cluster: Cluster,
+        group: str | None,
+        auto_reset: OffsetReset,
+        isolation: "common_pb2.IsolationLevel",
+        on_response: Callable[[], None],
     ) -> None:
         self.cursors: dict[TopicPartition, Cursor] = {}
         self._cluster = cluster
         self._group = group
         self._auto_reset = auto_reset
+        self._isolation = isolation
         self._on_response = on_response
         self._requests: list[_Request] = []
         self._ranks = itertools.count(1)
@@ -93,7 +103,7 @@ class Fetcher:
         for cursor in sorted((cursor for cursor in active if cursor.buffer), key=lambda cursor: cursor.rank):
             while cursor.buffer and len(records) < limit:
                 records.append(decode(cursor.partition, cursor.buffer.popleft()))
-                cursor.position = records[-1].offset + 1
+                cursor.position = records[-1].offset + 1 if cursor.buffer else cursor.next_offset
         return records
 
     def raise_error(self, cursor: Cursor) -> None:
@@ -124,7 +134,7 @@ class Fetcher:
                 cursor.reset = self._initial_reset(cursor)
         elif uncommitted:
             request = offset_pb2.FetchOffsetsRequest(
-                group=self._group, partitions=[target(cursor.partition) for cursor in uncommitted]
+                group=self._group, partitions=[target(cursor.partition) for cursor in uncommitted], require_stable=True
             )
             self._start(request, offset_pb2.FetchOffsetsResponse, uncommitted, self._on_committed)
         for cursor in cursors:
@@ -132,7 +142,7 @@ class Fetcher:
                 cursor.reset = None
                 cursor.error = BalsaError("NO_OFFSET", "no offset is committed; seek, or set auto_offset_reset")
         for leader, group in self._by_leader([cursor for cursor in cursors if cursor.reset]).items():
-            lookup = fetch_pb2.ListOffsetsRequest()
+            lookup = fetch_pb2.ListOffsetsRequest(isolation_level=self._isolation)
             for cursor in group:
                 query = lookup.partitions.add(target=target(cursor.partition), topic_id=cursor.topic_id)
                 if cursor.reset == "latest":
@@ -149,7 +159,11 @@ class Fetcher:
 
     def _on_committed(self, cursors: list[Cursor], response: offset_pb2.FetchOffsetsResponse) -> None:
         for cursor, committed in zip(cursors, response.offsets, strict=True):
-            if not committed.HasField("offset"):
+            if committed.HasField("error"):
+                self._failed(cursor, of_partition(committed.error))
+            elif not committed.HasField("offset") and cursor.reset_offset is not None:
+                cursor.position = cursor.reset_offset
+            elif not committed.HasField("offset"):
                 cursor.reset = self._initial_reset(cursor)
             elif committed.topic_id == cursor.topic_id:
                 cursor.position = committed.offset
@@ -161,7 +175,7 @@ class Fetcher:
             if listed.HasField("error"):
                 self._failed(cursor, of_partition(listed.error))
             else:
-                cursor.position = listed.offset
+                cursor.position = cursor.reset_offset = listed.offset
 
     def _fetch(self, cursors: list[Cursor]) -> None:
         if not cursors:
@@ -181,7 +195,9 @@ class Fetcher:
                     )
                     for cursor in group
                 ]
-                request = fetch_pb2.FetchRequest(partitions=partitions, max_wait_ms=_MAX_WAIT_MS)
+                request = fetch_pb2.FetchRequest(
+                    partitions=partitions, max_wait_ms=_MAX_WAIT_MS, isolation_level=self._isolation
+                )
                 self._start(request, fetch_pb2.FetchResponse, group, self._on_fetched, leader)
 
     def _on_fetched(self, cursors: list[Cursor], response: fetch_pb2.FetchResponse) -> None:
@@ -189,6 +205,11 @@ class Fetcher:
             cursor.rank = next(self._ranks)
             if not result.HasField("error"):
                 cursor.buffer.extend(result.data.records.records)
+                # Brokers without transactions send no next_offset.
+                after_records = cursor.buffer[-1].offset + 1 if cursor.buffer else cursor.position or 0
+                cursor.next_offset = max(after_records, result.data.next_offset)
+                if not cursor.buffer:
+                    cursor.position = cursor.next_offset
             elif result.error.reason == "OFFSET_OUT_OF_RANGE" and self._auto_reset != "none":
                 log.warning("Resetting %s to %s: %s", cursor.partition, self._auto_reset, result.error.message)
                 cursor.position, cursor.reset = None, self._auto_reset

@@ -1,22 +1,44 @@
 import atexit
+import contextlib
+import logging
 import random
 import threading
 import time
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from concurrent.futures import Future
 
-from ._cluster import Cluster
+from ._cluster import REQUEST_TIMEOUT, Cluster
 from ._errors import BalsaError, of_partition
 from ._partitioner import partition_for_key
-from ._records import Header, RecordMetadata, TopicPartition, encode
+from ._records import (
+    GroupOffsets,
+    Header,
+    ProducerRecord,
+    RecordMetadata,
+    TopicPartition,
+    encode,
+    offset_commits,
+    target,
+)
 from ._send_queue import Pending
 from ._sender import Sender
+from ._transactions import Transactions
+from .v1.common_pb2 import Record
 from .v1.topic_pb2 import GetTopicRequest, GetTopicResponse
+from .v1.transaction_pb2 import TransactionOffsets, WriteTransactionRequest, WriteTransactionResponse
+
+log = logging.getLogger("balsa")
 
 # The upper bound of the broker option message.max.bytes.
 _MAX_RECORD_BYTES = 8 << 20
 # Charged per record for its future and bookkeeping, so that empty records also fill the buffer.
 _RECORD_OVERHEAD = 256
+
+
+def _encode(record: ProducerRecord) -> Record:
+    if (record.partition or 0) < 0 or record.timestamp_ms < 0:
+        raise ValueError("partition and timestamp_ms must not be negative")
+    return encode(record.key, record.value, record.headers, record.timestamp_ms)
 
 
 class Producer:
@@ -30,6 +52,8 @@ class Producer:
         buffer_size: bytes of unacknowledged records at which send blocks, counted in the same way.
         max_block: seconds that send waits for metadata and buffer space.
         delivery_timeout: seconds from the creation of a batch until its records fail with TIMEOUT.
+        transactional_id: enables transactions. Keep it across restarts: a new producer fences the old one.
+        transaction_timeout: seconds from the first write of a transaction until the coordinator aborts it.
     """
 
     def __init__(
@@ -42,7 +66,11 @@ class Producer:
         buffer_size: int = 32 << 20,
         max_block: float = 60.0,
         delivery_timeout: float = 120.0,
+        transactional_id: str | None = None,
+        transaction_timeout: float = 60.0,
     ) -> None:
+        if not 0.001 <= transaction_timeout < 2**31 / 1000:
+            raise ValueError(f"transaction_timeout is {transaction_timeout}; it must be from 1 ms to 24 days")
         if not 0 <= linger < delivery_timeout:
             raise ValueError(f"linger is {linger}; it must be at least 0 and below delivery_timeout")
         if not 0 < batch_size <= _MAX_RECORD_BYTES:
@@ -61,6 +89,9 @@ class Producer:
             buffer_size=buffer_size,
             delivery_timeout=delivery_timeout,
         )
+        self._transactions = None
+        if transactional_id is not None:
+            self._transactions = Transactions(self._cluster, self._sender, transactional_id, transaction_timeout)
         atexit.register(self.close)
 
     def send(
@@ -79,11 +110,18 @@ class Producer:
         timestamp_ms defaults to the current time, and 0 means the broker's time. Callbacks of the future run on the
         producer's thread and must not block.
 
-        Raises BalsaError if the record was not buffered, for example with UNKNOWN_TOPIC or BUFFER_FULL.
+        Raises BalsaError if the record was not buffered, for example with UNKNOWN_TOPIC or BUFFER_FULL. With a
+        transactional_id, a transaction must be open, and any record that fails keeps it from committing.
         """
-        if (partition or 0) < 0 or (timestamp_ms or 0) < 0:
-            raise ValueError("partition and timestamp_ms must not be negative")
-        record = encode(key, value, headers, time.time_ns() // 1_000_000 if timestamp_ms is None else timestamp_ms)
+        now_ms = time.time_ns() // 1_000_000
+        source = ProducerRecord(topic, value, key, partition, headers, now_ms if timestamp_ms is None else timestamp_ms)
+        if self._transactions is None:
+            return self._send(source)
+        with self._transactions.writing("send"):
+            return self._send(source)
+
+    def _send(self, source: ProducerRecord) -> Future[RecordMetadata]:
+        topic, key, partition, record = source.topic, source.key, source.partition, _encode(source)
         size = record.ByteSize() + _RECORD_OVERHEAD
         if size > self._max_record:
             message = f"the record takes {size} bytes, more than buffer_size or the protocol's limit of 8 MiB"
@@ -106,20 +144,121 @@ class Producer:
         if not self._sender.flush(timeout):
             raise BalsaError("TIMEOUT", "records are still in flight; call flush again to keep waiting", False)
 
+    def init_transactions(self, timeout: float = 60.0) -> None:
+        """Fences earlier producers with this transactional_id and aborts their transaction. Call it once."""
+        self._transactional("init_transactions").init(timeout)
+
+    def begin_transaction(self) -> None:
+        self._transactional("begin_transaction").begin()
+
+    def send_offsets(self, offsets: GroupOffsets, timeout: float = 60.0) -> None:
+        """Adds a group's offsets to the open transaction. They are committed if and only if it commits."""
+        self._transactional("send_offsets").send_offsets(offsets, timeout)
+
+    def commit_transaction(self, timeout: float = 60.0) -> None:
+        """Flushes and commits.
+
+        After an abortable error, call abort_transaction. After a fatal one, close the producer. After a TIMEOUT that
+        is neither, the outcome is unknown: call commit_transaction again.
+        """
+        self._transactional("commit_transaction").commit(timeout)
+
+    def abort_transaction(self, timeout: float = 60.0) -> None:
+        """Aborts, and fails the records that were not sent yet. After a TIMEOUT, call it again."""
+        self._transactional("abort_transaction").abort(timeout)
+
+    @contextlib.contextmanager
+    def transaction(self, timeout: float = 60.0) -> Iterator[None]:
+        """Commits the writes of a with block, or aborts them if the block or the commit fails.
+
+        An abortable error that leaves the block needs no further abort. timeout applies to the commit and the abort.
+        """
+        transactions = self._transactional("transaction")
+        transactions.begin()
+        try:
+            yield
+            transactions.commit(timeout)
+        except BaseException:
+            if transactions.is_open:
+                transactions.abort(timeout)
+            raise
+
+    def write_transaction(
+        self,
+        sequence: int,
+        records: Iterable[ProducerRecord],
+        offsets: GroupOffsets | None = None,
+        timeout: float = 60.0,
+    ) -> list[RecordMetadata]:
+        """Writes records and commits offsets atomically in one request. Use it instead of init_transactions.
+
+        sequence must be positive and higher for each new call with this transactional_id; after a restart, continue
+        above last_sequence of Admin.describe_transaction. If the outcome is unknown, repeat the call with the same
+        arguments: it commits at most once. Records without a key or partition go to a partition chosen by sequence.
+        """
+        transactions = self._transactional("write_transaction")
+        transactions.check_uninitialized("write_transaction")
+        deadline = time.monotonic() + timeout
+        # The broker times out first, and so aborts an attempt that it cannot finish.
+        request = WriteTransactionRequest(
+            transactional_id=transactions.id, sequence=sequence, timeout_ms=int(900 * REQUEST_TIMEOUT)
+        )
+        indexes: dict[TopicPartition, int] = {}
+        places = []
+        for record in records:
+            encoded, number = _encode(record), record.partition
+            partitions = self._await_partitions(record.topic, number or 0, deadline)
+            if number is None:
+                number = sequence % partitions if record.key is None else partition_for_key(record.key, partitions)
+            partition = TopicPartition(record.topic, number)
+            if partition not in indexes:
+                indexes[partition] = len(request.writes)
+                request.writes.add(target=target(partition))
+            batch = request.writes[indexes[partition]].records.records
+            places.append((partition, len(batch)))
+            batch.append(encoded)
+        if offsets and offsets.offsets:
+            request.offsets.CopyFrom(
+                TransactionOffsets(
+                    group=offsets.group,
+                    offsets=offset_commits(offsets),
+                    member_id=offsets.member_id,
+                    member_epoch=offsets.member_epoch,
+                )
+            )
+        if request.ByteSize() > _MAX_RECORD_BYTES:
+            raise BalsaError("RECORD_TOO_LARGE", "the request exceeds 8 MiB; use init_transactions and send instead")
+        writes = self._cluster.request(request, WriteTransactionResponse, deadline - time.monotonic()).writes
+        return [RecordMetadata(*place, writes[indexes[place]].base_offset + delta) for place, delta in places]
+
     def close(self, timeout: float | None = None) -> None:
-        """Flushes and disconnects. Records that remain after the timeout fail. Also runs at interpreter exit."""
+        """Aborts an open transaction, flushes and disconnects. Also runs at interpreter exit.
+
+        Records that remain after the timeout fail.
+        """
         self._check_not_in_callback("close")
         atexit.unregister(self.close)
-        try:
-            self._sender.close(timeout)
-        finally:
-            self._cluster.close()
+        with contextlib.ExitStack() as cleanup:
+            cleanup.callback(self._cluster.close)
+            # The records of a transaction that did not commit are not worth waiting for.
+            cleanup.callback(self._sender.close, 0 if self._transactions else timeout)
+            if self._transactions and self._transactions.is_open:
+                try:
+                    self._transactions.abort(REQUEST_TIMEOUT if timeout is None else timeout)
+                except BalsaError as error:
+                    log.warning("Cannot abort the open transaction; it will time out instead: %s", error)
 
     def __enter__(self) -> "Producer":
         return self
 
     def __exit__(self, *_: object) -> None:
         self.close()
+
+    def _transactional(self, method: str) -> Transactions:
+        self._check_not_in_callback(method)
+        if self._transactions is None:
+            raise BalsaError("ILLEGAL_STATE", f"{method} needs a transactional_id; pass one to the constructor")
+        return self._transactions
 
     def _check_not_in_callback(self, method: str) -> None:
         if self._sender.in_callback:

@@ -1,3 +1,4 @@
+import threading
 import time
 from collections import deque
 from concurrent.futures import Future
@@ -5,13 +6,37 @@ from dataclasses import dataclass, field
 
 from ._errors import AttemptError, BalsaError
 from ._records import RecordMetadata, TopicPartition, target
-from .v1.common_pb2 import Record, RecordList
+from .v1.common_pb2 import Record, RecordList, TransactionalProducer
 from .v1.produce_pb2 import PartitionWrite, ProducerSequence
 
 _MAX_EPOCH = 32_767
 _SEQUENCES = 1 << 31
 _CAUSED_BY_ONE_RECORD = {"RECORD_TOO_LARGE", "INVALID_RECORD", "INVALID_TIMESTAMP"}
 _SEQUENCE_ERRORS = {"UNKNOWN_PRODUCER", "OUT_OF_ORDER_SEQUENCE"}
+_FATAL = {"PRODUCER_FENCED", "UNKNOWN_TRANSACTIONAL_ID", "INVALID_TRANSACTION_STATE", "WRONG_CLUSTER", "CLOSED"}
+
+
+class Transaction:
+    """The identity of one transaction, and the error that keeps it from committing. Thread-safe."""
+
+    def __init__(self, producer: TransactionalProducer) -> None:
+        self.producer = producer
+        self.error: BalsaError | None = None
+        self._lock = threading.Lock()
+
+    def fail(self, cause: BalsaError, fatal: bool = False) -> BalsaError:
+        """Returns the error as abortable or fatal. The transaction keeps its first error, or its first fatal one."""
+        error = BalsaError(cause.reason, cause.message, cause.definitely_not_written)
+        error.fatal = fatal or cause.reason in _FATAL
+        error.abortable = not error.fatal
+        with self._lock:
+            if self.error is None or (error.fatal and not self.error.fatal):
+                self.error = error
+        return error
+
+    def raise_error(self) -> None:
+        if error := self.error:
+            raise self.fail(BalsaError(error.reason, f"the transaction has failed: {error.message}"), error.fatal)
 
 
 @dataclass(slots=True)
@@ -39,15 +64,16 @@ class SendQueue:
     which advances when the batch is acknowledged.
     """
 
-    def __init__(self, partition: TopicPartition) -> None:
+    def __init__(self, partition: TopicPartition, transaction: Transaction | None) -> None:
         self.partition = partition
+        self._transaction = transaction
         self.batches: deque[Batch] = deque()
         self.in_flight = False
         self.retry_at = 0.0
         self.appended = 0
         self.completed = 0
-        self.producer_id: int | None = None
-        self._epoch = 0
+        self.producer_id: int | None = transaction.producer.producer_id if transaction else None
+        self._epoch = transaction.producer.producer_epoch if transaction else 0
         self._sequence = 0
 
     def append(self, pending: Pending, batch_size: int) -> bool:
@@ -97,7 +123,7 @@ class SendQueue:
         # The remaining remedies change sequence numbers, so the broker would not recognize a duplicate.
         if batch.maybe_written:
             return False
-        if error.reason in _SEQUENCE_ERRORS and self._sequence > 0:
+        if error.reason in _SEQUENCE_ERRORS and self._sequence > 0 and not self._transaction:
             self._bump_epoch()
             return True
         if error.reason in _CAUSED_BY_ONE_RECORD and len(batch.records) > 1:
@@ -113,7 +139,8 @@ class SendQueue:
         batch = self.batches.popleft()
         batch.maybe_written |= self.in_flight
         self.in_flight = False
-        if batch.maybe_written:
+        # In a transaction, the next epoch names the next transaction, and the abort does the fencing.
+        if batch.maybe_written and not self._transaction:
             self._bump_epoch()
         return batch
 

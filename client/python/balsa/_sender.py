@@ -6,7 +6,7 @@ from collections import defaultdict
 from ._cluster import REQUEST_TIMEOUT, Cluster
 from ._errors import AttemptError, BalsaError, of_partition
 from ._records import RecordMetadata, TopicPartition
-from ._send_queue import Batch, Pending, SendQueue
+from ._send_queue import Batch, Pending, SendQueue, Transaction
 from ._transport import Call
 from .v1.produce_pb2 import InitProducerRequest, InitProducerResponse, ProduceRequest, ProduceResponse
 
@@ -41,13 +41,14 @@ class Sender:
         self._linger = linger
         self._batch_size = batch_size
         self._delivery_timeout = delivery_timeout
-        # Guards the queues and the four fields after them.
+        # Guards the queues and the five fields after them.
         self._changed = threading.Condition()
         self._queues: dict[TopicPartition, SendQueue] = {}
         self._free = buffer_size
         self._waiters = 0
         self._accepting = True
         self._aborted = False
+        self._transaction: Transaction | None = None
         # Used only by the sender thread.
         self._calls: list[tuple[Call[ProduceResponse], list[SendQueue]]] = []
         self._outcomes: list[tuple[SendQueue, Batch, int | BalsaError]] = []
@@ -61,6 +62,12 @@ class Sender:
     @property
     def in_callback(self) -> bool:
         return threading.current_thread() is self._thread
+
+    def begin(self, transaction: Transaction) -> None:
+        """Assigns all further records to a transaction. All earlier records must have completed."""
+        with self._changed:
+            self._transaction = transaction
+            self._queues.clear()
 
     def append(self, partition: TopicPartition, pending: Pending, timeout: float) -> None:
         with self._changed:
@@ -77,7 +84,7 @@ class Sender:
                 raise BalsaError("BUFFER_FULL", "the buffer is full; send more slowly, or raise buffer_size")
             self._free -= pending.size
             if partition not in self._queues:
-                self._queues[partition] = SendQueue(partition)
+                self._queues[partition] = SendQueue(partition, self._transaction)
             is_new = self._queues[partition].append(pending, self._batch_size)
         if is_new:
             self._wake.set()
@@ -144,7 +151,8 @@ class Sender:
 
     def _fail(self, queue: SendQueue, reason: str, message: str) -> None:
         batch = queue.abandon()
-        self._outcomes.append((queue, batch, BalsaError(reason, message, not batch.maybe_written)))
+        error = BalsaError(reason, message, not batch.maybe_written)
+        self._outcomes.append((queue, batch, self._transaction.fail(error) if self._transaction else error))
 
     def _send(self) -> float | None:
         """Sends the batches that are ready. Returns the time until the next one may be."""
@@ -153,6 +161,8 @@ class Sender:
         ready: dict[str, list[SendQueue]] = defaultdict(list)
         for queue in self._queues.values():
             self._expire(queue, now)
+            while self._transaction and (cause := self._transaction.error) and queue.batches and not queue.in_flight:
+                self._fail(queue, cause.reason if cause.fatal else "TRANSACTION_ABORTED", cause.message)
             if queue.in_flight or not queue.batches:
                 continue
             first = queue.batches[0]
@@ -204,6 +214,8 @@ class Sender:
         del ready[:count]
         timeout = min(REQUEST_TIMEOUT, queues[0].batches[0].created + self._delivery_timeout - now)
         request = ProduceRequest(writes=[queue.start_attempt() for queue in queues])
+        if self._transaction:
+            request.transactional_id = self._transaction.producer.transactional_id
         self._calls.append((self._cluster.start(request, ProduceResponse, leader, timeout, self._wake.set), queues))
 
     def _complete(self) -> None:
@@ -213,7 +225,9 @@ class Sender:
             with self._changed:
                 self._free += batch.size
             if isinstance(outcome, BalsaError):
-                log.error("Failed to send %d records to %s: %s", len(batch.records), queue.partition, outcome)
+                # The commit reports the failure of a transaction.
+                level = logging.DEBUG if outcome.abortable else logging.ERROR
+                log.log(level, "Failed to send %d records to %s: %s", len(batch.records), queue.partition, outcome)
                 for pending in batch.records:
                     pending.future.set_exception(outcome)
             else:
