@@ -7,7 +7,9 @@ import type { TopicMetadata } from './gen/balsa/v1/metadata_pb.js';
 import { OffsetService } from './gen/balsa/v1/offset_pb.js';
 import { PartitionService } from './gen/balsa/v1/partition_pb.js';
 import { TopicService } from './gen/balsa/v1/topic_pb.js';
-import { integer, MAX_INT32, oneOf, type ClientOptions } from './options.js';
+import { TransactionService, TransactionState } from './gen/balsa/v1/transaction_pb.js';
+import type { TransactionDescription as WireTransaction } from './gen/balsa/v1/transaction_pb.js';
+import { integer, isolation, MAX_INT32, oneOf, type ClientOptions, type IsolationLevel } from './options.js';
 import { targetOf, type PartitionOffset, type TopicPartition } from './records.js';
 import { fromPartitionError } from './wire-errors.js';
 
@@ -42,9 +44,24 @@ export interface PartitionLag extends TopicPartition {
   lag: bigint;
 }
 
+/** A transactional id and its latest transaction. */
+export interface TransactionDescription {
+  transactionalId: string;
+  state: keyof typeof TransactionState;
+  producerId: bigint;
+  producerEpoch: number;
+  timeoutMs: number;
+  /** Milliseconds since 1970; undefined if no transaction is open. */
+  startedAt: number | undefined;
+  /** Those of the open transaction. `listTransactions` leaves it empty. */
+  partitions: TopicPartition[];
+  /** The highest sequence of `Producer.writeTransaction`, or 0. */
+  lastSequence: bigint;
+}
+
 /**
- * Manages topics and groups. Operations are retried until `apiTimeoutMs`. One that is unsafe to repeat fails as soon as
- * its outcome is unknown, with `definitelyNotWritten` false.
+ * Manages topics, groups and transactions. Operations are retried until `apiTimeoutMs`. One that is unsafe to repeat
+ * fails as soon as its outcome is unknown, with `definitelyNotWritten` false.
  */
 export class Admin {
   readonly #cluster: Cluster;
@@ -101,8 +118,15 @@ export class Admin {
     return (await this.#cluster.request(PartitionService.method.deleteRecords, request)).logStartOffset;
   }
 
-  /** Returns the log start offset, the high watermark, or the first offset at or after a time (-1 if there is none). */
-  async listOffset(partition: TopicPartition, at: 'earliest' | 'latest' | Date): Promise<bigint> {
+  /**
+   * Returns the log start offset, the high watermark, or the first offset at or after a time (-1 if there is none).
+   * With `read_committed`, the last stable offset takes the place of the high watermark.
+   */
+  async listOffset(
+    partition: TopicPartition,
+    at: 'earliest' | 'latest' | Date,
+    isolationLevel?: IsolationLevel,
+  ): Promise<bigint> {
     const query =
       at instanceof Date
         ? { case: 'timestampMs' as const, value: BigInt(at.getTime()) }
@@ -110,7 +134,7 @@ export class Admin {
     const deadline = this.#cluster.deadline();
     const target = targetOf(partition);
     return this.#cluster.retry(deadline, async () => {
-      const request = { partitions: [{ target, query }] };
+      const request = { partitions: [{ target, query }], isolationLevel: isolation(isolationLevel) };
       const outcome = (await this.#cluster.call(FetchService.method.listOffsets, request, { deadline })).offsets[0]
         ?.outcome;
       if (outcome?.case === 'offset') return outcome.value;
@@ -149,7 +173,7 @@ export class Admin {
     };
   }
 
-  /** Returns the committed offsets of a group; none if it does not exist. */
+  /** Returns the committed offsets of a group; none if it does not exist. A transaction's appear after its marker. */
   async groupOffsets(group: string): Promise<PartitionOffset[]> {
     const { offsets } = await this.#cluster.request(OffsetService.method.fetchOffsets, { group });
     return offsets.flatMap(({ target, offset }) => (offset === undefined ? [] : { ...targetOf(target!), offset }));
@@ -170,6 +194,28 @@ export class Admin {
   /** Deletes a group and its offsets. Rejects with `GROUP_NOT_EMPTY` if it has members. */
   async deleteGroup(group: string): Promise<void> {
     await this.#change(GroupService.method.deleteGroup, { group });
+  }
+
+  /** Returns all transactional ids, in order. */
+  async listTransactions(): Promise<TransactionDescription[]> {
+    const pages = await allPages(async (startAfter) => {
+      const page = await this.#cluster.request(TransactionService.method.listTransactions, { startAfter });
+      return { ...page, nextPageToken: page.nextStartAfter };
+    });
+    return pages.flatMap((page) => page.transactions.map(describeTransaction));
+  }
+
+  /** Rejects with `UNKNOWN_TRANSACTIONAL_ID` if the id was never used or has expired. */
+  async describeTransaction(transactionalId: string): Promise<TransactionDescription> {
+    const { transaction } = await this.#cluster.request(TransactionService.method.describeTransaction, {
+      transactionalId,
+    });
+    return describeTransaction(transaction!);
+  }
+
+  /** Aborts the id's open transaction, as its timeout would. Returns false if there is none. */
+  async abortTransaction(transactionalId: string): Promise<boolean> {
+    return (await this.#change(TransactionService.method.abortTransaction, { transactionalId })).aborted;
   }
 
   /** Closes the connections. Operations in flight fail with `CLOSED`. */
@@ -203,6 +249,19 @@ function describe(response: { topic?: TopicMetadata; configs: Configs; defaultCo
       replicas,
     })),
     configs: { ...response.defaultConfigs, ...response.configs },
+  };
+}
+
+function describeTransaction(message: WireTransaction): TransactionDescription {
+  return {
+    transactionalId: message.transactionalId,
+    state: (TransactionState[message.state] ?? 'UNSPECIFIED') as TransactionDescription['state'],
+    producerId: message.producerId,
+    producerEpoch: message.producerEpoch,
+    timeoutMs: message.transactionTimeoutMs,
+    startedAt: message.startedAtMs === undefined ? undefined : Number(message.startedAtMs),
+    partitions: message.partitions.map(targetOf),
+    lastSequence: message.lastSequence,
   };
 }
 

@@ -6,9 +6,10 @@ import { amend, BalsaError, closedError } from './errors.js';
 import { Fetcher, throwPending } from './fetcher.js';
 import { OffsetService } from './gen/balsa/v1/offset_pb.js';
 import { Membership, type MemberSettings } from './membership.js';
-import { duration, integer, MAX_INT32, oneOf, type ClientOptions } from './options.js';
+import { duration, integer, isolation, MAX_INT32, oneOf, type ClientOptions, type IsolationLevel } from './options.js';
 import { PartitionState, type OffsetReset } from './partition-state.js';
-import { nameOf, targetOf, type ConsumerRecord, type PartitionOffset, type TopicPartition } from './records.js';
+import { checkOffset, nameOf, offsetsToWire, targetOf } from './records.js';
+import type { ConsumerRecord, GroupOffsets, PartitionOffset, TopicPartition } from './records.js';
 import { Condition, now, SerialQueue } from './sync.js';
 import { fromPartitionError } from './wire-errors.js';
 
@@ -24,6 +25,8 @@ export interface ConsumerOptions extends ClientOptions {
   autoCommit?: boolean;
   /** Default: 5,000. */
   autoCommitIntervalMs?: number;
+  /** Default: `read_uncommitted`. */
+  isolationLevel?: IsolationLevel;
   /** The most records that one `poll` returns. Default: 500. */
   maxPollRecords?: number;
   /** The consumer leaves its group if the application asks for no records for this long. Default: 300,000. */
@@ -115,6 +118,7 @@ export class Consumer implements AsyncIterable<ConsumerRecord> {
     this.#fetcher = new Fetcher(this.#cluster, this.#coordinator, {
       autoOffsetReset: this.#autoOffsetReset,
       maxWaitMs: integer('fetchMaxWaitMs', options.fetchMaxWaitMs ?? 500, 1, 30_000),
+      isolationLevel: isolation(options.isolationLevel),
       subscribed: () => this.#subscription !== undefined,
       changed: () => this.#changed.notifyAll(),
     });
@@ -211,25 +215,28 @@ export class Consumer implements AsyncIterable<ConsumerRecord> {
       this.#unfinished = undefined;
     }
     if (member?.ended) throw amend(member.ended, { retriable: false });
-    const request = {
-      offsets: offsets.map((entry) => ({
-        target: targetOf(entry),
-        topicId: this.#fetcher.states.get(nameOf(entry))?.topicId,
-        offset: checkOffset(entry.offset),
-      })),
-      ...(member && {
-        memberId: member.memberId,
-        memberEpoch: member.assignment.epoch,
-        instanceId: member.settings.instanceId,
-        commitSequence: ++this.#commitSequence,
-      }),
-    };
+    const request = { ...offsetsToWire(this.#groupOffsets(offsets)), commitSequence: member && ++this.#commitSequence };
     const deadline = this.#cluster.deadline();
     const response = await this.#commits.run(() =>
       coordinator.request(OffsetService.method.commitOffsets, request, deadline),
     );
     const error = response.offsets.find((result) => result.error)?.error;
     if (error) throw fromPartitionError(error);
+  }
+
+  /** Returns offsets for a transaction, by default the positions, with the membership that entitles to them. */
+  groupOffsets(
+    offsets: readonly PartitionOffset[] = this.#positions([...this.#fetcher.states.values()]),
+  ): GroupOffsets {
+    if (this.#autoCommit) throw new TypeError('Automatic commits would bypass the transaction. Set autoCommit: false.');
+    return this.#groupOffsets(offsets);
+  }
+
+  /** Returns all assigned partitions to their committed offsets. Call it after an aborted transaction. */
+  seekToCommitted(): void {
+    for (const state of this.#fetcher.states.values()) state.rewind();
+    this.#unfinished = undefined;
+    this.#changed.notifyAll();
   }
 
   /** Sets the next record to read in an assigned partition. `earliest` and `latest` are resolved on first use. */
@@ -416,6 +423,23 @@ export class Consumer implements AsyncIterable<ConsumerRecord> {
     });
   }
 
+  #groupOffsets(offsets: readonly PartitionOffset[]): GroupOffsets {
+    const member = this.#subscription?.member;
+    return {
+      groupId: this.#requireGroup('groupOffsets').group,
+      offsets: offsets.map((entry) => ({
+        ...targetOf(entry),
+        offset: entry.offset,
+        topicId: this.#fetcher.states.get(nameOf(entry))?.topicId,
+      })),
+      member: member && {
+        memberId: member.memberId,
+        memberEpoch: member.assignment.epoch,
+        instanceId: member.settings.instanceId,
+      },
+    };
+  }
+
   #positions(states: PartitionState[]): PartitionOffset[] {
     return states.flatMap(({ topic, partition, position }) =>
       typeof position === 'bigint' ? { topic, partition, offset: position } : [],
@@ -437,9 +461,4 @@ export class Consumer implements AsyncIterable<ConsumerRecord> {
     if (!this.#coordinator) throw new TypeError(`${feature} needs the option groupId`);
     return this.#coordinator;
   }
-}
-
-function checkOffset(offset: bigint): bigint {
-  if (typeof offset === 'bigint' && offset >= 0n && offset < 1n << 63n) return offset;
-  throw new RangeError(`offset must be a bigint from 0 to 2^63 - 1, not ${offset}`);
 }

@@ -11,6 +11,8 @@ export type ErrorReason =
   | 'BUFFER_FULL'
   /** A partition has no position, and `autoOffsetReset` is `none`. */
   | 'NO_OFFSET'
+  /** A transactional call is not allowed in the producer's current state, and had no effect. */
+  | 'ILLEGAL_STATE'
   /** The client is closed. */
   | 'CLOSED'
   | (string & {});
@@ -28,11 +30,14 @@ const RETRIABLE: ReadonlySet<ErrorReason> = new Set([
   'STALE_LEADER_EPOCH',
   'THROTTLED',
   'TIMEOUT',
+  'UNSTABLE_OFFSET',
 ]);
 
 interface ErrorDetails {
   definitelyNotWritten?: boolean;
   retriable?: boolean;
+  abortable?: boolean;
+  fatal?: boolean;
   retryAfterMs?: number;
   metadata?: Readonly<Record<string, string>>;
   cause?: unknown;
@@ -47,6 +52,10 @@ export class BalsaError extends Error {
   readonly definitelyNotWritten: boolean;
   /** True if the same operation may succeed later. The client has already retried until its timeout. */
   readonly retriable: boolean;
+  /** True if the transaction cannot commit. After its abort, the producer can continue. */
+  readonly abortable: boolean;
+  /** True if the transactional producer can only be closed, for example because a newer one has fenced it. */
+  readonly fatal: boolean;
   /** The backoff that the broker suggests, or 0. */
   readonly retryAfterMs: number;
   /** Details from the broker, such as `log_start_offset` for `OFFSET_OUT_OF_RANGE`. */
@@ -57,6 +66,8 @@ export class BalsaError extends Error {
     this.reason = reason;
     this.definitelyNotWritten = details.definitelyNotWritten ?? true;
     this.retriable = details.retriable ?? RETRIABLE.has(reason);
+    this.abortable = details.abortable ?? false;
+    this.fatal = details.fatal ?? false;
     this.retryAfterMs = details.retryAfterMs ?? 0;
     this.metadata = details.metadata ?? {};
   }

@@ -1,7 +1,7 @@
 import type { Cluster } from './cluster.js';
 import type { Coordinator } from './coordinator.js';
 import { amend, BalsaError, hasReason } from './errors.js';
-import type { PartitionError } from './gen/balsa/v1/common_pb.js';
+import type { IsolationLevel, PartitionError } from './gen/balsa/v1/common_pb.js';
 import { FetchService } from './gen/balsa/v1/fetch_pb.js';
 import { OffsetService } from './gen/balsa/v1/offset_pb.js';
 import type { OffsetReset, PartitionState } from './partition-state.js';
@@ -14,6 +14,7 @@ const MAX_PARTITIONS_PER_REQUEST = 1_000;
 export interface FetcherSettings {
   readonly autoOffsetReset: OffsetReset;
   readonly maxWaitMs: number;
+  readonly isolationLevel: IsolationLevel;
   /** True while the partitions come from a group, whose coordinator revokes those of a deleted topic. */
   subscribed(): boolean;
   /** Called when there may be new records, positions or errors. */
@@ -123,15 +124,17 @@ export class Fetcher {
   async #readCommitted(states: PartitionState[], apply: Apply): Promise<void> {
     const { offsets } = await this.#coordinator!.call(OffsetService.method.fetchOffsets, {
       partitions: states.map(targetOf),
+      requireStable: true,
     });
-    zip(states, offsets, apply, (state, { offset, topicId }) => {
+    zip(states, offsets, apply, (state, { offset, topicId, error }) => {
+      if (error) return this.#fail(state, fromPartitionError(error));
       if (offset !== undefined && topicId !== state.topicId) {
         return this.#fail(
           state,
           new BalsaError('UNKNOWN_TOPIC', `The offset of ${nameOf(state)} belongs to another topic id`),
         );
       }
-      state.position = offset ?? state.fallback;
+      state.position = offset ?? state.resetOffset ?? state.fallback;
     });
   }
 
@@ -144,15 +147,16 @@ export class Fetcher {
           ? ({ case: 'earliest', value: true } as const)
           : ({ case: 'latest', value: true } as const),
     }));
-    const { offsets } = await this.#cluster.call(FetchService.method.listOffsets, { partitions }, { endpoint });
+    const request = { partitions, isolationLevel: this.#settings.isolationLevel };
+    const { offsets } = await this.#cluster.call(FetchService.method.listOffsets, request, { endpoint });
     zip(states, offsets, apply, (state, { outcome }) => {
-      if (outcome.case === 'offset') state.position = outcome.value;
+      if (outcome.case === 'offset') state.position = state.resetOffset = outcome.value;
       else this.#reject(state, outcome.value);
     });
   }
 
   async #fetch(endpoint: string, states: PartitionState[], apply: Apply): Promise<void> {
-    const { maxWaitMs } = this.#settings;
+    const { maxWaitMs, isolationLevel } = this.#settings;
     const partitions = states.map((state) => ({
       target: targetOf(state),
       topicId: state.topicId,
@@ -160,13 +164,13 @@ export class Fetcher {
     }));
     this.#fetching.add(endpoint);
     const response = await this.#cluster
-      .call(FetchService.method.fetch, { partitions, maxWaitMs }, { endpoint, waitMs: maxWaitMs })
+      .call(FetchService.method.fetch, { partitions, maxWaitMs, isolationLevel }, { endpoint, waitMs: maxWaitMs })
       .finally(() => this.#fetching.delete(endpoint));
     zip(states, response.partitions, apply, (state, { outcome }) => {
       if (outcome.case !== 'data') return this.#reject(state, outcome.value);
       this.#cluster.observeEpoch(state, outcome.value.leaderEpoch);
       state.failures = 0;
-      state.fill(outcome.value.records?.records ?? []);
+      state.fill(outcome.value.records?.records ?? [], outcome.value.nextOffset);
       if (state.hasRecords) this.#ready.add(state);
       if (state.hasRecords || states.length === MAX_PARTITIONS_PER_REQUEST) {
         this.states.delete(nameOf(state));

@@ -1,17 +1,19 @@
 export { Admin } from './admin.js';
-export type { GroupDescription, NewTopic, PartitionLag, TopicDescription } from './admin.js';
+export type { GroupDescription, NewTopic, PartitionLag, TopicDescription, TransactionDescription } from './admin.js';
 export { Consumer } from './consumer.js';
 export type { ConsumerOptions, RebalanceListener } from './consumer.js';
 export { BalsaError } from './errors.js';
 export type { ErrorReason } from './errors.js';
-export type { ClientOptions } from './options.js';
+export type { ClientOptions, IsolationLevel } from './options.js';
 export { partitionForKey } from './partitioner.js';
 export { Producer } from './producer.js';
 export type { DeliveryCallback, ProducerOptions } from './producer.js';
 export type {
   Bytes,
   ConsumerRecord,
+  GroupOffsets,
   Header,
+  OffsetCommit,
   PartitionOffset,
   ProducerRecord,
   RecordMetadata,

@@ -1,5 +1,6 @@
 import type { ChannelCredentials } from '@grpc/grpc-js';
 import type { BalsaError } from './errors.js';
+import { IsolationLevel as WireIsolationLevel } from './gen/balsa/v1/common_pb.js';
 
 /** Options of all clients. Times are in milliseconds. */
 export interface ClientOptions {
@@ -15,6 +16,15 @@ export interface ClientOptions {
   apiTimeoutMs?: number;
   /** Receives failures that no call reports, such as offset resets. Must not throw. Default: `process.emitWarning`. */
   onWarning?: (warning: BalsaError) => void;
+}
+
+/** `read_committed` omits the records of aborted transactions, and stops at the first open transaction. */
+export type IsolationLevel = 'read_uncommitted' | 'read_committed';
+
+export function isolation(level: IsolationLevel = 'read_uncommitted'): WireIsolationLevel {
+  return oneOf('isolationLevel', level, ['read_uncommitted', 'read_committed']) === 'read_committed'
+    ? WireIsolationLevel.READ_COMMITTED
+    : WireIsolationLevel.READ_UNCOMMITTED;
 }
 
 export const MAX_INT32 = 0x7fff_ffff;

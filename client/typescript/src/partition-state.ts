@@ -13,6 +13,8 @@ export class PartitionState implements TopicPartition {
   position: bigint | 'committed' | OffsetReset = 'committed';
   /** Where to start without a committed offset. */
   fallback: OffsetReset;
+  /** Where the last reset led. It stands in for a missing committed offset, so that a rewind skips no records. */
+  resetOffset: bigint | undefined;
   paused = false;
   /** True during a request for this partition, and during the backoff after a failed one. */
   busy = false;
@@ -23,6 +25,7 @@ export class PartitionState implements TopicPartition {
   version = 0;
   /** In reverse order, so that taking a record is cheap. */
   #records: WireRecord[] = [];
+  #nextOffset = 0n;
 
   constructor({ topic, partition }: TopicPartition, topicId: string, fallback: OffsetReset) {
     this.topic = topic;
@@ -37,20 +40,32 @@ export class PartitionState implements TopicPartition {
 
   seek(position: PartitionState['position']): void {
     this.position = position;
+    this.resetOffset = undefined;
     this.version++;
     this.error = undefined;
     this.#records = [];
   }
 
-  fill(records: WireRecord[]): void {
+  /** Returns to the committed offset. */
+  rewind(): void {
+    const { resetOffset } = this;
+    this.seek('committed');
+    this.resetOffset = resetOffset;
+  }
+
+  /** `nextOffset` also passes aborted records. Brokers without transactions do not send it. */
+  fill(records: WireRecord[], nextOffset = 0n): void {
     this.#records = records.reverse();
+    const afterRecords = records[0] ? records[0].offset + 1n : (this.position as bigint);
+    this.#nextOffset = nextOffset > afterRecords ? nextOffset : afterRecords;
+    if (!this.hasRecords) this.position = this.#nextOffset;
   }
 
   /** Removes the next record, if any, and moves the position past it. */
   take(): ConsumerRecord | undefined {
     const record = this.#records.pop();
     if (!record) return undefined;
-    this.position = record.offset + 1n;
+    this.position = this.hasRecords ? record.offset + 1n : this.#nextOffset;
     return fromWire(this, record);
   }
 }

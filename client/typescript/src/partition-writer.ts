@@ -5,6 +5,7 @@ import { ProduceService, type Appended } from './gen/balsa/v1/produce_pb.js';
 import { MAX_INT32 } from './options.js';
 import { nameOf, type RecordMetadata, type TopicPartition } from './records.js';
 import { now, SerialQueue, type Condition, type Semaphore } from './sync.js';
+import type { Transaction } from './transaction.js';
 import { fromPartitionError } from './wire-errors.js';
 
 const MAX_EPOCH = 0x7fff;
@@ -42,13 +43,18 @@ interface Batch {
 export class PartitionWriter {
   readonly #target: TopicPartition;
   readonly #context: WriterContext;
+  readonly #transaction: Transaction | undefined;
   readonly #batches = new SerialQueue();
   #open: Batch | undefined;
   #producerId: bigint | undefined;
   #epoch = 0;
   #sequence = 0;
 
-  constructor(target: TopicPartition, context: WriterContext) {
+  /** A writer with a transaction serves only that one. It never changes the epoch, which names the transaction. */
+  constructor(target: TopicPartition, context: WriterContext, transaction: Transaction | undefined) {
+    this.#transaction = transaction;
+    this.#producerId = transaction?.producer.producerId;
+    this.#epoch = transaction?.producer.producerEpoch ?? 0;
     this.#target = target;
     this.#context = context;
   }
@@ -91,13 +97,18 @@ export class PartitionWriter {
       const error = amend(thrown);
       if (!error.definitelyNotWritten) {
         // The next write fences this one, so it lands before the later records or never.
-        this.#bumpEpoch();
-      } else if (records.length > 1 && hasReason(error, 'RECORD_TOO_LARGE', 'INVALID_RECORD', 'INVALID_TIMESTAMP')) {
+        if (!this.#transaction) this.#bumpEpoch();
+      } else if (
+        records.length > 1 &&
+        !error.abortable &&
+        hasReason(error, 'RECORD_TOO_LARGE', 'INVALID_RECORD', 'INVALID_TIMESTAMP')
+      ) {
         // Splitting fails only the records that are at fault.
         await this.#deliver(records.slice(0, records.length >> 1), deadline);
         return this.#deliver(records.slice(records.length >> 1), deadline);
       }
-      return records.forEach((pending) => pending.complete(error));
+      const outcome = this.#transaction?.fail(error) ?? error;
+      return records.forEach((pending) => pending.complete(outcome));
     }
     this.#sequence += records.length;
     const { baseOffset, appendTimeMs, timestampType } = appended;
@@ -113,14 +124,16 @@ export class PartitionWriter {
     const idempotent = acks === AckLevel.QUORUM;
     let mayBeWritten = false;
     return cluster.retry(deadline, async () => {
-      if (idempotent) await this.#prepareSequence(records.length);
+      if (this.#transaction) this.#transaction.throwIfFailed();
+      else if (idempotent) await this.#prepareSequence(records.length);
       try {
         return await this.#send(records, deadline);
       } catch (thrown) {
         const error = amend(thrown);
         mayBeWritten ||= !error.definitelyNotWritten;
         if (mayBeWritten && !idempotent) throw amend(error, { retriable: false });
-        if (hasReason(error, 'UNKNOWN_PRODUCER', 'OUT_OF_ORDER_SEQUENCE') && !mayBeWritten && this.#sequence > 0) {
+        const mayRestart = !mayBeWritten && this.#sequence > 0 && !this.#transaction;
+        if (hasReason(error, 'UNKNOWN_PRODUCER', 'OUT_OF_ORDER_SEQUENCE') && mayRestart) {
           // The partition has forgotten this producer, or the topic was recreated.
           this.#bumpEpoch();
           throw amend(error, { retriable: true });
@@ -168,8 +181,9 @@ export class PartitionWriter {
       // The broker times out first, because its error says more than an expired call.
       const timeoutMs = Math.max(1, Math.floor(0.9 * Math.min(cluster.requestTimeoutMs, deadline - now())));
       const options = { endpoint: cluster.leader(target), deadline };
+      const transactionalId = this.#transaction?.producer.transactionalId;
       const { results } = await cluster
-        .call(ProduceService.method.produce, { writes: [write], acks, timeoutMs }, options)
+        .call(ProduceService.method.produce, { writes: [write], acks, timeoutMs, transactionalId }, options)
         .catch((error: unknown) => {
           cluster.redirect(target);
           throw error;

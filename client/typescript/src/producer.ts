@@ -5,8 +5,12 @@ import { ProduceService } from './gen/balsa/v1/produce_pb.js';
 import { duration, integer, MAX_INT32, oneOf, type ClientOptions } from './options.js';
 import { PartitionWriter, type PendingRecord, type WriterContext } from './partition-writer.js';
 import { partitionForKey, StickyPartitioner } from './partitioner.js';
-import { nameOf, sizeOf, toWire, type ProducerRecord, type RecordMetadata, type TopicPartition } from './records.js';
+import { MAX_REQUEST_BYTES, nameOf, sizeOf, toWire } from './records.js';
+import type { GroupOffsets, PartitionOffset, ProducerRecord, RecordMetadata, TopicPartition } from './records.js';
 import { Condition, now, Semaphore, SerialQueue } from './sync.js';
+import type { Transaction } from './transaction.js';
+import { Transactions } from './transactions.js';
+import { writeTransaction } from './write-transaction.js';
 
 export interface ProducerOptions extends ClientOptions {
   /**
@@ -24,6 +28,10 @@ export interface ProducerOptions extends ClientOptions {
   maxBlockMs?: number;
   /** How long a batch may take from its first record until its acknowledgement, including retries. Default: 120,000. */
   deliveryTimeoutMs?: number;
+  /** Enables transactions, and needs `acks: 'all'`. Keep it across restarts: a new producer fences the old one. */
+  transactionalId?: string;
+  /** The time from the first write of a transaction until the coordinator aborts it. Default: 60,000. */
+  transactionTimeoutMs?: number;
 }
 
 /** Receives either an error or the metadata. Callbacks for one partition run in the order of the records. */
@@ -32,8 +40,6 @@ export type DeliveryCallback = (
 ) => void;
 
 const ACK_LEVELS = { all: AckLevel.QUORUM, leader: AckLevel.LEADER, none: AckLevel.NONE };
-/** Brokers reject a larger request at the transport, which would leave its outcome unknown. */
-const MAX_BATCH_BYTES = 8 << 20;
 /** Stays well below the brokers' max.calls.per.connection. */
 const MAX_REQUESTS_IN_FLIGHT = 64;
 
@@ -46,6 +52,7 @@ export class Producer {
   readonly #maxBlockMs: number;
   readonly #topics = new Map<string, { admissions: SerialQueue; sticky: StickyPartitioner }>();
   readonly #writers = new Map<string, PartitionWriter>();
+  readonly #transactions: Transactions | undefined;
   #producerId: bigint | undefined;
   #initializing: Promise<bigint> | undefined;
   #flushes = 0;
@@ -60,12 +67,12 @@ export class Producer {
     if (deliveryTimeoutMs <= lingerMs) throw new RangeError('deliveryTimeoutMs must be greater than lingerMs');
     this.#cluster = new Cluster(options);
     this.#buffer = new Semaphore(bufferBytes);
-    this.#maxRecordBytes = Math.min(bufferBytes, MAX_BATCH_BYTES);
+    this.#maxRecordBytes = Math.min(bufferBytes, MAX_REQUEST_BYTES);
     this.#maxBlockMs = duration('maxBlockMs', options.maxBlockMs ?? 60_000);
     this.#context = {
       cluster: this.#cluster,
       acks: ACK_LEVELS[oneOf('acks', options.acks ?? 'all', ['all', 'leader', 'none'])],
-      batchBytes: integer('batchBytes', options.batchBytes ?? 256 << 10, 1, MAX_BATCH_BYTES),
+      batchBytes: integer('batchBytes', options.batchBytes ?? 256 << 10, 1, MAX_REQUEST_BYTES),
       lingerMs,
       deliveryTimeoutMs,
       requests: new Semaphore(MAX_REQUESTS_IN_FLIGHT),
@@ -73,6 +80,15 @@ export class Producer {
       urgent: () => this.#flushes > 0 || this.#buffer.contended,
       producerId: (exhausted) => this.#initProducer(exhausted),
     };
+    const timeoutMs = integer('transactionTimeoutMs', options.transactionTimeoutMs ?? 60_000, 1, MAX_INT32);
+    if (options.transactionalId === undefined) return;
+    if (this.#context.acks !== AckLevel.QUORUM) throw new RangeError("transactionalId needs acks: 'all'");
+    this.#transactions = new Transactions(this.#cluster, options.transactionalId, timeoutMs, async () => {
+      await this.#drain();
+      // The commit reports failed records, and sequences restart in each transaction.
+      this.#unreported = undefined;
+      this.#writers.clear();
+    });
   }
 
   /**
@@ -106,11 +122,7 @@ export class Producer {
 
   /** Sends all batches now and waits until every earlier record has completed. See `enqueue` for its errors. */
   async flush(): Promise<void> {
-    this.#flushes++;
-    this.#context.ready.notifyAll();
-    await Promise.all([...this.#topics.values()].map(({ admissions }) => admissions.drained()));
-    await Promise.all([...this.#writers.values()].map((writer) => writer.drained()));
-    this.#flushes--;
+    await this.#drain();
     if (!this.#unreported) return;
     const { first, count, definitelyNotWritten } = this.#unreported;
     this.#unreported = undefined;
@@ -118,15 +130,119 @@ export class Producer {
     throw new BalsaError(first.reason, message, { ...first, definitelyNotWritten, cause: first });
   }
 
-  /** Flushes and closes the connections. Records that are incomplete after `timeoutMs` fail with `CLOSED`. */
+  /** Fences earlier producers with this `transactionalId` and aborts their transaction. Call it once. */
+  async initTransactions(): Promise<void> {
+    await this.#transactional('initTransactions').init();
+  }
+
+  /** Opens a transaction, which all records need from now on. Any record that fails keeps it from committing. */
+  beginTransaction(): void {
+    this.#transactional('beginTransaction').begin();
+  }
+
+  /** Adds a group's offsets to the open transaction. They are committed if and only if it commits. */
+  async sendOffsets(offsets: GroupOffsets): Promise<void> {
+    await this.#transactional('sendOffsets').sendOffsets(offsets);
+  }
+
+  /**
+   * Flushes and commits. After an `abortable` error, abort. After a `fatal` one, close the producer. After a `TIMEOUT`
+   * that is neither, the outcome is unknown: call this method again.
+   */
+  async commitTransaction(): Promise<void> {
+    await this.#transactional('commitTransaction').commit();
+  }
+
+  /** Aborts, and fails the records that were not sent yet. After a `TIMEOUT`, call it again. */
+  async abortTransaction(): Promise<void> {
+    await this.#transactional('abortTransaction').abort();
+  }
+
+  /**
+   * Commits the writes of a callback, or aborts them if the callback or the commit fails. If it rejects with an
+   * `abortable` error, no further abort is needed.
+   */
+  async transaction<T>(writes: () => T | Promise<T>): Promise<T> {
+    const transactions = this.#transactional('transaction');
+    transactions.begin();
+    try {
+      const result = await writes();
+      await transactions.commit();
+      return result;
+    } catch (error) {
+      await transactions.abortIfOpen();
+      throw error;
+    }
+  }
+
+  /**
+   * Writes records and commits offsets atomically in one request. Use it instead of `initTransactions`, one call at a
+   * time. `sequence` must be positive and higher for each new call with this `transactionalId`; after a restart,
+   * continue above `lastSequence` of `Admin.describeTransaction`. If the outcome is unknown, repeat the call with the
+   * same arguments: it commits at most once. Timestamps default to the broker's time, and records without a key or
+   * partition go to a partition chosen by `sequence`.
+   */
+  async writeTransaction(
+    sequence: bigint,
+    records: readonly ProducerRecord[],
+    offsets?: GroupOffsets,
+  ): Promise<PartitionOffset[]> {
+    const transactions = this.#transactional('writeTransaction');
+    transactions.checkUninitialized('writeTransaction');
+    return writeTransaction(this.#cluster, transactions.id, sequence, records, offsets);
+  }
+
+  /**
+   * Aborts an open transaction, flushes and closes the connections. Records that are incomplete after `timeoutMs` fail
+   * with `CLOSED`.
+   */
   async close(timeoutMs = Infinity): Promise<void> {
     const timer = setTimeout(() => this.#cluster.close(), Math.min(duration('timeoutMs', timeoutMs), MAX_INT32));
-    this.#closing ??= this.flush().finally(() => this.#cluster.close());
+    this.#closing ??= Promise.resolve(this.#transactions?.abortIfOpen())
+      .catch((error: unknown) => this.#cluster.warn(amend(error)))
+      .then(() => this.flush())
+      .finally(() => this.#cluster.close());
     await this.#closing.finally(() => clearTimeout(timer));
+  }
+
+  #transactional(method: string): Transactions {
+    if (this.#closing) throw closedError();
+    if (!this.#transactions) throw new BalsaError('ILLEGAL_STATE', `${method} needs the option transactionalId`);
+    return this.#transactions;
+  }
+
+  async #drain(): Promise<void> {
+    this.#flushes++;
+    this.#context.ready.notifyAll();
+    await Promise.all([...this.#topics.values()].map(({ admissions }) => admissions.drained()));
+    await Promise.all([...this.#writers.values()].map((writer) => writer.drained()));
+    this.#flushes--;
   }
 
   async #admit(source: ProducerRecord, complete: PendingRecord['complete']): Promise<void> {
     if (this.#closing) throw closedError();
+    const transaction = this.#transactions?.writable('send');
+    // The transaction fails before a commit can pass this record, even if the caller does not await it.
+    const fail = (error: unknown): never => {
+      const failure = transaction?.fail(error);
+      throw failure && error instanceof BalsaError ? failure : error;
+    };
+    let append: () => Promise<void>;
+    try {
+      append = this.#prepare(source, complete, transaction);
+    } catch (error) {
+      return fail(error);
+    }
+    // A record that waits for metadata or space must not be overtaken.
+    await this.#topic(source.topic).admissions.run(() => append().catch(fail));
+  }
+
+  /** Validates and copies a record. Returns the task that adds it to a batch. */
+  #prepare(
+    source: ProducerRecord,
+    complete: PendingRecord['complete'],
+    transaction: Transaction | undefined,
+  ): () => Promise<void> {
     const { topic, partition: explicit } = source;
     if (typeof topic !== 'string') throw new TypeError('topic must be a string');
     if (explicit !== undefined) integer('partition', explicit, 0, MAX_INT32);
@@ -137,9 +253,8 @@ export class Producer {
       throw new BalsaError('RECORD_TOO_LARGE', message);
     }
     const deadline = now() + this.#maxBlockMs;
-    const { admissions, sticky } = this.#topic(topic);
-    // A record that waits for metadata or space must not be overtaken.
-    await admissions.run(async () => {
+    const { sticky } = this.#topic(topic);
+    return async () => {
       const { partitions } = await this.#cluster
         .topic(topic, deadline, { partition: explicit, create: true })
         .catch((error) => {
@@ -153,7 +268,7 @@ export class Producer {
       }
       const partition =
         explicit ?? (record.hasKey ? partitionForKey(record.key, partitions) : sticky.next(bytes, partitions));
-      this.#writer({ topic, partition }).append({
+      this.#writer({ topic, partition }, transaction).append({
         record,
         bytes,
         complete: (outcome) => {
@@ -161,11 +276,11 @@ export class Producer {
           complete(outcome);
         },
       });
-    });
+    };
   }
 
   #recordFailure(error: BalsaError): void {
-    if (!this.#unreported) this.#cluster.warn(error);
+    if (!this.#unreported && !this.#transactions) this.#cluster.warn(error);
     this.#unreported ??= { first: error, count: 0, definitelyNotWritten: true };
     this.#unreported.count++;
     this.#unreported.definitelyNotWritten &&= error.definitelyNotWritten;
@@ -193,9 +308,9 @@ export class Producer {
     return topic;
   }
 
-  #writer(target: TopicPartition): PartitionWriter {
+  #writer(target: TopicPartition, transaction: Transaction | undefined): PartitionWriter {
     let writer = this.#writers.get(nameOf(target));
-    if (!writer) this.#writers.set(nameOf(target), (writer = new PartitionWriter(target, this.#context)));
+    if (!writer) this.#writers.set(nameOf(target), (writer = new PartitionWriter(target, this.#context, transaction)));
     return writer;
   }
 }

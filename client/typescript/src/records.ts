@@ -14,6 +14,20 @@ export interface PartitionOffset extends TopicPartition {
   readonly offset: bigint;
 }
 
+/** The offsets that a transaction commits for a group. A member gets them from `Consumer.groupOffsets`. */
+export interface GroupOffsets {
+  readonly groupId: string;
+  readonly offsets: readonly OffsetCommit[];
+  readonly member?: { readonly memberId: string; readonly memberEpoch: bigint; readonly instanceId: string };
+}
+
+/** `offset` is that of the next record to read. */
+export interface OffsetCommit extends PartitionOffset {
+  /** The committed offset that this one must replace, or null for none. Otherwise: `OFFSET_MISMATCH`. */
+  readonly expected?: bigint | null;
+  readonly topicId?: string;
+}
+
 /** Headers keep their order, and keys may repeat. */
 export interface Header<Value = Buffer> {
   readonly key: string;
@@ -45,6 +59,8 @@ export interface ConsumerRecord extends RecordMetadata {
   readonly headers: readonly Header[];
 }
 
+/** Brokers reject a larger request at the transport, which would leave its outcome unknown. */
+export const MAX_REQUEST_BYTES = 8 << 20;
 /** An upper bound for the framing of a record or header, which also stands for its objects in the buffer. */
 const OVERHEAD_BYTES = 64;
 
@@ -74,6 +90,24 @@ export function fromWire({ topic, partition }: TopicPartition, record: WireRecor
     value: record.nullValue ? null : view(record.value),
     headers: record.headers.map(({ key, value, nullValue }) => ({ key, value: nullValue ? null : view(value) })),
   };
+}
+
+export function offsetsToWire({ groupId, offsets, member }: GroupOffsets) {
+  return {
+    group: groupId,
+    ...member,
+    offsets: offsets.map((entry) => ({
+      target: targetOf(entry),
+      topicId: entry.topicId,
+      offset: checkOffset(entry.offset),
+      expectedOffset: entry.expected === null ? -1n : entry.expected,
+    })),
+  };
+}
+
+export function checkOffset(offset: bigint): bigint {
+  if (typeof offset === 'bigint' && offset >= 0n && offset < 1n << 63n) return offset;
+  throw new RangeError(`offset must be a bigint from 0 to 2^63 - 1, not ${offset}`);
 }
 
 export function sizeOf(record: WireRecord): number {

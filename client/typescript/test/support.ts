@@ -9,11 +9,20 @@ import { MetadataService } from '../src/gen/balsa/v1/metadata_pb.js';
 import { OffsetService } from '../src/gen/balsa/v1/offset_pb.js';
 import { ProduceService } from '../src/gen/balsa/v1/produce_pb.js';
 import { TopicService } from '../src/gen/balsa/v1/topic_pb.js';
+import { TransactionService } from '../src/gen/balsa/v1/transaction_pb.js';
 import { Admin, Consumer, Producer } from '../src/index.js';
 import type { BalsaError, ConsumerOptions, ConsumerRecord, NewTopic, ProducerOptions } from '../src/index.js';
 
 const broker = process.env.BALSA_BOOTSTRAP?.split(',')[0] ?? '127.0.0.1:9092';
-const SERVICES = [FetchService, GroupService, MetadataService, OffsetService, ProduceService, TopicService];
+const SERVICES = [
+  FetchService,
+  GroupService,
+  MetadataService,
+  OffsetService,
+  ProduceService,
+  TopicService,
+  TransactionService,
+];
 
 type Interceptor<Request, Response, Reply> = (request: Request, forward: () => Promise<Response>) => Promise<Reply>;
 
