@@ -130,16 +130,16 @@ class Client:
 
     def __init__(self, driver, name):
         self._driver = driver
-        self._name = name
+        self.name = name
         self._open = True
 
     def __getattr__(self, op):
-        return lambda **fields: self._driver.execute(op, id=self._name, **fields)
+        return lambda **fields: self._driver.execute(op, id=self.name, **fields)
 
     def close(self):
         if self._open and self._driver.process.poll() is None:
             self._open = False
-            self._driver.execute("close", id=self._name)
+            self._driver.execute("close", id=self.name)
 
 
 def record(topic, value, key=None, **fields):

@@ -15,6 +15,7 @@ from pathlib import Path
 import failover
 import python_client
 import suite
+import transactions
 from harness import HERE, LANGUAGES, Cluster, Driver
 
 
@@ -42,7 +43,8 @@ def run_language(language, cluster, start_driver, pattern, stopping):
             test(context)
 
     results = []
-    for test in tests_of(suite, pattern) + (tests_of(python_client, pattern) if language == "python" else []):
+    modules = [suite, transactions] + ([python_client] if language == "python" else [])
+    for test in (test for module in modules for test in tests_of(module, pattern)):
         if language in getattr(test, "languages", LANGUAGES) and not stopping.is_set():
             results.append(attempt(language, test, lambda: run(test)))
             if drivers[0].process.poll() is not None and not stopping.is_set():

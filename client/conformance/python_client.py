@@ -110,3 +110,60 @@ def test_pause_positions_and_time_lookups(t):
         equal(consumer.poll(0), [])
         consumer.resume([partition])
         equal(consumer.poll(PATIENCE)[0].offset, 1)
+
+
+def test_transaction_block_aborts_and_the_consumer_rewinds(t):
+    t.topic(2)
+    t.fill(["old"])
+    source = TopicPartition(t.name, 0)
+    with (
+        Consumer(t.cluster.bootstrap, group=t.name, auto_commit_interval=None) as consumer,
+        Producer(t.cluster.bootstrap, transactional_id=t.name) as producer,
+    ):
+        producer.init_transactions()
+        consumer.assign([source])
+        equal(consumer.position(source), 1)
+        t.fill(["new"])
+
+        def process(mistake):
+            (record,) = consumer.poll(PATIENCE)
+            with producer.transaction():
+                producer.send(t.name, record.value, partition=1).result(PATIENCE)
+                producer.send_offsets(consumer.group_offsets())
+                mistake()
+
+        raised(lambda: process(lambda: 1 / 0), ZeroDivisionError)
+        # Nothing is committed yet, and a second reset to the latest offset would skip the record.
+        consumer.seek_to_committed()
+        error = raised(lambda: process(lambda: raised(lambda: producer.send(t.name, b"", partition=2))))
+        equal((error.reason, error.abortable, error.fatal), ("UNKNOWN_PARTITION", True, False))
+        consumer.seek_to_committed()
+        process(lambda: None)
+        consumer.seek_to_committed()
+        equal(consumer.position(source), 2)
+    output = t.create("consumer", auto_offset_reset="earliest", isolation_level="read_committed")
+    output.assign(partitions=[[t.name, 1]])
+    output.read(1)
+    equal([record["offset"] for record in output.records], [2])
+
+
+def test_commit_with_an_unknown_outcome_can_only_be_repeated(t):
+    t.topic()
+    forward, options = t.port_forward()
+    with Producer(**options, transactional_id=t.name) as producer:
+        producer.init_transactions()
+        producer.begin_transaction()
+        producer.send(t.name, b"once").result(PATIENCE)
+        forward.drop_responses = True
+        error = raised(lambda: producer.commit_transaction(timeout=0.5))
+        equal((error.reason, error.definitely_not_written), ("TIMEOUT", False))
+        equal((error.abortable, error.fatal), (False, False))
+        equal(raised(producer.abort_transaction).reason, "ILLEGAL_STATE")
+        forward.recover()
+        producer.commit_transaction()
+        with Producer(t.cluster.bootstrap, transactional_id=t.name) as successor:
+            successor.init_transactions()
+        producer.begin_transaction()
+        error = raised(producer.commit_transaction)
+        equal((error.reason, error.abortable, error.fatal), ("PRODUCER_FENCED", False, True))
+    equal(t.reader(isolation_level="read_committed").read(1), ["once"])

@@ -10,10 +10,13 @@ import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.NewTopic;
 import dev.balsa.client.admin.OffsetSpec;
 import dev.balsa.client.admin.TopicListing;
+import dev.balsa.client.admin.TransactionDescription;
+import dev.balsa.client.admin.TransactionState;
 import dev.balsa.client.consumer.BalsaConsumer;
 import dev.balsa.client.consumer.ConsumerRebalanceListener;
 import dev.balsa.client.consumer.ConsumerRecord;
 import dev.balsa.client.consumer.NoOffsetForPartitionException;
+import dev.balsa.client.consumer.OffsetAndMetadata;
 import dev.balsa.client.producer.BalsaProducer;
 import dev.balsa.client.producer.ProducerRecord;
 import dev.balsa.client.producer.RecordMetadata;
@@ -39,15 +42,18 @@ import java.util.concurrent.TimeUnit;
 
 /** The conformance driver of the Java client. See client/conformance/README.md. */
 public final class Driver {
-    private static final Map<String, String> OPTIONS = Map.of(
-            "bootstrap", "bootstrap.servers",
-            "linger_ms", "linger.ms",
-            "delivery_timeout_ms", "delivery.timeout.ms",
-            "compression", "compression.type",
-            "group", "group.id",
-            "auto_offset_reset", "auto.offset.reset",
-            "session_timeout_ms", "session.timeout.ms",
-            "heartbeat_interval_ms", "heartbeat.interval.ms");
+    private static final Map<String, String> OPTIONS = Map.ofEntries(
+            Map.entry("bootstrap", "bootstrap.servers"),
+            Map.entry("linger_ms", "linger.ms"),
+            Map.entry("delivery_timeout_ms", "delivery.timeout.ms"),
+            Map.entry("compression", "compression.type"),
+            Map.entry("transactional_id", "transactional.id"),
+            Map.entry("transaction_timeout_ms", "transaction.timeout.ms"),
+            Map.entry("group", "group.id"),
+            Map.entry("auto_offset_reset", "auto.offset.reset"),
+            Map.entry("isolation_level", "isolation.level"),
+            Map.entry("session_timeout_ms", "session.timeout.ms"),
+            Map.entry("heartbeat_interval_ms", "heartbeat.interval.ms"));
 
     private interface Client {
         Object execute(String op, JsonObject command) throws Exception;
@@ -68,13 +74,13 @@ public final class Driver {
                 Object result = null;
                 switch (op) {
                     case "admin" -> clients.put(id, new AdminClient(command));
-                    case "producer" -> clients.put(id, new ProducerClient(command));
+                    case "producer" -> clients.put(id, new ProducerClient(command, clients));
                     case "consumer" -> clients.put(id, new ConsumerClient(command));
                     case "close" -> clients.remove(id).execute(op, command);
                     default -> result = clients.get(id).execute(op, command);
                 }
                 response = Collections.singletonMap("ok", result);
-            } catch (BalsaException e) {
+            } catch (BalsaException | IllegalStateException e) {
                 response = failure(e);
             }
             responses.println(gson.toJson(response));
@@ -121,6 +127,17 @@ public final class Driver {
                             .forEach((key, offset) -> offsets.add(List.of(key.topic(), key.partition(), offset)));
                     return offsets;
                 }
+                case "list_transactions" -> {
+                    return admin.transactions().list().stream()
+                            .map(TransactionDescription::transactionalId)
+                            .toList();
+                }
+                case "describe_transaction" -> {
+                    TransactionDescription found = admin.transactions().describe(text(command, "transactional_id"));
+                    return Map.of(
+                            "open", found.state() == TransactionState.ONGOING, "partitions", pairs(found.partitions()));
+                }
+                case "abort_transaction" -> admin.transactions().abort(text(command, "transactional_id"));
                 case "close" -> admin.close();
                 default -> throw new IllegalArgumentException("unknown op " + op);
             }
@@ -131,8 +148,10 @@ public final class Driver {
     private static final class ProducerClient implements Client {
         private final BalsaProducer<byte[], byte[]> producer;
         private final List<Future<RecordMetadata>> futures = new ArrayList<>();
+        private final Map<String, Client> clients;
 
-        ProducerClient(JsonObject command) {
+        ProducerClient(JsonObject command, Map<String, Client> clients) {
+            this.clients = clients;
             producer = new BalsaProducer<>(options(command), new ByteArraySerializer(), new ByteArraySerializer());
         }
 
@@ -143,10 +162,21 @@ public final class Driver {
                 case "flush" -> {
                     return flush();
                 }
+                case "init_transactions" -> producer.initTransactions();
+                case "begin_transaction" -> producer.beginTransaction();
+                case "send_offsets" -> sendOffsets(((ConsumerClient) clients.get(text(command, "consumer"))).consumer);
+                case "commit_transaction" -> producer.commitTransaction();
+                case "abort_transaction" -> producer.abortTransaction();
                 case "close" -> producer.close();
                 default -> throw new IllegalArgumentException("unknown op " + op);
             }
             return null;
+        }
+
+        private void sendOffsets(BalsaConsumer<?, ?> consumer) {
+            Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
+            consumer.assignment().forEach(each -> offsets.put(each, new OffsetAndMetadata(consumer.position(each))));
+            producer.sendOffsetsToTransaction(offsets, consumer.groupMetadata());
         }
 
         private void send(JsonObject record) {
@@ -165,7 +195,7 @@ public final class Driver {
                         decode(record.get("key")),
                         decode(record.get("value")),
                         headers)));
-            } catch (BalsaException e) {
+            } catch (BalsaException | IllegalStateException e) {
                 futures.add(CompletableFuture.failedFuture(e));
             }
         }
@@ -178,7 +208,7 @@ public final class Driver {
                     RecordMetadata metadata = future.get(0, TimeUnit.SECONDS);
                     results.add(Map.of("partition", metadata.partition(), "offset", metadata.offset()));
                 } catch (ExecutionException e) {
-                    results.add(failure((BalsaException) e.getCause()));
+                    results.add(failure(e.getCause()));
                 }
             }
             futures.clear();
@@ -215,6 +245,9 @@ public final class Driver {
                                     pair.get(0).getAsString(), pair.get(1).getAsInt()))
                             .toList());
                 case "seek" -> consumer.seek(partition(command), command.get("offset").getAsLong());
+                case "position" -> {
+                    return consumer.position(partition(command));
+                }
                 case "poll" -> {
                     return poll(Duration.ofMillis(number(command, "timeout_ms")));
                 }
@@ -264,10 +297,7 @@ public final class Driver {
         }
 
         private void addEvent(String type, Collection<TopicPartition> partitions) {
-            List<?> pairs = partitions.stream()
-                    .map(each -> List.of(each.topic(), each.partition()))
-                    .toList();
-            events.add(Map.of("type", type, "partitions", pairs));
+            events.add(Map.of("type", type, "partitions", pairs(partitions)));
         }
     }
 
@@ -281,7 +311,16 @@ public final class Driver {
         return options;
     }
 
-    private static Object failure(BalsaException e) {
+    private static List<?> pairs(Collection<TopicPartition> partitions) {
+        return partitions.stream()
+                .map(each -> List.of(each.topic(), each.partition()))
+                .toList();
+    }
+
+    private static Object failure(Throwable thrown) {
+        if (!(thrown instanceof BalsaException e)) {
+            return Map.of("error", Map.of("reason", "ILLEGAL_STATE", "message", thrown.toString()));
+        }
         String reason = e instanceof NoOffsetForPartitionException ? "NO_OFFSET" : e.reason();
         Object error =
                 Map.of("reason", reason, "message", e.getMessage(), "definitely_not_written", e.definitelyNotWritten());

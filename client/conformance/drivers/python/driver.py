@@ -6,7 +6,9 @@ import logging
 import sys
 from concurrent.futures import Future
 
-from balsa import Admin, BalsaError, Consumer, Producer, TopicPartition
+from balsa import Admin, BalsaError, Consumer, GroupOffsets, Producer, ProducerRecord, TopicPartition
+
+drivers = {}
 
 
 def decode(text):
@@ -51,11 +53,42 @@ class AdminDriver:
     def group_offsets(self, group):
         return [[*partition, offset] for partition, offset in self.client.group_offsets(group).items()]
 
+    def list_transactions(self):
+        return [each.transactional_id for each in self.client.list_transactions()]
+
+    def describe_transaction(self, transactional_id):
+        found = self.client.describe_transaction(transactional_id)
+        return {"open": found.state == "ONGOING", "partitions": found.partitions}
+
+    def abort_transaction(self, transactional_id):
+        self.client.abort_transaction(transactional_id)
+
 
 class ProducerDriver:
-    def __init__(self, bootstrap, single_address=False, **durations):
-        self.client = Producer(bootstrap, single_address=single_address, **seconds(durations))
+    def __init__(self, bootstrap, single_address=False, transactional_id=None, **durations):
+        self.client = Producer(
+            bootstrap, single_address=single_address, transactional_id=transactional_id, **seconds(durations)
+        )
         self.futures = []
+        self.init_transactions = self.client.init_transactions
+        self.begin_transaction = self.client.begin_transaction
+        self.commit_transaction = self.client.commit_transaction
+        self.abort_transaction = self.client.abort_transaction
+
+    def send_offsets(self, consumer):
+        self.client.send_offsets(drivers[consumer].client.group_offsets())
+
+    def write_transaction(self, sequence, records, group, offsets):
+        written = self.client.write_transaction(
+            sequence,
+            [ProducerRecord(each["topic"], decode(each["value"]), partition=each["partition"]) for each in records],
+            GroupOffsets(
+                group,
+                {TopicPartition(topic, partition): offset for topic, partition, offset, _ in offsets},
+                {TopicPartition(topic, partition): expected for topic, partition, _, expected in offsets},
+            ),
+        )
+        return [[each.partition, each.offset] for each in written]
 
     def send(self, records):
         for record in records:
@@ -86,7 +119,14 @@ class ProducerDriver:
 
 class ConsumerDriver:
     def __init__(
-        self, bootstrap, auto_offset_reset, group=None, single_address=False, commit_on_revoke=False, **durations
+        self,
+        bootstrap,
+        auto_offset_reset,
+        group=None,
+        single_address=False,
+        commit_on_revoke=False,
+        isolation_level="read_uncommitted",
+        **durations,
     ):
         self.client = Consumer(
             bootstrap,
@@ -94,6 +134,7 @@ class ConsumerDriver:
             single_address=single_address,
             auto_offset_reset=auto_offset_reset,
             auto_commit_interval=None,
+            isolation_level=isolation_level,
             **seconds(durations),
         )
         self.commit_on_revoke = commit_on_revoke
@@ -118,6 +159,9 @@ class ConsumerDriver:
     def seek(self, topic, partition, offset):
         self.client.seek(TopicPartition(topic, partition), offset)
 
+    def position(self, topic, partition):
+        return self.client.position(TopicPartition(topic, partition))
+
     def poll(self, timeout_ms):
         records = [
             {
@@ -141,7 +185,6 @@ class ConsumerDriver:
 def main():
     logging.basicConfig(format="%(asctime)s %(levelname)s %(message)s")
     kinds = {"admin": AdminDriver, "producer": ProducerDriver, "consumer": ConsumerDriver}
-    drivers = {}
     for line in sys.stdin:
         command = json.loads(line)
         op, name = command.pop("op"), command.pop("id")

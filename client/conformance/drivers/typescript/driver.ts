@@ -30,6 +30,7 @@ function createConsumer(command: Json): void {
     groupId: command.group,
     autoCommit: false,
     autoOffsetReset: command.auto_offset_reset,
+    isolationLevel: command.isolation_level,
     sessionTimeoutMs: command.session_timeout_ms,
     heartbeatIntervalMs: command.heartbeat_interval_ms,
   });
@@ -71,11 +72,23 @@ async function execute(command: Json): Promise<unknown> {
         partition,
         offset,
       ]);
+    case 'list_transactions':
+      return (await admin.listTransactions()).map(({ transactionalId }) => transactionalId);
+    case 'describe_transaction': {
+      const { state, partitions } = await admin.describeTransaction(command.transactional_id);
+      return { open: state === 'ONGOING', partitions: partitions.map(({ topic, partition }) => [topic, partition]) };
+    }
+    case 'abort_transaction':
+      return void (await (admin
+        ? admin.abortTransaction(command.transactional_id)
+        : producer.client.abortTransaction()));
     case 'producer': {
       const options = {
         ...connection(command),
         lingerMs: command.linger_ms,
         deliveryTimeoutMs: command.delivery_timeout_ms,
+        transactionalId: command.transactional_id,
+        transactionTimeoutMs: command.transaction_timeout_ms,
       };
       return void producers.set(id, { client: new Producer(options), results: [] });
     }
@@ -95,6 +108,28 @@ async function execute(command: Json): Promise<unknown> {
     case 'flush':
       await producer.client.flush();
       return Promise.all(producer.results.splice(0));
+    case 'init_transactions':
+      return producer.client.initTransactions();
+    case 'begin_transaction':
+      return producer.client.beginTransaction();
+    case 'send_offsets':
+      return producer.client.sendOffsets(consumers.get(command.consumer)!.client.groupOffsets());
+    case 'commit_transaction':
+      return producer.client.commitTransaction();
+    case 'write_transaction': {
+      const records = command.records.map((record: Json) => ({ ...target(record), value: decode(record.value) }));
+      const offsets = command.offsets.map(([topic, partition, offset, expected]: any[]) => ({
+        topic,
+        partition,
+        offset: BigInt(offset),
+        expected: expected === null ? null : BigInt(expected),
+      }));
+      const written = await producer.client.writeTransaction(BigInt(command.sequence), records, {
+        groupId: command.group,
+        offsets,
+      });
+      return written.map(({ partition, offset }) => [partition, offset]);
+    }
     case 'consumer':
       return createConsumer(command);
     case 'subscribe':
@@ -105,6 +140,8 @@ async function execute(command: Json): Promise<unknown> {
       );
     case 'seek':
       return consumer.client.seek(target(command), BigInt(command.offset));
+    case 'position':
+      return consumer.client.position(target(command));
     case 'poll': {
       const records = (await consumer.client.poll(command.timeout_ms)).map((record) => ({
         ...record,
