@@ -153,7 +153,8 @@ def test_commit_with_an_unknown_outcome_can_only_be_repeated(t):
     with Producer(**options, transactional_id=t.name) as producer:
         producer.init_transactions()
         producer.begin_transaction()
-        producer.send(t.name, b"once").result(PATIENCE)
+        producer.send(t.name, b"once")
+        producer.flush()
         forward.drop_responses = True
         error = raised(lambda: producer.commit_transaction(timeout=0.5))
         equal((error.reason, error.definitely_not_written), ("TIMEOUT", False))

@@ -46,7 +46,7 @@ def test_position_passes_an_aborted_tail(t):
     for end in (3, 5):
         begin(t, producer, "a", "b")
         producer.abort_transaction()
-        poll_until([consumer], lambda: consumer.position(topic=t.name, partition=0) == end, "the position is at the end")
+        poll_until([consumer], lambda: consumer.position(topic=t.name, partition=0) == end, "the tail is skipped")
     equal(consumer.values(0), ["plain"])
     consumer.commit()
     equal(t.committed(), {0: 5})
