@@ -21,13 +21,16 @@ import dev.balsa.proto.v1.TransactionState;
 import dev.balsa.proto.v1.TransactionalProducer;
 import dev.balsa.proto.v1.WriteTransactionRequest;
 import dev.balsa.proto.v1.WriteTransactionResponse;
+import io.grpc.Status;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -172,7 +175,7 @@ class TransactionClusterTest {
         WriteTransactionResponse written = client.write(request);
         TransactionalProducer transaction = client.init("failover", TIMEOUT_MS);
         client.produce(transaction, "committed", partitions);
-        client.produce(client.init("abandoned", 3_000), "abandoned", partitions);
+        abandon(partitions);
 
         int coordinator = client.describe("failover").getCoordinatorId();
         brokers.kill(coordinator);
@@ -187,6 +190,18 @@ class TransactionClusterTest {
             brokers.start(coordinator);
             BrokerCalls.awaitReady(brokers);
         }
+    }
+
+    /** Starts again if the transaction times out before its write is appended, as it may on a slow machine. */
+    private void abandon(TopicPartition[] partitions) {
+        Awaitility.await()
+                .atMost(Duration.ofSeconds(60))
+                .pollInSameThread()
+                .ignoreExceptionsMatching(error -> Status.fromThrowable(error).getCode() == Status.Code.ABORTED)
+                .until(() -> {
+                    client.produce(client.init("abandoned", 3_000), "abandoned", partitions);
+                    return true;
+                });
     }
 
     /** The request that processes the input record before offset {@code sequence}, for the group named like the topic. */
