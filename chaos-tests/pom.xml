@@ -14,8 +14,8 @@
   <name>Balsa chaos-tests: fault injection against real clusters</name>
 
   <properties>
-    <!-- Disables the C2 compiler, which would compete with the brokers for CPU. -->
-    <balsa.test.args>-XX:TieredStopAtLevel=1</balsa.test.args>
+    <!-- Disables the C2 compiler, which would compete with the brokers for CPU. See ClassArchive for the property. -->
+    <balsa.test.args>-XX:TieredStopAtLevel=1 -Dbalsa.test.archive.dir=target/class-archive</balsa.test.args>
   </properties>
 
   <dependencies>

@@ -204,15 +204,20 @@ public final class ProcessCluster implements AutoCloseable {
         if (distribution != null) {
             return new ArrayList<>(List.of(Path.of(distribution, "bin", "balsa").toString()));
         }
-        return new ArrayList<>(List.of(
+        List<String> command = new ArrayList<>(java());
+        command.addAll(ClassArchive.classPathOptions());
+        command.add("dev.balsa.cli.Balsa");
+        return command;
+    }
+
+    /** Returns the command line of a short-lived JVM, without a class path. */
+    public static List<String> java() {
+        return List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1",
                 "--enable-native-access=ALL-UNNAMED",
-                "--sun-misc-unsafe-memory-access=allow",
-                "-cp",
-                System.getProperty("java.class.path"),
-                "dev.balsa.cli.Balsa"));
+                "--sun-misc-unsafe-memory-access=allow");
     }
 
     @Override
@@ -256,7 +261,7 @@ public final class ProcessCluster implements AutoCloseable {
         }
     }
 
-    private static void delete(Path directory) throws IOException {
+    static void delete(Path directory) throws IOException {
         if (Files.exists(directory)) {
             try (Stream<Path> files = Files.walk(directory)) {
                 for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {

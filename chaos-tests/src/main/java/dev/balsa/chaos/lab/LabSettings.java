@@ -1,5 +1,6 @@
 package dev.balsa.chaos.lab;
 
+import dev.balsa.chaos.cluster.ClassArchive;
 import dev.balsa.chaos.disk.BrokerDisk;
 import java.io.File;
 import java.nio.file.Path;
@@ -90,6 +91,10 @@ public record LabSettings(
                     "-XX:+ExitOnOutOfMemoryError",
                     "--enable-native-access=ALL-UNNAMED",
                     "--sun-misc-unsafe-memory-access=allow"));
+        }
+        if (patches.isEmpty()) {
+            command.addAll(ClassArchive.classPathOptions());
+            return command;
         }
         List<String> classPath = new ArrayList<>();
         patches.forEach(patch -> classPath.add(patch.toString()));

@@ -1,5 +1,7 @@
 package dev.balsa.chaos.group;
 
+import dev.balsa.chaos.cluster.ClassArchive;
+import dev.balsa.chaos.cluster.ProcessCluster;
 import dev.balsa.chaos.group.MemberHistory.Span;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -40,20 +42,17 @@ final class MemberProcess implements AutoCloseable {
     static MemberProcess start(String name, Path directory, String bootstrap, String group, String topic, int sessionMs)
             throws IOException {
         Path file = directory.resolve(name + ".history");
-        Process process = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-XX:+UseSerialGC",
-                        "-XX:TieredStopAtLevel=1",
-                        "-Xmx96m",
-                        "--sun-misc-unsafe-memory-access=allow",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        GroupMemberMain.class.getName(),
-                        bootstrap,
-                        group,
-                        topic,
-                        Integer.toString(sessionMs),
-                        file.toString())
+        List<String> command = new ArrayList<>(ProcessCluster.java());
+        command.add("-Xmx96m");
+        command.addAll(ClassArchive.classPathOptions());
+        command.addAll(List.of(
+                GroupMemberMain.class.getName(),
+                bootstrap,
+                group,
+                topic,
+                Integer.toString(sessionMs),
+                file.toString()));
+        Process process = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(directory.resolve(name + ".log").toFile())
                 .start();

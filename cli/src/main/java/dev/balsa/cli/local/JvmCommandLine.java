@@ -62,6 +62,10 @@ enum JvmCommandLine {
             command.add("-XX:TieredStopAtLevel=1");
             command.addAll(List.of("-Xms96m", "-Xmx1g", "--enable-native-access=ALL-UNNAMED"));
             command.add("--sun-misc-unsafe-memory-access=allow");
+            String archive = System.getProperty("balsa.class.archive");
+            if (archive != null && option == null) {
+                command.add("-XX:SharedArchiveFile=" + archive);
+            }
         }
         if (Runtime.version().feature() > TESTED_JDK) {
             // A later JDK may have dropped some of the tuning options.
