@@ -28,6 +28,12 @@ public enum Anomaly {
     STALE_COMMIT("stale-commit", "a commit from a member that has lost the partition is rejected"),
     OFFSET_REGRESS("offset-regress", "a committed offset decreases only through an explicit reset"),
     COMMITTED_TOO_FAR("committed-too-far", "automatic commits cover only processed records"),
+    TORN_TRANSACTION("torn-transaction", "all records and offsets of a transaction take effect, or none"),
+    ABORTED_READ("aborted-read", "a committed read never returns a record or offset of an aborted transaction"),
+    PREMATURE_READ("premature-read", "a committed read returns nothing of a transaction before its commit is requested"),
+    READ_CYCLE("read-cycle", "transactions do not read each other's records in a cycle"),
+    FENCING_VIOLATION("fencing-violation", "a producer commits nothing after another has taken over its transactional id"),
+    HANGING_TRANSACTION("hanging-transaction", "a healthy cluster ends a transaction within its timeout plus 5 s"),
     NONLINEAR_REGISTER("nonlinear-register", "metadata reads and writes are linearizable"),
     TWO_LEADERS("two-leaders", "a term has one leader"),
     FALSE_HEALTH("false-health", "a cluster that reports itself healthy survives the loss of any one broker"),
@@ -55,6 +61,6 @@ public enum Anomaly {
 
     /** Whether this anomaly is an incorrect result (safety), as opposed to a slow or stopped broker (liveness). */
     public boolean violatesSafety() {
-        return this != SLOW_RECOVERY && this != UNEXPECTED_EXIT;
+        return this != SLOW_RECOVERY && this != HANGING_TRANSACTION && this != UNEXPECTED_EXIT;
     }
 }

@@ -34,25 +34,30 @@ final class CommittedTooFar implements Checker {
                     before.forEach((groupPartition, end) -> processed.merge(groupPartition, end, Progress::max));
                 }
             }
-            case Request.Commit commit ->
-                commit.offsets()
-                        .forEach((partition, offset) -> processed.merge(
-                                new GroupPartition(commit.group(), partition),
-                                new Progress(offset, line.number()),
-                                Progress::max));
+            case Request.Commit commit -> onCommit(line, commit.group(), commit.offsets());
+            case Request.SendOffsets commit -> onCommit(line, commit.group(), commit.offsets());
             case Request.Send _,
                     Request.Committed _,
                     Request.Owners _,
                     Request.End _,
                     Request.Write _,
                     Request.Read _,
+                    Request.Stable _,
+                    Request.InitTransactions _,
+                    Request.EndTransaction _,
                     Request.Admin _ -> {}
         }
     }
 
+    private void onCommit(HistoryLine line, String group, Map<String, Long> offsets) {
+        offsets.forEach((partition, offset) -> processed.merge(
+                new GroupPartition(group, partition), new Progress(offset, line.number()), Progress::max));
+    }
+
     @Override
     public void onSucceeded(HistoryLine line, Operation operation, Response response) {
-        if (response instanceof Response.Polled polled && operation.request() instanceof Request.Poll(String group)) {
+        if (response instanceof Response.Polled polled && operation.request() instanceof Request.Poll poll) {
+            String group = poll.group();
             if (group != null) {
                 polled.batches().forEach(batch -> onDelivered(line, operation.process(), group, batch));
             }

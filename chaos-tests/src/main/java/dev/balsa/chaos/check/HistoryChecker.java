@@ -94,6 +94,12 @@ public final class HistoryChecker {
                 new StaleCommit(),
                 new OffsetRegress(historyIndex),
                 new CommittedTooFar(),
+                new TornTransaction(historyIndex),
+                new AbortedRead(historyIndex),
+                new PrematureRead(historyIndex),
+                new ReadCycle(historyIndex),
+                new FencingViolation(historyIndex),
+                new HangingTransaction(historyIndex),
                 new NonlinearRegister(historyIndex),
                 new TwoLeaders(),
                 new FalseHealth(),
@@ -134,6 +140,7 @@ public final class HistoryChecker {
                 historyIndex.elections().count(),
                 lostLeaderWrite.allowed(),
                 duplicate.allowed(),
+                historyIndex.transactions().outcomes(),
                 availability.acknowledged());
     }
 }

@@ -32,6 +32,7 @@ final class HistoryIndex {
     private final Records records = new Records(steps);
     private final Map<String, Integer> partitionNumbers = new TreeMap<>();
     private final List<PartitionLog> logs = new ArrayList<>();
+    private final Transactions transactions = new Transactions();
     private final Elections elections = new Elections();
     private final DataLossFaults dataLossFaults = new DataLossFaults();
     private final UnwitnessedRollbacks rollbacks = new UnwitnessedRollbacks();
@@ -82,7 +83,14 @@ final class HistoryIndex {
                 }
                 hasEnded |= phase == Phase.END;
             }
-            case HistoryEvent.Drained drained -> log(drained.partition()).drained(drained.endOffset(), line.number());
+            case HistoryEvent.Drained(String partition, long end, boolean readCommitted) -> {
+                if (readCommitted) {
+                    log(partition).drainedCommitted(line.number());
+                } else {
+                    log(partition).drained(end, line.number());
+                }
+            }
+            case HistoryEvent.Began began -> transactions.began(line, began);
             case HistoryEvent.Joined(int process, String load) -> loads.joined(process, load);
             case HistoryEvent.Assigned _,
                     HistoryEvent.Sought _,
@@ -95,11 +103,13 @@ final class HistoryIndex {
     }
 
     private void invoked(HistoryLine line, Operation operation) throws HistoryFormatException {
+        transactions.invoked(line, operation);
         if (operation.request() instanceof Request.Send send) {
             int partition = number(send.partition());
+            Transaction transaction = transactions.find(send.transaction());
             for (long value : send.values()) {
                 steps.add(1);
-                if (!records.sent(value, partition, line.number(), send)) {
+                if (!records.sent(value, partition, line.number(), send, transaction)) {
                     throw Operations.malformed(line, "value " + value + " is sent twice");
                 }
             }
@@ -108,11 +118,12 @@ final class HistoryIndex {
 
     private void succeeded(HistoryLine line, Operation operation, Response response) throws HistoryFormatException {
         loads.succeeded(operation.process(), firstFaultLine > 0);
+        transactions.succeeded(line.number(), operation, response);
         switch (response) {
             case Response.Sent sent -> acknowledged(line, (Request.Send) operation.request(), sent);
             case Response.Polled polled -> {
                 for (Response.Batch batch : polled.batches()) {
-                    polled(line, operation.process(), batch);
+                    polled(line, operation, batch);
                 }
             }
             case Response.Done _, Response.Offsets _, Response.Owned _, Response.EndOffset _, Response.Value _ -> {}
@@ -132,6 +143,7 @@ final class HistoryIndex {
     }
 
     private void rejected(HistoryLine line, Operation operation) {
+        transactions.rejected(line.number(), operation);
         if (operation.request() instanceof Request.Send send) {
             for (long value : send.values()) {
                 records.rejected(records.ofValue(value), line.number());
@@ -139,10 +151,11 @@ final class HistoryIndex {
         }
     }
 
-    private void polled(HistoryLine line, int process, Response.Batch batch) {
+    private void polled(HistoryLine line, Operation poll, Response.Batch batch) {
         int partition = number(batch.partition());
         PartitionLog log = logs.get(partition);
-        boolean isFinal = isFinalReader(process);
+        boolean isFinal = isFinalReader(poll.process());
+        boolean readCommitted = ((Request.Poll) poll.request()).readCommitted();
         recordsReturned += batch.values().length;
         steps.add(batch.values().length);
         for (int i = 0; i < batch.values().length; i++) {
@@ -150,7 +163,11 @@ final class HistoryIndex {
             if (record == Records.NONE || records.partition(record) != partition) {
                 log.observe(batch.offsets()[i], INVENTED);
             } else {
-                records.read(record, line.number(), batch.offsets()[i], isFinal);
+                records.read(record, line.number(), batch.offsets()[i], isFinal, readCommitted);
+                Transaction transaction = records.transaction(record);
+                if (readCommitted && transaction != null) {
+                    transaction.seen(line.number());
+                }
                 log.observe(batch.offsets()[i], record);
             }
         }
@@ -177,7 +194,13 @@ final class HistoryIndex {
                 logs.get(records.partition(record)).observe(records.ackedOffset(record), record);
             }
         }
-        logs.forEach(PartitionLog::complete);
+        logs.forEach(log -> log.complete(this::isVisible));
+    }
+
+    /** Whether a committed read must return the record. */
+    private boolean isVisible(int record) {
+        Transaction transaction = record == INVENTED ? null : records.transaction(record);
+        return transaction == null || transaction.isCommitted();
     }
 
     private int number(String partition) {
@@ -206,6 +229,10 @@ final class HistoryIndex {
 
     Records records() {
         return records;
+    }
+
+    Transactions transactions() {
+        return transactions;
     }
 
     StepCounter steps() {
@@ -257,6 +284,11 @@ final class HistoryIndex {
 
     boolean wasAcknowledgedAfterFirstFault() {
         return lastAcknowledgedLine > firstFaultLine;
+    }
+
+    /** Returns the line of the first fault under load, or 0. */
+    long firstFaultLine() {
+        return firstFaultLine;
     }
 
     boolean hasEnded() {

@@ -14,7 +14,7 @@ final class InternalNonmonotonicPoll extends PollOrderChecker {
             return;
         }
         findings.countCheck();
-        if (step.ranks() < 1) {
+        if (step.toOffset() <= step.fromOffset()) {
             findings.add(step.text() + " within one poll", step.fromLine(), step.toLine());
         }
     }

@@ -14,7 +14,7 @@ final class InternalPollSkip extends PollOrderChecker {
             return;
         }
         findings.countCheck();
-        if (step.ranks() > 1) {
+        if (step.skipped() > 0) {
             findings.add(
                     step.text() + " within one poll and skipped " + describeSkipped(step),
                     step.fromLine(),

@@ -14,7 +14,7 @@ final class NonmonotonicPoll extends PollOrderChecker {
             return;
         }
         findings.countCheck();
-        if (step.ranks() < 1) {
+        if (step.toOffset() <= step.fromOffset()) {
             findings.add(step.text(), step.fromLine(), step.toLine());
         }
     }

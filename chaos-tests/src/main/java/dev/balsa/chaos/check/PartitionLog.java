@@ -2,6 +2,7 @@ package dev.balsa.chaos.check;
 
 import com.carrotsearch.hppc.LongIntHashMap;
 import java.util.Arrays;
+import java.util.function.IntPredicate;
 
 /** The observed records of one partition by offset. Offsets without an observed record are ignored. */
 final class PartitionLog {
@@ -9,6 +10,10 @@ final class PartitionLog {
     private final StepCounter steps;
     private final LongIntHashMap recordAt = new LongIntHashMap();
     private long[] sortedOffsets = {};
+    /** The number of lower ranks whose record a committed read must return, by rank. */
+    private int[] visibleBelow = {};
+
+    private long committedDrainedLine;
     private long drainedEnd = -1;
     private long drainedLine;
     private long acknowledgedCount;
@@ -28,11 +33,19 @@ final class PartitionLog {
         recordAt.putIfAbsent(offset, record);
     }
 
-    /** Builds the rank index after the last observation. */
-    void complete() {
+    /**
+     * Builds the rank index after the last observation.
+     *
+     * @param isVisible whether a committed read must return a record
+     */
+    void complete(IntPredicate isVisible) {
         sortedOffsets = recordAt.keys().toArray();
         Arrays.sort(sortedOffsets);
         steps.add(sortedOffsets.length);
+        visibleBelow = new int[sortedOffsets.length + 1];
+        for (int rank = 0; rank < sortedOffsets.length; rank++) {
+            visibleBelow[rank + 1] = visibleBelow[rank] + (isVisible.test(recordAt.get(sortedOffsets[rank])) ? 1 : 0);
+        }
     }
 
     int recordAt(long offset) {
@@ -41,7 +54,7 @@ final class PartitionLog {
     }
 
     /** Returns the number of observed offsets below an observed offset. Call after {@link #complete}. */
-    int rank(long offset) {
+    private int rank(long offset) {
         int count = sortedOffsets.length;
         steps.add(1);
         long first = sortedOffsets[0];
@@ -52,8 +65,29 @@ final class PartitionLog {
         return Arrays.binarySearch(sortedOffsets, offset);
     }
 
-    long offsetOfRank(int rank) {
+    /** Returns the number of records between two observed offsets that a read must return. */
+    int countBetween(long fromOffset, long toOffset, boolean readCommitted) {
+        int from = rank(fromOffset) + 1;
+        int to = rank(toOffset);
+        return Math.max(0, readCommitted ? visibleBelow[to] - visibleBelow[from] : to - from);
+    }
+
+    /** Returns the next offset that a read must return after an observed one. There must be one. */
+    long offsetAfter(long offset, boolean readCommitted) {
+        int rank = rank(offset) + 1;
+        while (readCommitted && visibleBelow[rank + 1] == visibleBelow[rank]) {
+            rank++;
+        }
         return sortedOffsets[rank];
+    }
+
+    void drainedCommitted(long line) {
+        committedDrainedLine = line;
+    }
+
+    /** Returns the line at which the final read with read_committed ended, or 0. */
+    long committedDrainedLine() {
+        return committedDrainedLine;
     }
 
     void drained(long end, long line) {

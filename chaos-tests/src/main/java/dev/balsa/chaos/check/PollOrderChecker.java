@@ -46,7 +46,7 @@ abstract class PollOrderChecker implements Checker {
 
     /**
      * @param isInternal whether both records came from the same poll
-     * @param ranks the distance in observed records; 1 means consecutive
+     * @param skipped the number of observed records between the two that the isolation level shows
      */
     record Step(
             int process,
@@ -54,7 +54,8 @@ abstract class PollOrderChecker implements Checker {
             boolean isInternal,
             long fromOffset,
             long toOffset,
-            int ranks,
+            int skipped,
+            boolean readCommitted,
             long fromLine,
             long toLine) {
         String text() {
@@ -67,8 +68,8 @@ abstract class PollOrderChecker implements Checker {
     /** Describes the skipped records by their first offset and count. */
     final String describeSkipped(Step step) {
         PartitionLog log = historyIndex.log(step.partition());
-        String first = "offset " + log.offsetOfRank(log.rank(step.fromOffset()) + 1);
-        return step.ranks() == 2 ? first : first + " and " + (step.ranks() - 2) + " more";
+        String first = "offset " + log.offsetAfter(step.fromOffset(), step.readCommitted());
+        return step.skipped() == 1 ? first : first + " and " + (step.skipped() - 1) + " more";
     }
 
     private Reader reader(int process) {
@@ -92,27 +93,28 @@ abstract class PollOrderChecker implements Checker {
             Set<String> begun = new HashSet<>();
             for (Response.Batch batch : polled.batches()) {
                 if (batch.offsets().length > 0 && !reader.changedInPoll.contains(batch.partition())) {
-                    walk(line, operation.process(), reader, batch, begun.add(batch.partition()));
+                    walk(line, operation, reader, batch, begun.add(batch.partition()));
                 }
             }
         }
     }
 
-    private void walk(HistoryLine line, int process, Reader reader, Response.Batch batch, boolean isFirst) {
+    private void walk(HistoryLine line, Operation poll, Reader reader, Response.Batch batch, boolean isFirst) {
+        boolean readCommitted = ((Request.Poll) poll.request()).readCommitted();
         PartitionLog log = historyIndex.log(batch.partition());
         Position position = reader.positions.get(batch.partition());
         boolean isInternal = !isFirst;
         for (long offset : batch.offsets()) {
             historyIndex.steps().add(1);
             if (position != null) {
-                int ranks = log.rank(offset) - log.rank(position.offset());
                 step(new Step(
-                        process,
+                        poll.process(),
                         batch.partition(),
                         isInternal,
                         position.offset(),
                         offset,
-                        ranks,
+                        log.countBetween(position.offset(), offset, readCommitted),
+                        readCommitted,
                         position.line(),
                         line.number()));
             }
@@ -151,6 +153,7 @@ abstract class PollOrderChecker implements Checker {
                     HistoryEvent.Drained _,
                     HistoryEvent.BrokerExited _,
                     HistoryEvent.Joined _,
+                    HistoryEvent.Began _,
                     HistoryEvent.HealthChecked _,
                     HistoryEvent.Note _ -> {}
         }

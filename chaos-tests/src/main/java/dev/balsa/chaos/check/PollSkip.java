@@ -14,7 +14,7 @@ final class PollSkip extends PollOrderChecker {
             return;
         }
         findings.countCheck();
-        if (step.ranks() > 1) {
+        if (step.skipped() > 0) {
             findings.add(step.text() + " and skipped " + describeSkipped(step), step.fromLine(), step.toLine());
         }
     }

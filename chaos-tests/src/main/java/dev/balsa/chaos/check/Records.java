@@ -16,6 +16,7 @@ final class Records {
     private static final byte REJECTED = 2;
     private static final byte IDEMPOTENT = 4;
     private static final byte IN_FINAL_READ = 8;
+    private static final byte IN_COMMITTED_FINAL_READ = 16;
 
     private final StepCounter steps;
     private final LongIntHashMap byValue = new LongIntHashMap();
@@ -28,6 +29,7 @@ final class Records {
     private long[] ackedOffsets = new long[1024];
     private long[] readOffsets = new long[1024];
     private int[] terms = new int[1024];
+    private @Nullable Transaction[] transactions = new @Nullable Transaction[1024];
     private byte[] flags = new byte[1024];
     private AckLevel[] acks = new AckLevel[1024];
     private @Nullable AckLevel[] reached = new @Nullable AckLevel[1024];
@@ -47,7 +49,7 @@ final class Records {
     }
 
     /** Returns false if the value was sent before. */
-    boolean sent(long value, int partition, long line, Request.Send send) {
+    boolean sent(long value, int partition, long line, Request.Send send, @Nullable Transaction transaction) {
         if (!byValue.putIfAbsent(value, count)) {
             return false;
         }
@@ -60,6 +62,7 @@ final class Records {
         ackedOffsets[count] = NO_OFFSET;
         readOffsets[count] = NO_OFFSET;
         terms[count] = (int) Response.NONE;
+        transactions[count] = transaction;
         acks[count] = send.acks();
         flags[count] = send.idempotent() ? IDEMPOTENT : 0;
         count++;
@@ -75,6 +78,7 @@ final class Records {
         ackedOffsets = Arrays.copyOf(ackedOffsets, size);
         readOffsets = Arrays.copyOf(readOffsets, size);
         terms = Arrays.copyOf(terms, size);
+        transactions = Arrays.copyOf(transactions, size);
         flags = Arrays.copyOf(flags, size);
         acks = Arrays.copyOf(acks, size);
         reached = Arrays.copyOf(reached, size);
@@ -93,13 +97,13 @@ final class Records {
         completedLines[record] = Math.toIntExact(line);
     }
 
-    void read(int record, long line, long offset, boolean isFinal) {
+    void read(int record, long line, long offset, boolean isFinal, boolean readCommitted) {
         if (readOffsets[record] == NO_OFFSET) {
             readOffsets[record] = offset;
             readLines[record] = Math.toIntExact(line);
         }
         if (isFinal) {
-            flags[record] |= IN_FINAL_READ;
+            flags[record] |= readCommitted ? IN_COMMITTED_FINAL_READ : IN_FINAL_READ;
         }
     }
 
@@ -143,6 +147,15 @@ final class Records {
 
     boolean isInFinalRead(int record) {
         return (flags[record] & IN_FINAL_READ) != 0;
+    }
+
+    boolean isInCommittedFinalRead(int record) {
+        return (flags[record] & IN_COMMITTED_FINAL_READ) != 0;
+    }
+
+    @Nullable
+    Transaction transaction(int record) {
+        return transactions[record];
     }
 
     AckLevel acks(int record) {

@@ -51,6 +51,7 @@ final class Replay {
                     HistoryEvent.Drained _,
                     HistoryEvent.BrokerExited _,
                     HistoryEvent.Joined _,
+                    HistoryEvent.Began _,
                     HistoryEvent.HealthChecked _,
                     HistoryEvent.Note _ -> observers.forEach(observer -> observer.onEvent(line, line.event()));
         }

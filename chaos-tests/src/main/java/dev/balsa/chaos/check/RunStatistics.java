@@ -25,4 +25,17 @@ public record RunStatistics(
         int elections,
         long lostWithLeader,
         long copiesWithoutIdempotence,
-        Map<String, Long> acknowledgedSends) {}
+        TransactionOutcomes transactions,
+        Map<String, Long> acknowledgedSends) {
+    /** @param other transactions that were abandoned or whose outcome is unknown */
+    public record TransactionOutcomes(long committed, long aborted, long other) {
+        public long total() {
+            return committed + aborted + other;
+        }
+
+        @Override
+        public String toString() {
+            return committed + " transactions committed, " + aborted + " aborted, " + other + " abandoned or unknown";
+        }
+    }
+}

@@ -114,6 +114,7 @@ public final class Timeline implements Observer {
                     HistoryEvent.Fault _,
                     HistoryEvent.Drained _,
                     HistoryEvent.Joined _,
+                    HistoryEvent.Began _,
                     HistoryEvent.HealthChecked _,
                     HistoryEvent.Note _ -> {}
         }

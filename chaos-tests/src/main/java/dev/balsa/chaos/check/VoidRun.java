@@ -5,6 +5,7 @@ import dev.balsa.chaos.plan.PlanFormatException;
 import dev.balsa.chaos.plan.PlanText;
 import dev.balsa.chaos.plan.PlannedFault;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 
 /** Decides whether a run is void: too small or incomplete to have revealed an anomaly. */
@@ -33,10 +34,26 @@ final class VoidRun {
                 reasons.add("the final read of " + log.name() + " did not reach its end");
             }
         }
+        transactions(historyIndex, reasons);
         if (!historyIndex.hasEnded()) {
             reasons.add("the history ends before the run does");
         }
         return reasons;
+    }
+
+    private static void transactions(HistoryIndex historyIndex, List<String> reasons) {
+        Collection<Transaction> transactions = historyIndex.transactions().all();
+        if (transactions.isEmpty()) {
+            return;
+        }
+        if (transactions.stream().noneMatch(one -> one.isCommitted() && one.committedLine() > historyIndex.firstFaultLine())) {
+            reasons.add("no transaction committed" + (historyIndex.firstFaultLine() > 0 ? " after the first fault" : ""));
+        }
+        for (PartitionLog log : historyIndex.logs()) {
+            if (log.acknowledgedCount() > 0 && log.committedDrainedLine() == 0) {
+                reasons.add("the final read of " + log.name() + " with read_committed did not reach its end");
+            }
+        }
     }
 
     private static void planned(HistoryIndex historyIndex, List<String> reasons) {

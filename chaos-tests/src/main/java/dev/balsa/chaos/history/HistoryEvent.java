@@ -68,6 +68,18 @@ public sealed interface HistoryEvent {
             @SerializedName("p") int process, String group, String member, List<String> partitions, boolean isLost)
             implements HistoryEvent {}
 
+    /**
+     * The process began a transaction.
+     *
+     * @param transaction a number that is unique in the history
+     */
+    record Began(
+            @SerializedName("p") int process,
+            @SerializedName("txn") long transaction,
+            @SerializedName("id") String transactionalId,
+            int timeoutMs)
+            implements HistoryEvent {}
+
     enum FaultPhase {
         @SerializedName("begin")
         BEGIN,
@@ -119,10 +131,15 @@ public sealed interface HistoryEvent {
 
     record PhaseBegan(Phase phase) implements HistoryEvent {}
 
-    /** The final read of this partition has returned every record below this end. */
+    /** The final read of this partition has returned every record below this end that its isolation level shows. */
     record Drained(
             @SerializedName("k") String partition,
-            @SerializedName("end") long endOffset) implements HistoryEvent {}
+            @SerializedName("end") long endOffset,
+            @IfAbsent("false") boolean readCommitted) implements HistoryEvent {
+        public Drained(String partition, long endOffset) {
+            this(partition, endOffset, false);
+        }
+    }
 
     /** A broker process exited. */
     record BrokerExited(

@@ -23,7 +23,7 @@ public record HistoryHeader(
         MinimumActivity minimumActivity,
         Limits limits) {
     /** The version of the format that this code writes, and the newest it reads. */
-    public static final int VERSION = 1;
+    public static final int VERSION = 2;
 
     public HistoryHeader {
         plan = List.copyOf(plan);

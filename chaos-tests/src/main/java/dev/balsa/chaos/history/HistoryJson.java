@@ -33,6 +33,7 @@ final class HistoryJson {
             Map.entry("seek", HistoryEvent.Sought.class),
             Map.entry("gained", HistoryEvent.Gained.class),
             Map.entry("revoked", HistoryEvent.Revoked.class),
+            Map.entry("begin", HistoryEvent.Began.class),
             Map.entry("fault", HistoryEvent.Fault.class),
             Map.entry("election", HistoryEvent.Elected.class),
             Map.entry("phase", HistoryEvent.PhaseBegan.class),
@@ -46,16 +47,20 @@ final class HistoryJson {
             EVENTS.entrySet().stream().collect(Collectors.toUnmodifiableMap(Map.Entry::getValue, Map.Entry::getKey));
 
     /** By the value of {@code f}. */
-    private static final Map<String, Signature> OPERATIONS = Map.of(
-            "send", new Signature(Request.Send.class, Response.Sent.class),
-            "poll", new Signature(Request.Poll.class, Response.Polled.class),
-            "commit", new Signature(Request.Commit.class, Response.Done.class),
-            "committed", new Signature(Request.Committed.class, Response.Offsets.class),
-            "owners", new Signature(Request.Owners.class, Response.Owned.class),
-            "end", new Signature(Request.End.class, Response.EndOffset.class),
-            "write", new Signature(Request.Write.class, Response.Done.class),
-            "read", new Signature(Request.Read.class, Response.Value.class),
-            "admin", new Signature(Request.Admin.class, Response.Done.class));
+    private static final Map<String, Signature> OPERATIONS = Map.ofEntries(
+            Map.entry("send", new Signature(Request.Send.class, Response.Sent.class)),
+            Map.entry("poll", new Signature(Request.Poll.class, Response.Polled.class)),
+            Map.entry("commit", new Signature(Request.Commit.class, Response.Done.class)),
+            Map.entry("committed", new Signature(Request.Committed.class, Response.Offsets.class)),
+            Map.entry("owners", new Signature(Request.Owners.class, Response.Owned.class)),
+            Map.entry("end", new Signature(Request.End.class, Response.EndOffset.class)),
+            Map.entry("write", new Signature(Request.Write.class, Response.Done.class)),
+            Map.entry("read", new Signature(Request.Read.class, Response.Value.class)),
+            Map.entry("admin", new Signature(Request.Admin.class, Response.Done.class)),
+            Map.entry("stable", new Signature(Request.Stable.class, Response.EndOffset.class)),
+            Map.entry("init", new Signature(Request.InitTransactions.class, Response.Done.class)),
+            Map.entry("send-offsets", new Signature(Request.SendOffsets.class, Response.Done.class)),
+            Map.entry("end-txn", new Signature(Request.EndTransaction.class, Response.Done.class)));
 
     private static final Gson GSON = new GsonBuilder()
             .setStrictness(Strictness.STRICT)

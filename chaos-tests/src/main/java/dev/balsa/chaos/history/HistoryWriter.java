@@ -108,6 +108,7 @@ public final class HistoryWriter implements HistoryRecorder, AutoCloseable {
                     HistoryEvent.Drained _,
                     HistoryEvent.BrokerExited _,
                     HistoryEvent.Joined _,
+                    HistoryEvent.Began _,
                     HistoryEvent.HealthChecked _,
                     HistoryEvent.Note _ -> append(event, 1);
         }

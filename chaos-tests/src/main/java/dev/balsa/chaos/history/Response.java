@@ -10,7 +10,7 @@ public sealed interface Response {
     /** Sentinel for an unknown term or offset. */
     long NONE = -1;
 
-    /** The empty response to a commit, reset, write or admin call. */
+    /** The empty response to a request that only succeeds or fails. */
     record Done() implements Response {}
 
     /**
@@ -48,7 +48,7 @@ public sealed interface Response {
     /** A group's current assignment. */
     record Owned(List<Request.Ownership> owners) implements Response {}
 
-    /** A partition's end offset. */
+    /** A partition's end offset or last stable offset. */
     record EndOffset(@SerializedName("end") long offset) implements Response {}
 
     /**

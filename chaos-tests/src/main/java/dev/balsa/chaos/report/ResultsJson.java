@@ -77,6 +77,11 @@ public final class ResultsJson {
         json.name("elections").value(statistics.elections());
         json.name("lostWithLeader").value(statistics.lostWithLeader());
         json.name("copiesWithoutIdempotence").value(statistics.copiesWithoutIdempotence());
+        json.name("transactions").beginObject();
+        json.name("committed").value(statistics.transactions().committed());
+        json.name("aborted").value(statistics.transactions().aborted());
+        json.name("other").value(statistics.transactions().other());
+        json.endObject();
         json.endObject();
     }
 

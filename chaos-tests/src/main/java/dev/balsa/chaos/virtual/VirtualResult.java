@@ -52,6 +52,9 @@ public record VirtualResult(
                 checkResult.statistics().recordsAcknowledged(),
                 checkResult.statistics().recordsReturned(),
                 checkResult.statistics().faultCount());
+        if (checkResult.statistics().transactions().total() > 0) {
+            statistics += checkResult.statistics().transactions() + ", ";
+        }
         return String.format(
                 Locale.ROOT,
                 "seed %d: %d brokers, %.1f s simulated, %d events, %shash %016x, %s",

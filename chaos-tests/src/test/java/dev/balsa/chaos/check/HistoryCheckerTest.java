@@ -119,6 +119,7 @@ class HistoryCheckerTest {
                     {"t":0,"p":1,"type":"ok","op":1,"f":"send","reached":"all"}                     | operation 1 ends before it began
                     {"t":2,"p":1,"type":"ok","op":1,"f":"send","reached":"all","offsets":[1,2]}     | 2 offsets for 1 records
                     {"t":2,"p":1,"type":"invoke","op":1,"f":"poll"}                                 | operation 1 is invoked twice
+                    {"t":2,"p":1,"type":"invoke","op":2,"f":"end-txn","txn":4,"commit":true}        | transaction 4 has not begun
                     {"t":2,"p":1,"type":"invoke","op":2,"f":"send","k":"b-0","acks":"all","v":[1]}  | value 1 is sent twice""")
     void rejectsMismatchedOperations(String line, String why) throws IOException {
         Path file = directory.resolve("history.jsonl");

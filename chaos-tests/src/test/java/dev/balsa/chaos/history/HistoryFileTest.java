@@ -48,7 +48,7 @@ class HistoryFileTest {
                 "{}",
                 "no json",
                 "{\"format\":\"other\",\"version\":1}",
-                "{\"format\":\"balsa-history\",\"version\":2}",
+                "{\"format\":\"balsa-history\",\"version\":3}",
                 "{\"format\":\"balsa-history\"}",
                 "{\"format\":\"balsa-history\",\"version\":1,\"seed\":\"x\"}"
             })

@@ -76,6 +76,8 @@ class HistoryWriterTest {
                 new HistoryEvent.Elected("a-0", 2, 8),
                 new HistoryEvent.PhaseBegan(HistoryEvent.Phase.FINAL_READ),
                 new HistoryEvent.Drained("a-0", 2),
+                new HistoryEvent.Drained("a-0", 2, true),
+                new HistoryEvent.Began(1, 7, "x", 1_000),
                 new HistoryEvent.BrokerExited(1, 137, true),
                 new HistoryEvent.Joined(1, "register"),
                 new HistoryEvent.Note("\u00e4 \ud83d\ude00", 3),
