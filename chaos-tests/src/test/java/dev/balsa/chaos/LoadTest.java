@@ -59,6 +59,9 @@ class LoadTest {
                 Anomaly.OFFSET_REGRESS,
                 Anomaly.STALE_COMMIT,
                 Anomaly.DUPLICATE,
+                Anomaly.TORN_TRANSACTION,
+                Anomaly.ABORTED_READ,
+                Anomaly.HANGING_TRANSACTION,
                 Anomaly.HIGH_WATERMARK_REGRESS,
                 Anomaly.READ_PAST_HIGH_WATERMARK)) {
             assertInstanceOf(Verdict.Absent.class, verdict(checkResult, anomaly), anomaly::text);

@@ -30,9 +30,11 @@ public enum Anomaly {
     COMMITTED_TOO_FAR("committed-too-far", "automatic commits cover only processed records"),
     TORN_TRANSACTION("torn-transaction", "all records and offsets of a transaction take effect, or none"),
     ABORTED_READ("aborted-read", "a committed read never returns a record or offset of an aborted transaction"),
-    PREMATURE_READ("premature-read", "a committed read returns nothing of a transaction before its commit is requested"),
+    PREMATURE_READ(
+            "premature-read", "a committed read returns nothing of a transaction before its commit is requested"),
     READ_CYCLE("read-cycle", "transactions do not read each other's records in a cycle"),
-    FENCING_VIOLATION("fencing-violation", "a producer commits nothing after another has taken over its transactional id"),
+    FENCING_VIOLATION(
+            "fencing-violation", "a producer commits nothing after another has taken over its transactional id"),
     HANGING_TRANSACTION("hanging-transaction", "a healthy cluster ends a transaction within its timeout plus 5 s"),
     NONLINEAR_REGISTER("nonlinear-register", "metadata reads and writes are linearizable"),
     TWO_LEADERS("two-leaders", "a term has one leader"),

@@ -9,12 +9,13 @@ import java.util.Set;
 
 /**
  * Detects a record stored at two offsets. Duplicates from non-idempotent retries are counted but allowed, except with
- * acks=0, which never retries.
+ * acks=0, which never retries, and when a committed read returns two copies of a transaction's record.
  */
 final class Duplicate implements Checker {
     private final HistoryIndex historyIndex;
     private final Findings findings = new Findings(Anomaly.DUPLICATE);
     private final Set<PartitionOffset> copies = new HashSet<>();
+    private final Set<PartitionOffset> committedCopies = new HashSet<>();
     private long allowed;
 
     Duplicate(HistoryIndex historyIndex) {
@@ -29,7 +30,8 @@ final class Duplicate implements Checker {
     @Override
     public void onSucceeded(HistoryLine line, Operation operation, Response response) {
         if (response instanceof Response.Polled polled) {
-            polled.batches().forEach(batch -> polled(line, batch));
+            boolean readCommitted = ((Request.Poll) operation.request()).readCommitted();
+            polled.batches().forEach(batch -> polled(line, batch, readCommitted));
         } else if (response instanceof Response.Sent && operation.request() instanceof Request.Send send) {
             for (long value : send.values()) {
                 int record = historyIndex.records().ofValue(value);
@@ -40,12 +42,30 @@ final class Duplicate implements Checker {
         }
     }
 
-    private void polled(HistoryLine line, Response.Batch batch) {
+    private void polled(HistoryLine line, Response.Batch batch, boolean readCommitted) {
         for (int i = 0; i < batch.values().length; i++) {
             int record = historyIndex.records().ofValue(batch.values()[i]);
-            if (record != Records.NONE) {
+            if (record == Records.NONE) {
+                continue;
+            }
+            if (readCommitted && historyIndex.records().transaction(record) != null) {
+                checkVisible(line, batch.partition(), record, batch.offsets()[i]);
+            } else {
                 check(line, batch.partition(), record, batch.offsets()[i]);
             }
+        }
+    }
+
+    private void checkVisible(HistoryLine line, String partition, int record, long offset) {
+        Records records = historyIndex.records();
+        findings.countCheck();
+        long other = records.visibleOffset(record);
+        if (other != offset && committedCopies.add(new PartitionOffset(partition, offset))) {
+            findings.add(
+                    "value " + records.value(record) + " is committed at offsets " + other + " and " + offset + " of "
+                            + partition,
+                    records.completedLine(record),
+                    line.number());
         }
     }
 

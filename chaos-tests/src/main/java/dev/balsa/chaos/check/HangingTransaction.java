@@ -36,7 +36,10 @@ final class HangingTransaction implements Checker {
 
     HangingTransaction(HistoryIndex historyIndex) {
         this.historyIndex = historyIndex;
-        this.maxTimeoutMs = historyIndex.transactions().all().stream().mapToInt(Transaction::timeoutMs).max().orElse(0);
+        this.maxTimeoutMs = historyIndex.transactions().all().stream()
+                .mapToInt(Transaction::timeoutMs)
+                .max()
+                .orElse(0);
     }
 
     @Override
@@ -47,7 +50,8 @@ final class HangingTransaction implements Checker {
             } else {
                 activeFaults.remove(fault.id());
             }
-            long recoveryNs = TimeUnit.MILLISECONDS.toNanos(historyIndex.header().limits().recoveryMs());
+            long recoveryNs =
+                    TimeUnit.MILLISECONDS.toNanos(historyIndex.header().limits().recoveryMs());
             healthySince = new Moment(line.timeNs() + recoveryNs, line.number());
         } else if (event instanceof HistoryEvent.PhaseBegan(Phase phase) && phase == Phase.HEALED) {
             activeFaults.clear();
@@ -96,14 +100,18 @@ final class HangingTransaction implements Checker {
             return;
         }
         Moment written = known.firstEntry().getValue();
-        long openMs = TimeUnit.NANOSECONDS.toMillis(operation.invokedNs() - Math.max(written.timeNs(), healthySince.timeNs()));
+        long openMs = TimeUnit.NANOSECONDS.toMillis(
+                operation.invokedNs() - Math.max(written.timeNs(), healthySince.timeNs()));
         int record = historyIndex.log(partition).recordAt(stableOffset);
-        Transaction holder = record == Records.NONE || record == HistoryIndex.INVENTED ? null : historyIndex.records().transaction(record);
+        Transaction holder = record == Records.NONE || record == HistoryIndex.INVENTED
+                ? null
+                : historyIndex.records().transaction(record);
         long limitMs = (holder == null ? maxTimeoutMs : holder.timeoutMs()) + GRACE_MS;
         if (openMs > limitMs && reported.add(new PartitionOffset(partition, stableOffset))) {
             findings.add(
-                    (holder == null ? "a transaction" : holder.toString()) + " held the last stable offset of " + partition
-                            + " at " + stableOffset + " for " + openMs + " ms without a fault, and " + limitMs + " ms are allowed",
+                    (holder == null ? "a transaction" : holder.toString()) + " held the last stable offset of "
+                            + partition + " at " + stableOffset + " for " + openMs + " ms without a fault, and "
+                            + limitMs + " ms are allowed",
                     written.line(),
                     healthySince.line(),
                     operation.line(),

@@ -194,13 +194,13 @@ final class HistoryIndex {
                 logs.get(records.partition(record)).observe(records.ackedOffset(record), record);
             }
         }
-        logs.forEach(log -> log.complete(this::isVisible));
+        logs.forEach(log -> log.complete(offset -> isVisible(log.recordAt(offset), offset)));
     }
 
-    /** Whether a committed read must return the record. */
-    private boolean isVisible(int record) {
+    /** Whether a committed read must return this copy of the record. */
+    private boolean isVisible(int record, long offset) {
         Transaction transaction = record == INVENTED ? null : records.transaction(record);
-        return transaction == null || transaction.isCommitted();
+        return transaction == null || (transaction.isCommitted() && records.visibleOffset(record) == offset);
     }
 
     private int number(String partition) {

@@ -2,7 +2,7 @@ package dev.balsa.chaos.check;
 
 import com.carrotsearch.hppc.LongIntHashMap;
 import java.util.Arrays;
-import java.util.function.IntPredicate;
+import java.util.function.LongPredicate;
 
 /** The observed records of one partition by offset. Offsets without an observed record are ignored. */
 final class PartitionLog {
@@ -36,15 +36,15 @@ final class PartitionLog {
     /**
      * Builds the rank index after the last observation.
      *
-     * @param isVisible whether a committed read must return a record
+     * @param isVisible whether a committed read must return the record at an offset
      */
-    void complete(IntPredicate isVisible) {
+    void complete(LongPredicate isVisible) {
         sortedOffsets = recordAt.keys().toArray();
         Arrays.sort(sortedOffsets);
         steps.add(sortedOffsets.length);
         visibleBelow = new int[sortedOffsets.length + 1];
         for (int rank = 0; rank < sortedOffsets.length; rank++) {
-            visibleBelow[rank + 1] = visibleBelow[rank] + (isVisible.test(recordAt.get(sortedOffsets[rank])) ? 1 : 0);
+            visibleBelow[rank + 1] = visibleBelow[rank] + (isVisible.test(sortedOffsets[rank]) ? 1 : 0);
         }
     }
 

@@ -41,7 +41,8 @@ final class ReadCycle implements Checker {
         for (Response.Batch batch : polled.batches()) {
             for (long value : batch.values()) {
                 int record = historyIndex.records().ofValue(value);
-                Transaction writer = record == Records.NONE ? null : historyIndex.records().transaction(record);
+                Transaction writer =
+                        record == Records.NONE ? null : historyIndex.records().transaction(record);
                 // PrematureRead reports a transaction that reads its own records.
                 if (writer != null && writer.number() != poll.transaction()) {
                     reads.computeIfAbsent(poll.transaction(), reader -> new LinkedHashMap<>())

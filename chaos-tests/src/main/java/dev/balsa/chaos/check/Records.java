@@ -7,7 +7,7 @@ import dev.balsa.chaos.history.Response;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** Columnar table of all sent records, addressed by row number. A record takes about 70 bytes. */
+/** Columnar table of all sent records, addressed by row number. A record takes about 80 bytes. */
 final class Records {
     static final int NONE = -1;
     private static final long NO_OFFSET = Response.NONE;
@@ -28,6 +28,7 @@ final class Records {
     private int[] readLines = new int[1024];
     private long[] ackedOffsets = new long[1024];
     private long[] readOffsets = new long[1024];
+    private long[] committedReadOffsets = new long[1024];
     private int[] terms = new int[1024];
     private @Nullable Transaction[] transactions = new @Nullable Transaction[1024];
     private byte[] flags = new byte[1024];
@@ -61,6 +62,7 @@ final class Records {
         invokedLines[count] = Math.toIntExact(line);
         ackedOffsets[count] = NO_OFFSET;
         readOffsets[count] = NO_OFFSET;
+        committedReadOffsets[count] = NO_OFFSET;
         terms[count] = (int) Response.NONE;
         transactions[count] = transaction;
         acks[count] = send.acks();
@@ -77,6 +79,7 @@ final class Records {
         readLines = Arrays.copyOf(readLines, size);
         ackedOffsets = Arrays.copyOf(ackedOffsets, size);
         readOffsets = Arrays.copyOf(readOffsets, size);
+        committedReadOffsets = Arrays.copyOf(committedReadOffsets, size);
         terms = Arrays.copyOf(terms, size);
         transactions = Arrays.copyOf(transactions, size);
         flags = Arrays.copyOf(flags, size);
@@ -101,6 +104,9 @@ final class Records {
         if (readOffsets[record] == NO_OFFSET) {
             readOffsets[record] = offset;
             readLines[record] = Math.toIntExact(line);
+        }
+        if (readCommitted && committedReadOffsets[record] == NO_OFFSET) {
+            committedReadOffsets[record] = offset;
         }
         if (isFinal) {
             flags[record] |= readCommitted ? IN_COMMITTED_FINAL_READ : IN_FINAL_READ;
@@ -199,6 +205,14 @@ final class Records {
             return readOffsets[record];
         }
         return isCommitted(record) ? ackedOffsets[record] : NO_OFFSET;
+    }
+
+    /**
+     * Returns the only offset at which a committed read may return a transaction's record, or {@link Response#NONE}. A
+     * retry of the whole transaction leaves aborted copies at other offsets.
+     */
+    long visibleOffset(int record) {
+        return ackedOffsets[record] != NO_OFFSET ? ackedOffsets[record] : committedReadOffsets[record];
     }
 
     /** Returns the line that confirmed the offset. */

@@ -29,6 +29,10 @@ public record RunStatistics(
         Map<String, Long> acknowledgedSends) {
     /** @param other transactions that were abandoned or whose outcome is unknown */
     public record TransactionOutcomes(long committed, long aborted, long other) {
+        public TransactionOutcomes plus(TransactionOutcomes more) {
+            return new TransactionOutcomes(committed + more.committed, aborted + more.aborted, other + more.other);
+        }
+
         public long total() {
             return committed + aborted + other;
         }

@@ -21,7 +21,8 @@ final class TornTransaction implements Checker {
     private final Findings findings = new Findings(Anomaly.TORN_TRANSACTION);
     private final Set<Long> reported = new HashSet<>();
     /** Committed transactions whose offsets are not yet in {@link #floors}. */
-    private final Queue<Transaction> upcoming = new PriorityQueue<>(Comparator.comparingLong(Transaction::committedLine));
+    private final Queue<Transaction> upcoming =
+            new PriorityQueue<>(Comparator.comparingLong(Transaction::committedLine));
     /** The highest offset of a transaction known to be committed, by group and partition. */
     private final Map<String, Map<String, Floor>> floors = new HashMap<>();
 
@@ -36,14 +37,17 @@ final class TornTransaction implements Checker {
 
     TornTransaction(HistoryIndex historyIndex) {
         this.historyIndex = historyIndex;
-        historyIndex.transactions().all().stream().filter(Transaction::isCommitted).forEach(upcoming::add);
+        historyIndex.transactions().all().stream()
+                .filter(Transaction::isCommitted)
+                .forEach(upcoming::add);
     }
 
     @Override
     public void onInvoked(HistoryLine line, Operation operation) {
         if (operation.request() instanceof Request.Commit commit && commit.isReset()) {
             resetGroups.add(commit.group());
-        } else if (operation.request() instanceof Request.Committed(String group, boolean requireStable) && requireStable) {
+        } else if (operation.request() instanceof Request.Committed(String group, boolean requireStable)
+                && requireStable) {
             while (!upcoming.isEmpty() && upcoming.element().committedLine() < line.number()) {
                 raiseFloors(upcoming.remove());
             }
@@ -54,7 +58,9 @@ final class TornTransaction implements Checker {
     private void raiseFloors(Transaction transaction) {
         for (Request.SendOffsets request : transaction.offsets()) {
             Map<String, Floor> ofGroup = floors.computeIfAbsent(request.group(), group -> new HashMap<>());
-            request.offsets().forEach((partition, offset) -> ofGroup.merge(partition, new Floor(offset, transaction), Floor::max));
+            request.offsets()
+                    .forEach((partition, offset) ->
+                            ofGroup.merge(partition, new Floor(offset, transaction), Floor::max));
         }
     }
 
@@ -116,7 +122,8 @@ final class TornTransaction implements Checker {
                         log.committedDrainedLine());
             }
         }
-        return findings.verdict("no transaction committed before a final read with read_committed or a stable fetch of offsets");
+        return findings.verdict(
+                "no transaction committed before a final read with read_committed or a stable fetch of offsets");
     }
 
     /** Whether the transaction committed and the record was appended before the final read. Other requests may take effect late. */

@@ -35,8 +35,10 @@ final class Transactions {
 
     void invoked(HistoryLine line, Operation operation) throws HistoryFormatException {
         switch (operation.request()) {
-            case Request.Send send when send.transaction() != Request.NO_TRANSACTION -> require(line, send.transaction());
-            case Request.Poll poll when poll.transaction() != Request.NO_TRANSACTION -> require(line, poll.transaction());
+            case Request.Send send
+            when send.transaction() != Request.NO_TRANSACTION -> require(line, send.transaction());
+            case Request.Poll poll
+            when poll.transaction() != Request.NO_TRANSACTION -> require(line, poll.transaction());
             case Request.SendOffsets request -> add(require(line, request.transaction()), request);
             case Request.EndTransaction(long number, boolean commit) -> {
                 Transaction transaction = require(line, number);
@@ -45,7 +47,9 @@ final class Transactions {
                 }
             }
             case Request.Commit commit ->
-                commit.offsets().forEach((partition, offset) -> ambiguous.add(new GroupOffset(commit.group(), partition, offset)));
+                commit.offsets()
+                        .forEach((partition, offset) ->
+                                ambiguous.add(new GroupOffset(commit.group(), partition, offset)));
             case Request.Send _,
                     Request.Poll _,
                     Request.Committed _,
@@ -83,7 +87,8 @@ final class Transactions {
             initLines.put(new Producer(operation.process(), transactionalId), line);
         } else if (operation.request() instanceof Request.EndTransaction(long number, boolean commit)) {
             get(number).ended(line, commit);
-        } else if (operation.request() instanceof Request.Committed request && response instanceof Response.Offsets read) {
+        } else if (operation.request() instanceof Request.Committed request
+                && response instanceof Response.Offsets read) {
             read.offsets().forEach((partition, offset) -> {
                 GroupOffset key = new GroupOffset(request.group(), partition, offset);
                 Transaction writer = offsetWriters.get(key);
@@ -118,7 +123,9 @@ final class Transactions {
 
     RunStatistics.TransactionOutcomes outcomes() {
         long committed = all().stream().filter(Transaction::isCommitted).count();
-        long aborted = all().stream().filter(transaction -> transaction.abortedLine() > 0).count();
+        long aborted = all().stream()
+                .filter(transaction -> transaction.abortedLine() > 0)
+                .count();
         return new RunStatistics.TransactionOutcomes(committed, aborted, all().size() - committed - aborted);
     }
 }

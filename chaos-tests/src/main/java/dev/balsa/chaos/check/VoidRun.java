@@ -46,8 +46,10 @@ final class VoidRun {
         if (transactions.isEmpty()) {
             return;
         }
-        if (transactions.stream().noneMatch(one -> one.isCommitted() && one.committedLine() > historyIndex.firstFaultLine())) {
-            reasons.add("no transaction committed" + (historyIndex.firstFaultLine() > 0 ? " after the first fault" : ""));
+        if (transactions.stream()
+                .noneMatch(one -> one.isCommitted() && one.committedLine() > historyIndex.firstFaultLine())) {
+            reasons.add(
+                    "no transaction committed" + (historyIndex.firstFaultLine() > 0 ? " after the first fault" : ""));
         }
         for (PartitionLog log : historyIndex.logs()) {
             if (log.acknowledgedCount() > 0 && log.committedDrainedLine() == 0) {

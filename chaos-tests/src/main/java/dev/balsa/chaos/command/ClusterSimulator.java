@@ -34,6 +34,7 @@ final class ClusterSimulator {
      * @param nodes brokers of each cluster, 0 to let the seed decide
      * @param threads seeds to run in parallel
      * @param operatorFaults whether to add operator faults and crashes during bootstrap
+     * @param transactions whether to run the transactional workload
      * @param isReplay whether a single seed is replayed
      * @param onlyFaults ids of the faults to keep in a replay; null for all
      * @param history output file for the history of a replay; null for none
@@ -45,6 +46,7 @@ final class ClusterSimulator {
             int nodes,
             int threads,
             boolean operatorFaults,
+            boolean transactions,
             boolean isReplay,
             @Nullable SortedSet<Integer> onlyFaults,
             @Nullable Path history,
@@ -57,7 +59,8 @@ final class ClusterSimulator {
         System.setProperty(LOG_LEVEL, Objects.requireNonNullElse(System.getenv(LOG_LEVEL), "off"));
         BrokerLogging.install();
         VirtualOptions options = (request.operatorFaults() ? VirtualOptions.OPERATOR_FAULTS : VirtualOptions.DEFAULT)
-                .withBrokers(request.nodes());
+                .withBrokers(request.nodes())
+                .withTransactions(request.transactions());
         return request.isReplay() ? replay(request, options, terminal) : runSeeds(request, options, terminal);
     }
 
@@ -86,6 +89,9 @@ final class ClusterSimulator {
                 summary.faults(),
                 summary.simulatedMs() / 1e3,
                 seconds));
+        if (request.transactions()) {
+            terminal.line(summary.transactions().toString());
+        }
         if (request.operatorFaults()) {
             terminal.line(summary.reportedLosses()
                     + " acknowledged records were lost in rollbacks without a witness and reported by cluster health");

@@ -237,7 +237,8 @@ final class RunCommand implements Callable<Integer> {
                 .mapToObj(number -> RunOptions.TOPIC + "-" + number)
                 .toList();
         List<String> groups = LoadKind.groups(kinds, RunOptions.GROUP);
-        PlanValidator validator = new PlanValidator(brokers, partitions, groups);
+        List<String> transactionalIds = LoadKind.transactionalIds(kinds, RunOptions.GROUP);
+        PlanValidator validator = new PlanValidator(brokers, partitions, groups, transactionalIds);
         Path file = planFile;
         if (file != null) {
             return read(file, validator);
@@ -250,7 +251,9 @@ final class RunCommand implements Callable<Integer> {
         }
         long chosenSeed = seed != null ? seed : ThreadLocalRandom.current().nextInt(1, Integer.MAX_VALUE);
         return validator.retainValid(chosen.plan(
-                chosenSeed, PlanOptions.of(seconds * 1_000L, chosen.kinds(Nemesis.kinds()), partitions, groups)));
+                chosenSeed,
+                PlanOptions.of(seconds * 1_000L, chosen.kinds(Nemesis.kinds()), partitions, groups)
+                        .withTransactionalIds(transactionalIds)));
     }
 
     private static Plan read(Path file, PlanValidator validator) throws IOException {

@@ -1,5 +1,6 @@
 package dev.balsa.chaos.command;
 
+import dev.balsa.chaos.workload.LoadKind;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Terminal;
@@ -35,6 +36,7 @@ import picocli.CommandLine.Option;
             "  balsa simulate --replay 17 --nodes 5 --verbose",
             "  balsa simulate --cluster --seeds 500",
             "  balsa simulate --cluster --operator-faults --seeds 500",
+            "  balsa simulate --cluster --load transactions --seeds 500",
             "  balsa simulate --cluster --from 501 --seeds 100 --verbose",
             "  balsa simulate --cluster --replay 17 --history 17.jsonl"
         })
@@ -100,6 +102,12 @@ final class SimulateCommand implements Callable<Integer> {
     private boolean operatorFaults;
 
     @Option(
+            names = "--load",
+            paramLabel = "transactions",
+            description = "With --cluster: run transactions and move replicas, instead of the default workload.")
+    private @Nullable String load;
+
+    @Option(
             names = "--history",
             paramLabel = "FILE",
             description = "With --cluster and --replay: write the history to this file, for balsa chaos report.")
@@ -120,6 +128,10 @@ final class SimulateCommand implements Callable<Integer> {
         require(nodes == 0 || CLUSTER_SIZES.contains(nodes), "--nodes must be 3, 5 or 7");
         require(faults == null || replayed != null, "--faults needs --replay");
         require(wholeClusters || !operatorFaults, "--operator-faults needs --cluster");
+        require(wholeClusters || load == null, "--load needs --cluster");
+        require(
+                load == null || load.equals(LoadKind.TRANSACTIONS.text()),
+                "--load must be transactions, or omitted for the default workload");
         require(history == null || (wholeClusters && replayed != null), "--history needs --cluster and --replay");
         SimulationOptions options = SimulationOptions.DEFAULT.withVoters(nodes);
         return faults == null ? options : options.withOnlyFaults(ids(faults));
@@ -171,6 +183,7 @@ final class SimulateCommand implements Callable<Integer> {
                 nodes,
                 threads == 0 ? Runtime.getRuntime().availableProcessors() : threads,
                 operatorFaults,
+                load != null,
                 replaySeed != null,
                 faults == null ? null : ids(faults),
                 history,

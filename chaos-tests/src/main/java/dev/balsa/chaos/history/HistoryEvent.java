@@ -135,7 +135,8 @@ public sealed interface HistoryEvent {
     record Drained(
             @SerializedName("k") String partition,
             @SerializedName("end") long endOffset,
-            @IfAbsent("false") boolean readCommitted) implements HistoryEvent {
+            @IfAbsent("false") boolean readCommitted)
+            implements HistoryEvent {
         public Drained(String partition, long endOffset) {
             this(partition, endOffset, false);
         }

@@ -60,6 +60,7 @@ final class Targets {
             case Target.Follower(String partition, int pick) -> one(follower(partition, pick));
             case Target.ControllerLeader() -> one(controller());
             case Target.Coordinator(String group) -> one(coordinator(group));
+            case Target.TransactionCoordinator(String id) -> one(transactionCoordinator(id));
             case Target.Broker(int id) -> one(id);
             case Target.One(int pick) -> some(pick, 1);
             case Target.Minority(int pick) -> some(pick, Math.max(1, (all - 1) / 2));
@@ -114,6 +115,14 @@ final class Targets {
     private int controller() throws UnknownTargetException {
         try (BalsaAdmin admin = admins.get()) {
             return admin.describeCluster().controller();
+        } catch (BalsaException e) {
+            throw new UnknownTargetException(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private int transactionCoordinator(String id) throws UnknownTargetException {
+        try (BalsaAdmin admin = admins.get()) {
+            return admin.transactions().describe(id).coordinator();
         } catch (BalsaException e) {
             throw new UnknownTargetException(String.valueOf(e.getMessage()));
         }

@@ -37,11 +37,16 @@ public final class PlanGenerator {
     }
 
     public static Plan generate(long seed, PlanOptions options) {
-        return new PlanGenerator(seed, options).generate();
+        PlanGenerator generator = new PlanGenerator(seed, options);
+        return generator.generate(generator.half(List.copyOf(options.kinds())));
     }
 
-    private Plan generate() {
-        List<FaultKind> mix = half(List.copyOf(EnumSet.copyOf(options.kinds())));
+    /** Generates a plan that omits no fault kind. Each period still uses only a few. */
+    public static Plan generateWithAllKinds(long seed, PlanOptions options) {
+        return new PlanGenerator(seed, options).generate(List.copyOf(options.kinds()));
+    }
+
+    private Plan generate(List<FaultKind> mix) {
         for (long beginMs = 0; beginMs < options.durationMs(); beginMs += options.periodMs()) {
             boolean isEmpty = random.nextInt(100) < EMPTY_PERIOD_PERCENT;
             // The first period always has faults, or a short run would be inconclusive.
@@ -217,6 +222,9 @@ public final class PlanGenerator {
         }
         if (!options.groups().isEmpty()) {
             choices.add(pick -> new Target.Coordinator(ofPick(options.groups(), pick)));
+        }
+        for (String id : options.transactionalIds()) {
+            choices.add(pick -> new Target.TransactionCoordinator(id));
         }
         return choices.get(random.nextInt(choices.size())).apply(pick());
     }

@@ -17,6 +17,7 @@ import java.util.Set;
  * @param kinds the fault kinds to choose from
  * @param partitions partitions whose leaders and followers may be targeted
  * @param groups groups whose coordinators may be targeted
+ * @param transactionalIds ids whose transaction coordinators may be targeted
  */
 public record PlanOptions(
         long durationMs,
@@ -27,7 +28,8 @@ public record PlanOptions(
         long settleMs,
         Set<FaultKind> kinds,
         List<String> partitions,
-        List<String> groups) {
+        List<String> groups,
+        List<String> transactionalIds) {
     public PlanOptions {
         if (durationMs <= 0 || gapMinMs <= 0 || gapMaxMs < gapMinMs || periodMs <= 0 || repairMs < 0 || settleMs < 0) {
             throw new IllegalArgumentException(
@@ -44,10 +46,16 @@ public record PlanOptions(
         kinds = EnumSet.copyOf(kinds);
         partitions = List.copyOf(partitions);
         groups = List.copyOf(groups);
+        transactionalIds = List.copyOf(transactionalIds);
+    }
+
+    public PlanOptions withTransactionalIds(List<String> ids) {
+        return new PlanOptions(
+                durationMs, gapMinMs, gapMaxMs, periodMs, repairMs, settleMs, kinds, partitions, groups, ids);
     }
 
     /** A fault every two to four seconds, kinds changing every 20 s, 30 s to repair a disk, 5 s to settle. */
     public static PlanOptions of(long durationMs, Set<FaultKind> kinds, List<String> partitions, List<String> groups) {
-        return new PlanOptions(durationMs, 2_000, 4_000, 20_000, 30_000, 5_000, kinds, partitions, groups);
+        return new PlanOptions(durationMs, 2_000, 4_000, 20_000, 30_000, 5_000, kinds, partitions, groups, List.of());
     }
 }

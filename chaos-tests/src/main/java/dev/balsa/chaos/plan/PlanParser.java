@@ -153,6 +153,7 @@ final class PlanParser {
                 expect(call, 0);
                 yield new Target.ControllerLeader();
             }
+            case "transaction-coordinator" -> new Target.TransactionCoordinator(name(call, 1));
             case "coordinator" -> new Target.Coordinator(name(call, 1));
             case "broker" -> new Target.Broker(singleArgument(call, 0, Integer.MAX_VALUE));
             case "one" -> new Target.One(singleArgument(call, 0, Integer.MAX_VALUE));

@@ -88,6 +88,7 @@ public final class PlanText {
             case Target.Leader(String partition) -> call("leader", partition);
             case Target.Follower(String partition, int pick) -> call("follower", partition + "," + pick);
             case Target.ControllerLeader() -> "controller-leader";
+            case Target.TransactionCoordinator(String id) -> call("transaction-coordinator", id);
             case Target.Coordinator(String group) -> call("coordinator", group);
             case Target.Broker(int id) -> call("broker", id);
             case Target.One(int pick) -> call("one", pick);

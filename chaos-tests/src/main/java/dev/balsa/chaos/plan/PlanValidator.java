@@ -9,8 +9,9 @@ import java.util.Optional;
  * @param brokers number of brokers; their ids start at 1
  * @param partitions the workload's partitions, as {@code topic-number}
  * @param groups the workload's consumer groups
+ * @param transactionalIds the workload's transactional ids
  */
-public record PlanValidator(int brokers, List<String> partitions, List<String> groups) {
+public record PlanValidator(int brokers, List<String> partitions, List<String> groups, List<String> transactionalIds) {
     /** Returns one message for each fault that cannot be injected; empty if the plan is valid. */
     public List<String> errors(Plan plan) {
         return plan.faults().stream()
@@ -35,6 +36,7 @@ public record PlanValidator(int brokers, List<String> partitions, List<String> g
             case Target.Follower _ when brokers == 1 -> Optional.of("a single broker has no followers");
             case Target.Follower(String partition, int _) -> unknown("partition", partition, partitions);
             case Target.Coordinator(String group) -> unknown("group", group, groups);
+            case Target.TransactionCoordinator(String id) -> unknown("transactional id", id, transactionalIds);
             case Target.Broker(int id)
             when id < 1 || id > brokers ->
                 Optional.of("unknown broker " + id + "; this run has brokers 1 to " + brokers);

@@ -33,6 +33,7 @@ final class Simplifications {
                     Target.Follower _,
                     Target.ControllerLeader _,
                     Target.Coordinator _,
+                    Target.TransactionCoordinator _,
                     Target.Broker _,
                     Target.One _,
                     Target.Client _ -> Optional.empty();

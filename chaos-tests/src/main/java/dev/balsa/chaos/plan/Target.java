@@ -14,6 +14,8 @@ public sealed interface Target {
 
     record Coordinator(String group) implements Target {}
 
+    record TransactionCoordinator(String transactionalId) implements Target {}
+
     record Broker(int id) implements Target {}
 
     record One(int pick) implements Target {}

@@ -13,6 +13,7 @@ import dev.balsa.chaos.plan.PlanText;
 import dev.balsa.chaos.workload.Load;
 import dev.balsa.chaos.workload.LoadKind;
 import dev.balsa.client.BalsaException;
+import dev.balsa.client.UnsupportedVersionException;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.BrokerDescription;
 import dev.balsa.client.admin.ClusterDescription;
@@ -116,7 +117,7 @@ public final class VerifyRun {
         try (CleanUp cleanUp = new CleanUp(admin, options.name(), progress)) {
             admin.createTopic(new NewTopic(options.topic(), options.partitions(), Math.min(MAX_REPLICAS, alive)));
             try (Load load = new Load(
-                    loads(alive),
+                    loads(admin, alive),
                     endpoints(cluster),
                     history,
                     options.topic(),
@@ -138,10 +139,18 @@ public final class VerifyRun {
         }
     }
 
-    private Set<LoadKind> loads(int alive) {
+    private Set<LoadKind> loads(BalsaAdmin admin, int alive) {
         Set<LoadKind> loads = EnumSet.copyOf(options.loads());
         if (alive < 2 && loads.remove(LoadKind.MOVES)) {
             progress.accept("skipping reassignments: there is only one broker");
+        }
+        if (loads.contains(LoadKind.TRANSACTIONS)) {
+            try {
+                var _ = admin.transactions().list();
+            } catch (UnsupportedVersionException e) {
+                loads.remove(LoadKind.TRANSACTIONS);
+                progress.accept("skipping transactions: " + e.getMessage());
+            }
         }
         return loads;
     }

@@ -79,8 +79,12 @@ public final class ReportPage {
                 "longest unavailability",
                 Durations.text(outages.isEmpty() ? 0 : outages.getFirst().lengthNs()));
         if (totals.transactions().total() > 0) {
-            shown.put("transactions committed", Durations.count(totals.transactions().committed()));
-            shown.put("transactions aborted", Durations.count(totals.transactions().aborted()));
+            shown.put(
+                    "transactions committed",
+                    Durations.count(totals.transactions().committed()));
+            shown.put(
+                    "transactions aborted",
+                    Durations.count(totals.transactions().aborted()));
         }
         if (totals.lostWithLeader() > 0) {
             shown.put("acks=1, lost in failover", Durations.count(totals.lostWithLeader()));

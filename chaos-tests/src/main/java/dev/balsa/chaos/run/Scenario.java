@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** A named set of related fault kinds. Each seed omits a random half. */
+/** A named set of related fault kinds. Each seed omits a random half, except in {@link #FAILOVER}. */
 public enum Scenario {
     EVERYTHING("all process, network, disk, clock and resource faults"),
     KILLS("killed, paused and restarted brokers; client crashes"),
@@ -21,6 +21,7 @@ public enum Scenario {
             "wiped disks, restored copies, deleted state, wrong addresses and crashes during bootstrap, with kills and pauses"),
     PARTITIONS("network partitions, and packet loss, delay, duplication and reordering"),
     POWER("power cuts of one, some and all brokers, kills, slow disks"),
+    FAILOVER("kills, pauses, network partitions, power cuts and client crashes, all with every seed"),
     DISKS("full, slow, failing, corrupted, truncated, wiped or rolled-back disks"),
     SHORTAGE("limited memory, CPU, bandwidth and disk speed"),
     CLOCKS("wall clock jumps and drift, with killed and isolated brokers");
@@ -59,6 +60,9 @@ public enum Scenario {
 
     /** Generates this scenario's plan for a seed. */
     public Plan plan(long seed, PlanOptions options) {
+        if (this == FAILOVER) {
+            return PlanGenerator.generateWithAllKinds(seed, options);
+        }
         return this == OPERATOR
                 ? OperatorPlan.generate(seed, options, (int) Math.ceilDiv(options.durationMs(), MS_PER_OPERATOR_FAULT))
                 : PlanGenerator.generate(seed, options);
@@ -87,6 +91,15 @@ public enum Scenario {
                         FaultKind.BANDWIDTH,
                         FaultKind.RESET);
             case OPERATOR -> EnumSet.of(FaultKind.KILL, FaultKind.PAUSE, FaultKind.CRASH_CLIENT);
+            case FAILOVER ->
+                EnumSet.of(
+                        FaultKind.KILL,
+                        FaultKind.PAUSE,
+                        FaultKind.CUT,
+                        FaultKind.ONE_WAY_CUT,
+                        FaultKind.ISOLATE,
+                        FaultKind.POWER_CUT,
+                        FaultKind.CRASH_CLIENT);
             case POWER -> EnumSet.of(FaultKind.POWER_CUT, FaultKind.KILL, FaultKind.SLOW_SYNC);
             case DISKS ->
                 EnumSet.of(

@@ -268,6 +268,7 @@ final class SampleRun {
             case Target.Follower _,
                     Target.ControllerLeader _,
                     Target.Coordinator _,
+                    Target.TransactionCoordinator _,
                     Target.One _,
                     Target.Minority _,
                     Target.Client _ -> List.of(1 + random.nextInt(3));

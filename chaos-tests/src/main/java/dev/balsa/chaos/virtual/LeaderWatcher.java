@@ -4,28 +4,34 @@ import dev.balsa.chaos.workload.ClientProcess;
 import dev.balsa.chaos.workload.RawClient;
 import dev.balsa.chaos.workload.WorkloadContext;
 import dev.balsa.proto.v1.FindCoordinatorRequest;
+import dev.balsa.proto.v1.FindTransactionCoordinatorRequest;
 import dev.balsa.proto.v1.GetMetadataRequest;
 import dev.balsa.proto.v1.GetMetadataResponse;
 import dev.balsa.proto.v1.GroupServiceGrpc;
 import dev.balsa.proto.v1.MetadataServiceGrpc;
 import dev.balsa.proto.v1.PartitionMetadata;
 import dev.balsa.proto.v1.TopicMetadata;
+import dev.balsa.proto.v1.TransactionServiceGrpc;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
- * Tracks the partition leaders, controller and group coordinator, so that faults can target them. Its view may be
+ * Tracks the partition leaders, controller and coordinators, so that faults can target them. Its view may be
  * stale.
  */
 final class LeaderWatcher extends RawClient {
 
     private final Map<String, Integer> leaders = new HashMap<>();
+    private final List<String> transactionalIds;
+    private final Map<String, Integer> transactionCoordinators = new HashMap<>();
     private int controller;
     private int coordinator;
     private int turn;
 
-    LeaderWatcher(ClientProcess process, WorkloadContext context) {
+    LeaderWatcher(ClientProcess process, WorkloadContext context, List<String> transactionalIds) {
         super(process, context);
+        this.transactionalIds = transactionalIds;
     }
 
     /** Returns the last known leader, or 0. */
@@ -43,13 +49,36 @@ final class LeaderWatcher extends RawClient {
         return coordinator;
     }
 
+    /** Returns the last known coordinator of a transactional id, or 0. */
+    int transactionCoordinator(String id) {
+        return transactionCoordinators.getOrDefault(id, 0);
+    }
+
     @Override
     public void act() {
         if (turn++ % 2 == 0) {
             fetchMetadata();
-        } else {
+        } else if (transactionalIds.isEmpty()) {
             findCoordinator();
+        } else {
+            findTransactionCoordinator(transactionalIds.get(turn / 2 % transactionalIds.size()));
         }
+    }
+
+    private void findTransactionCoordinator(String id) {
+        call(
+                TransactionServiceGrpc.getFindTransactionCoordinatorMethod(),
+                FindTransactionCoordinatorRequest.newBuilder()
+                        .setTransactionalId(id)
+                        .build(),
+                response -> {
+                    if (response.getCoordinator().getLeaderId() > 0) {
+                        transactionCoordinators.put(
+                                id, response.getCoordinator().getLeaderId());
+                    }
+                    endTurn();
+                },
+                failure -> endTurn());
     }
 
     private void fetchMetadata() {

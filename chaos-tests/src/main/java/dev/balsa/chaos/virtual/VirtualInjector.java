@@ -163,6 +163,7 @@ final class VirtualInjector {
                 List.of(1 + (known(watcher.leader(partition)) + pick % (all - 1)) % all);
             case Target.ControllerLeader() -> List.of(known(watcher.controller()));
             case Target.Coordinator _ -> List.of(known(watcher.coordinator()));
+            case Target.TransactionCoordinator(String id) -> List.of(known(watcher.transactionCoordinator(id)));
             case Target.Broker(int id) -> List.of(id);
             case Target.One(int pick) -> some(pick, 1);
             case Target.Minority(int pick) -> some(pick, Math.max(1, (all - 1) / 2));

@@ -42,6 +42,7 @@ final class VirtualMachine {
     private static final Path QUARANTINE = DATA.resolve("quarantine");
     private static final long EPOCH_MS = 1_700_000_000_000L;
     private static final long BACKGROUND_INTERVAL_US = 10_000;
+    private static final int MAX_TURNS = 100_000;
     private static final long SYNC_MIN_US = 80;
     private static final long SYNC_MAX_US = 900;
 
@@ -183,6 +184,8 @@ final class VirtualMachine {
                         "1",
                         "offsets.topic.num.partitions",
                         "2",
+                        "transaction.state.log.num.partitions",
+                        "2",
                         "group.min.session.timeout.ms",
                         "1000"))
                 .read());
@@ -228,8 +231,11 @@ final class VirtualMachine {
         if (loops == null) {
             return;
         }
-        while (loops.turn(world.nowNanos())) {
-            // Each iteration handles a bounded number of events; the rest run at the same virtual time.
+        // Each turn handles a bounded number of events; the rest run at the same virtual time.
+        for (int turns = 0; loops.turn(world.nowNanos()); turns++) {
+            if (turns == MAX_TURNS) {
+                throw new InvariantViolation("liveness", "the event loop of broker " + id + " never becomes idle");
+            }
         }
         // An idle journal pass changed nothing, so it cannot have caused new writes.
         if (!isJournalIdle) {

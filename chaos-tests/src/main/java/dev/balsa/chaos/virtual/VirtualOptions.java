@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param brokers number of brokers, or 0 to derive it from the seed
  * @param faultsMs simulated duration of the fault phase
  * @param operatorFaults number of operator faults; if positive, brokers also crash during bootstrap
+ * @param transactions whether to run the transactional workload instead of the default one
  * @param plan the fault plan, or null to generate it from the seed
  * @param lines receives every event as text; may be null
  */
@@ -17,12 +18,13 @@ public record VirtualOptions(
         int brokers,
         long faultsMs,
         int operatorFaults,
+        boolean transactions,
         @Nullable Plan plan,
         @Nullable Consumer<String> lines) {
-    public static final VirtualOptions DEFAULT = new VirtualOptions(0, 25_000, 0, null, null);
+    public static final VirtualOptions DEFAULT = new VirtualOptions(0, 25_000, 0, false, null, null);
 
     /** The plan is shorter, because its clock stops during most operator faults. */
-    public static final VirtualOptions OPERATOR_FAULTS = new VirtualOptions(0, 6_000, 3, null, null);
+    public static final VirtualOptions OPERATOR_FAULTS = new VirtualOptions(0, 6_000, 3, false, null, null);
 
     public VirtualOptions {
         if (brokers != 0 && (brokers < 3 || brokers > 9)) {
@@ -34,24 +36,29 @@ public record VirtualOptions(
     }
 
     public VirtualOptions withBrokers(int count) {
-        return new VirtualOptions(count, faultsMs, operatorFaults, plan, lines);
+        return new VirtualOptions(count, faultsMs, operatorFaults, transactions, plan, lines);
     }
 
     public VirtualOptions withFaultsMs(long lengthMs) {
-        return new VirtualOptions(brokers, lengthMs, operatorFaults, plan, lines);
+        return new VirtualOptions(brokers, lengthMs, operatorFaults, transactions, plan, lines);
+    }
+
+    public VirtualOptions withTransactions(boolean enabled) {
+        return new VirtualOptions(brokers, faultsMs, operatorFaults, enabled, plan, lines);
     }
 
     public VirtualOptions withPlan(Plan other) {
-        return new VirtualOptions(brokers, faultsMs, operatorFaults, other, lines);
+        return new VirtualOptions(brokers, faultsMs, operatorFaults, transactions, other, lines);
     }
 
     public VirtualOptions withLines(Consumer<String> sink) {
-        return new VirtualOptions(brokers, faultsMs, operatorFaults, plan, sink);
+        return new VirtualOptions(brokers, faultsMs, operatorFaults, transactions, plan, sink);
     }
 
     /** Returns the command that runs one seed with these options. */
     public String replayCommand(long seed) {
-        return "balsa simulate --cluster" + (operatorFaults > 0 ? " --operator-faults" : "") + " --replay " + seed
+        return "balsa simulate --cluster" + (operatorFaults > 0 ? " --operator-faults" : "")
+                + (transactions ? " --load transactions" : "") + " --replay " + seed
                 + (brokers > 0 ? " --nodes " + brokers : "");
     }
 }

@@ -11,7 +11,9 @@ import dev.balsa.chaos.plan.Plan;
 import dev.balsa.chaos.plan.PlanGenerator;
 import dev.balsa.chaos.plan.PlanOptions;
 import dev.balsa.chaos.plan.PlanText;
+import dev.balsa.chaos.workload.FinalCommittedReader;
 import dev.balsa.chaos.workload.RawClient;
+import dev.balsa.chaos.workload.TransactionLoad;
 import dev.balsa.chaos.workload.WorkloadContext;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.simulation.engine.EventQueue;
@@ -56,6 +58,7 @@ public final class VirtualRun {
     private static final long PERIOD_MS = 8_000;
 
     private final long seed;
+    private final boolean hasTransactions;
     private final EventQueue queue = new EventQueue(MAX_EVENTS);
     private final Trace trace;
     private final VirtualWorld world;
@@ -73,6 +76,7 @@ public final class VirtualRun {
 
     private VirtualRun(long seed, VirtualOptions options) {
         this.seed = seed;
+        this.hasTransactions = options.transactions();
         trace = new Trace(queue, options.lines());
         world = VirtualWorld.of(seed, queue, trace);
         network = new VirtualNetwork(world);
@@ -94,7 +98,7 @@ public final class VirtualRun {
         adminProcess = context.newProcess();
         admin = new VirtualAdmin(adminProcess, context.workload(), machines);
         watcherProcess = context.newProcess();
-        watcher = new LeaderWatcher(watcherProcess, context.workload());
+        watcher = new LeaderWatcher(watcherProcess, context.workload(), transactionalIds(options));
         injector = new VirtualInjector(world, network, history, machines, watcher, workload, admin);
     }
 
@@ -119,10 +123,15 @@ public final class VirtualRun {
                 IntStream.range(0, PARTITIONS)
                         .mapToObj(number -> TOPIC + "-" + number)
                         .toList(),
-                List.of(GROUP));
+                options.transactions() ? List.of() : List.of(GROUP),
+                transactionalIds(options));
         return options.operatorFaults() > 0
                 ? OperatorPlan.generate(seed, ordinary, options.operatorFaults())
                 : PlanGenerator.generate(seed, ordinary);
+    }
+
+    private static List<String> transactionalIds(VirtualOptions options) {
+        return options.transactions() ? new TransactionLoad(GROUP).rawIds() : List.of();
     }
 
     private HistoryHeader header(int brokers, VirtualOptions options) {
@@ -204,7 +213,11 @@ public final class VirtualRun {
     private void runPhases() {
         phase(Phase.QUIET);
         watcherProcess.start(watcher, () -> WATCH_PAUSE_MS * Math.ceilDiv(context.slowdown(), 2));
-        workload.start();
+        if (hasTransactions) {
+            workload.startTransactions();
+        } else {
+            workload.start();
+        }
         advance(QUIET_MS);
         phase(Phase.FAULTS);
         injector.schedule(plan);
@@ -229,6 +242,12 @@ public final class VirtualRun {
                 "the final read is complete",
                 FINAL_READ_MS,
                 () -> readers.stream().allMatch(FinalReader::isDrained));
+        if (hasTransactions) {
+            VirtualClientProcess process = context.newProcess();
+            FinalCommittedReader reader = new FinalCommittedReader(process, context.workload());
+            process.start(reader, () -> 1);
+            await("the final read with read_committed is complete", FINAL_READ_MS, reader::isDone);
+        }
         // A returning witness quarantines its intact directory on purpose.
         if (!PlanGenerator.kindsOf(plan).contains(FaultKind.RESTORE_WITHOUT_WITNESS)) {
             machines.forEach(VirtualMachine::checkQuarantine);

@@ -1,6 +1,7 @@
 package dev.balsa.chaos.virtual;
 
 import dev.balsa.chaos.check.CheckResult;
+import dev.balsa.chaos.check.RunStatistics.TransactionOutcomes;
 import java.util.ArrayDeque;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -23,6 +24,7 @@ public final class VirtualSeeds {
             long returned,
             long faults,
             long reportedLosses,
+            TransactionOutcomes transactions,
             long simulatedMs,
             @Nullable VirtualResult firstFailure) {
         Summary with(VirtualResult result) {
@@ -34,6 +36,7 @@ public final class VirtualSeeds {
                     returned + checked.statistics().recordsReturned(),
                     faults + checked.statistics().faultCount(),
                     reportedLosses + checked.reportedLosses(),
+                    transactions.plus(checked.statistics().transactions()),
                     simulatedMs + result.simulatedMs(),
                     firstFailure == null && !result.passed() ? result : firstFailure);
         }
@@ -50,7 +53,7 @@ public final class VirtualSeeds {
     public static Summary run(
             long from, int seeds, int threads, VirtualOptions options, Consumer<VirtualResult> onResult)
             throws InterruptedException {
-        Summary summary = new Summary(0, 0, 0, 0, 0, 0, 0, null);
+        Summary summary = new Summary(0, 0, 0, 0, 0, 0, new TransactionOutcomes(0, 0, 0), 0, null);
         ExecutorService workers = Executors.newFixedThreadPool(threads);
         try {
             ArrayDeque<Future<VirtualResult>> running = new ArrayDeque<>();

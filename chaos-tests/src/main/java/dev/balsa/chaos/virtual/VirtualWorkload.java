@@ -3,14 +3,17 @@ package dev.balsa.chaos.virtual;
 import dev.balsa.chaos.history.AckLevel;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.workload.ClientProcess;
+import dev.balsa.chaos.workload.CommittedReader;
 import dev.balsa.chaos.workload.EndOffsetPoller;
 import dev.balsa.chaos.workload.RawClient;
 import dev.balsa.chaos.workload.RawCommitter;
 import dev.balsa.chaos.workload.RawMember;
 import dev.balsa.chaos.workload.RawReader;
 import dev.balsa.chaos.workload.RawSender;
+import dev.balsa.chaos.workload.ReplicaMover;
 import dev.balsa.chaos.workload.StormSender;
 import dev.balsa.chaos.workload.TopicChurn;
+import dev.balsa.chaos.workload.TransactionLoad;
 import dev.balsa.chaos.workload.WorkloadContext;
 import java.util.ArrayList;
 import java.util.List;
@@ -58,6 +61,19 @@ final class VirtualWorkload {
         add(MEMBERS, "raw-group", member, process -> new RawMember(process, shared, shared.group(), SESSION_MS));
         Pace churn = new Pace(20, 150, Math.ceilDiv(context.slowdown(), 2));
         add(1, "churn", churn, process -> new TopicChurn(process, shared));
+        clients.forEach(this::start);
+    }
+
+    /** Starts the transactional workload, with few other clients so that a seed stays cheap. */
+    void startTransactions() {
+        WorkloadContext shared = context.workload();
+        Pace steady = new Pace(1, 60, context.slowdown());
+        Pace slow = new Pace(1, 150, context.slowdown());
+        new TransactionLoad(shared.group()).producers(shared).forEach(factory -> add(1, "transactions", slow, factory));
+        add(2, "read-committed", steady, process -> new CommittedReader(process, shared));
+        add(1, "raw-acks-all", steady, process -> new RawSender(process, shared, AckLevel.ALL));
+        add(1, "raw-read", slow, process -> new RawReader(process, shared, shared.partitions()));
+        add(1, "moves", new Pace(1, 800, 1), process -> new ReplicaMover(process, shared));
         clients.forEach(this::start);
     }
 

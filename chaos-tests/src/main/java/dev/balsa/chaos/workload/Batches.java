@@ -30,7 +30,7 @@ final class Batches {
         return new Response.Polled(List.copyOf(batches));
     }
 
-    /** Returns the high watermark last reported by the broker. */
+    /** Returns the high watermark last reported by the broker; with read_committed, the last stable offset. */
     private static long highWatermark(BalsaConsumer<byte[], byte[]> consumer, TopicPartition partition) {
         OptionalLong lag = consumer.currentLag(partition);
         return lag.isPresent() ? consumer.position(partition) + lag.getAsLong() : Response.NONE;

@@ -3,6 +3,7 @@ package dev.balsa.chaos.workload;
 import com.google.protobuf.Any;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.rpc.ErrorInfo;
+import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.proto.v1.PartitionError;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
@@ -13,6 +14,10 @@ import io.grpc.protobuf.StatusProto;
  * @param isDefinite whether the request is known not to have taken effect, and never will
  */
 public record FailedCall(String reason, boolean isDefinite) {
+    boolean is(ErrorReason other) {
+        return reason.equals(other.name());
+    }
+
     public static FailedCall of(PartitionError error) {
         return new FailedCall(error.getReason(), error.getDefinitelyNotWritten());
     }

@@ -12,8 +12,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 
@@ -32,6 +34,7 @@ public final class Load implements AutoCloseable {
     private static final int READERS = 2;
     private static final int REGISTER_CLIENTS = 4;
     private static final int STORMS = 2;
+    private static final int SENDS_PER_TRANSACTION = 5;
     private static final int READS_PER_SECOND = 20;
     private static final int QUERIES_PER_SECOND = 5;
     private static final int MOVES_PER_SECOND = 3;
@@ -108,6 +111,21 @@ public final class Load implements AutoCloseable {
             }
             case ADMIN -> other(kind, QUERIES_PER_SECOND, raw(process -> new TopicChurn(process, context)));
             case MOVES -> other(kind, MOVES_PER_SECOND, process -> new Reassigner(process, context, admin()));
+            case TRANSACTIONS -> transactions(sendsPerSecond);
+        }
+    }
+
+    private void transactions(int sendsPerSecond) {
+        LoadKind kind = LoadKind.TRANSACTIONS;
+        TransactionLoad load = new TransactionLoad(context.group());
+        int perSecond = Math.ceilDiv(sendsPerSecond, SENDS_PER_TRANSACTION);
+        load.producers(context).forEach(factory -> sender(kind, perSecond, raw(factory)));
+        sender(kind, perSecond, process -> new Transactor(process, context, bootstrap, load.libraryId()));
+        other(kind, READS_PER_SECOND, process -> new Reader(process, history, bootstrap, context.partitions(), true));
+        other(kind, 2 * READS_PER_SECOND, raw(process -> new CommittedReader(process, context)));
+        if (!kinds.contains(LoadKind.MIXED) && !kinds.contains(LoadKind.RAW)) {
+            // Plain records between those of transactions.
+            sender(kind, sendsPerSecond, raw(process -> new RawSender(process, context, AckLevel.ALL)));
         }
     }
 
@@ -201,6 +219,30 @@ public final class Load implements AutoCloseable {
     public void readAll(long timeoutMs) throws IOException {
         for (TopicPartition partition : context.partitions()) {
             readAll(partition, System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs));
+        }
+        if (kinds.contains(LoadKind.TRANSACTIONS)) {
+            readCommitted(TimeUnit.MILLISECONDS.toNanos(timeoutMs));
+        }
+    }
+
+    /** @param timeoutNanos the limit for each partition and group */
+    private void readCommitted(long timeoutNanos) throws IOException {
+        AtomicReference<FinalCommittedReader> created = new AtomicReference<>();
+        try (RealProcess process = new RealProcess(context.processes().getAndIncrement(), bootstrap, host -> {
+            created.set(new FinalCommittedReader(host, context));
+            return created.get();
+        })) {
+            FinalCommittedReader reader = Objects.requireNonNull(created.get());
+            while (!reader.isDone()) {
+                String subject = reader.subject();
+                long deadlineNanos = System.nanoTime() + timeoutNanos;
+                while (!reader.isDone() && reader.subject().equals(subject)) {
+                    if (System.nanoTime() - deadlineNanos > 0) {
+                        throw new IOException("the final read of " + subject + " with read_committed timed out");
+                    }
+                    process.act();
+                }
+            }
         }
     }
 

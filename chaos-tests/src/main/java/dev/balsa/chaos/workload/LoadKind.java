@@ -16,7 +16,9 @@ public enum LoadKind {
     MEMBERS("group members over raw gRPC, which crash without leaving the group"),
     REGISTER("topic configs, checked as linearizable registers"),
     ADMIN("topics created, expanded, altered and deleted, and described after each step"),
-    MOVES("leadership transfers and partition reassignments under load");
+    MOVES("leadership transfers and partition reassignments under load"),
+    TRANSACTIONS(
+            "transactions that commit, abort, time out and are fenced, with late requests, and read_committed consumers");
 
     private final String description;
 
@@ -37,6 +39,11 @@ public enum LoadKind {
     /** Returns the consumer groups whose coordinators these workloads use. */
     public static List<String> groups(Set<LoadKind> kinds, String group) {
         return kinds.contains(MIXED) ? List.of(group) : List.of();
+    }
+
+    /** Returns the transactional ids that these workloads use throughout a run. */
+    public static List<String> transactionalIds(Set<LoadKind> kinds, String group) {
+        return kinds.contains(TRANSACTIONS) ? new TransactionLoad(group).ids() : List.of();
     }
 
     /** Returns all workloads. */

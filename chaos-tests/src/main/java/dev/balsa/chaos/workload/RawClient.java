@@ -7,6 +7,7 @@ import dev.balsa.proto.v1.FetchPartition;
 import dev.balsa.proto.v1.FetchRequest;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.FetchedPartition;
+import dev.balsa.proto.v1.IsolationLevel;
 import dev.balsa.proto.v1.ListOffsetsPartition;
 import dev.balsa.proto.v1.ListOffsetsRequest;
 import dev.balsa.proto.v1.ListedOffset;
@@ -125,14 +126,19 @@ public abstract class RawClient {
      * @param then receives the offset to fetch next, which is unchanged after a failure
      */
     final void poll(@Nullable String group, TopicPartition partition, long offset, LongConsumer then) {
+        poll(partition, offset, new Request.Poll(group), then);
+    }
+
+    final void poll(TopicPartition partition, long offset, Request.Poll poll, LongConsumer then) {
         FetchRequest request = FetchRequest.newBuilder()
+                .setIsolationLevel(isolation(poll.readCommitted()))
                 .setMaxWaitMs(FETCH_MAX_WAIT_MS)
                 .addPartitions(FetchPartition.newBuilder()
                         .setTarget(RawProduce.wire(partition))
                         .setOffset(offset)
                         .setMaxBytes(FETCH_MAX_BYTES))
                 .build();
-        PendingOperation operation = invoke(new Request.Poll(group));
+        PendingOperation operation = invoke(poll);
         Consumer<FailedCall> failed = failure -> {
             operation.unknown(failure);
             then.accept(offset);
@@ -156,7 +162,35 @@ public abstract class RawClient {
 
     /** Fetches the offset after the last committed record, without recording an operation. */
     protected final void fetchEndOffset(TopicPartition partition, LongConsumer done, Consumer<FailedCall> failed) {
+        listLatest(partition, false, done, failed);
+    }
+
+    /** Fetches the last stable offset and records the operation. */
+    final void queryStableOffset(TopicPartition partition, Runnable then) {
+        PendingOperation operation = invoke(new Request.Stable(partition.toString()));
+        listLatest(
+                partition,
+                true,
+                offset -> {
+                    operation.succeeded(new Response.EndOffset(offset));
+                    then.run();
+                },
+                failure -> {
+                    operation.rejected(failure);
+                    then.run();
+                });
+    }
+
+    private static IsolationLevel isolation(boolean readCommitted) {
+        return readCommitted
+                ? IsolationLevel.ISOLATION_LEVEL_READ_COMMITTED
+                : IsolationLevel.ISOLATION_LEVEL_UNSPECIFIED;
+    }
+
+    private void listLatest(
+            TopicPartition partition, boolean readCommitted, LongConsumer done, Consumer<FailedCall> failed) {
         ListOffsetsRequest request = ListOffsetsRequest.newBuilder()
+                .setIsolationLevel(isolation(readCommitted))
                 .addPartitions(ListOffsetsPartition.newBuilder()
                         .setTarget(RawProduce.wire(partition))
                         .setLatest(true))

@@ -66,6 +66,37 @@ record RawOffsets(RawClient client, String group) {
                 failed);
     }
 
+    /**
+     * Fetches the offsets with require_stable and records the operation.
+     *
+     * @param then receives whether it succeeded, which it does not while a transaction has an offset pending
+     */
+    void fetchStable(Consumer<Boolean> then) {
+        FetchOffsetsRequest request = FetchOffsetsRequest.newBuilder()
+                .setGroup(group)
+                .setRequireStable(true)
+                .addAllPartitions(client.context.partitions().stream()
+                        .map(RawProduce::wire)
+                        .toList())
+                .build();
+        PendingOperation operation = client.invoke(new Request.Committed(group, true));
+        Consumer<FailedCall> failed = failure -> {
+            operation.rejected(failure);
+            then.accept(false);
+        };
+        client.call(
+                OffsetServiceGrpc.getFetchOffsetsMethod(),
+                request,
+                response -> response.getOffsetsList().stream()
+                        .filter(FetchedOffset::hasError)
+                        .findFirst()
+                        .ifPresentOrElse(unstable -> failed.accept(FailedCall.of(unstable.getError())), () -> {
+                            operation.succeeded(new Response.Offsets(offsets(response)));
+                            then.accept(true);
+                        }),
+                failed);
+    }
+
     private static Map<String, Long> offsets(FetchOffsetsResponse response) {
         Map<String, Long> offsets = new TreeMap<>();
         for (FetchedOffset fetched : response.getOffsetsList()) {

@@ -24,24 +24,31 @@ final class RawProduce {
 
     /** Returns a request with plain records, which the broker encodes. */
     static ProduceRequest request(TopicPartition partition, AckLevel acks, long[] values) {
+        return request(acks, write(partition, values));
+    }
+
+    /** Returns a write of plain records. */
+    static PartitionWrite.Builder write(TopicPartition partition, long[] values) {
         RecordList.Builder records = RecordList.newBuilder();
         for (long value : values) {
             records.addRecords(Record.newBuilder().setValue(ByteString.copyFrom(RecordValue.encode(value))));
         }
-        return request(
-                acks, PartitionWrite.newBuilder().setTarget(wire(partition)).setRecords(records));
+        return PartitionWrite.newBuilder().setTarget(wire(partition)).setRecords(records);
     }
 
     /** Returns an acks=all request with an encoded batch. */
     static ProduceRequest request(TopicPartition partition, ProducerStamp stamp, long[] values) {
+        return request(AckLevel.ALL, write(partition, stamp, values));
+    }
+
+    /** Returns a write of an encoded batch. */
+    static PartitionWrite.Builder write(TopicPartition partition, ProducerStamp stamp, long[] values) {
         RecordBatchBuilder batch = new RecordBatchBuilder(1_024);
         for (long value : values) {
             batch.append(value, null, ByteBuffer.wrap(RecordValue.encode(value)), List.of());
         }
         ByteString bytes = ByteString.copyFrom(batch.build(stamp));
-        return request(
-                AckLevel.ALL,
-                PartitionWrite.newBuilder().setTarget(wire(partition)).setEncodedBatch(bytes));
+        return PartitionWrite.newBuilder().setTarget(wire(partition)).setEncodedBatch(bytes);
     }
 
     private static ProduceRequest request(AckLevel acks, PartitionWrite.Builder write) {

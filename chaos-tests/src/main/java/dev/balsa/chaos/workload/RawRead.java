@@ -13,6 +13,9 @@ import dev.balsa.proto.v1.Record;
 record RawRead(FetchedData data, long nextOffset) {
     /** @param offset the requested offset */
     static RawRead of(FetchedData data, long offset) {
+        if (data.hasNextOffset()) {
+            return new RawRead(data, data.getNextOffset());
+        }
         int count = data.getRecords().getRecordsCount();
         return new RawRead(
                 data,

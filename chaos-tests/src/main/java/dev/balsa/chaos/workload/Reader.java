@@ -17,14 +17,31 @@ final class Reader implements Client {
     private static final Duration POLL = Duration.ofMillis(100);
 
     private final int process;
+    private final boolean readCommitted;
     private final HistoryWriter history;
     private final BalsaConsumer<byte[], byte[]> consumer;
 
     Reader(int process, HistoryWriter history, String bootstrap, List<TopicPartition> partitions) {
+        this(process, history, bootstrap, partitions, false);
+    }
+
+    Reader(
+            int process,
+            HistoryWriter history,
+            String bootstrap,
+            List<TopicPartition> partitions,
+            boolean readCommitted) {
+        this.readCommitted = readCommitted;
         this.process = process;
         this.history = history;
         this.consumer = new BalsaConsumer<>(
-                Map.of("bootstrap.servers", bootstrap, "client.id", "chaos-" + process),
+                Map.of(
+                        "bootstrap.servers",
+                        bootstrap,
+                        "client.id",
+                        "chaos-" + process,
+                        "isolation.level",
+                        readCommitted ? "read_committed" : "read_uncommitted"),
                 new ByteArrayDeserializer(),
                 new ByteArrayDeserializer());
         history.event(new HistoryEvent.Assigned(
@@ -35,13 +52,23 @@ final class Reader implements Client {
 
     @Override
     public void act() {
-        Request request = new Request.Poll(null);
+        Request request = new Request.Poll(null, readCommitted, Request.NO_TRANSACTION);
         long operation = history.invoked(process, request);
         try {
-            history.succeeded(process, operation, request, Batches.of(consumer, consumer.poll(POLL)));
+            history.succeeded(process, operation, request, poll());
         } catch (BalsaException e) {
             history.unknown(process, operation, request, e.reason());
         }
+    }
+
+    private Response.Polled poll() {
+        Response.Polled polled = Batches.of(consumer, consumer.poll(POLL));
+        if (!readCommitted) {
+            return polled;
+        }
+        return new Response.Polled(polled.batches().stream()
+                .map(batch -> new Response.Batch(batch.partition(), Response.NONE, batch.offsets(), batch.values()))
+                .toList());
     }
 
     /** Returns the offset to fetch next. */

@@ -2,6 +2,8 @@ package dev.balsa.chaos.workload;
 
 import dev.balsa.chaos.history.HistoryRecorder;
 import dev.balsa.client.TopicPartition;
+import dev.balsa.simulation.engine.Randomness;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -37,6 +39,13 @@ public record WorkloadContext(
     /** Returns the partitions round-robin. */
     TopicPartition partition(int turn) {
         return partitions.get(turn % partitions.size());
+    }
+
+    /** Returns 1 to {@code max} different partitions in random order. */
+    List<TopicPartition> somePartitions(Randomness random, int max) {
+        List<TopicPartition> shuffled = new ArrayList<>(partitions);
+        random.shuffle(shuffled);
+        return shuffled.subList(0, random.between(1, Math.min(max, shuffled.size())));
     }
 
     long[] nextValues(int count) {

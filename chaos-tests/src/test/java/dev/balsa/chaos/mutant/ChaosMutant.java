@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param finds the anomalies that count as detection; empty if a test detects it
  * @param simulatedFaults plan lines with which the whole-cluster simulator detects it; empty if that takes real
  *     processes or a test
+ * @param needsTransactions whether the simulator must run the transactional workload
  */
 record ChaosMutant(
         String name,
@@ -26,7 +27,8 @@ record ChaosMutant(
         List<Edit> edits,
         @Nullable UnitTest test,
         Set<Anomaly> finds,
-        List<String> simulatedFaults) {
+        List<String> simulatedFaults,
+        boolean needsTransactions) {
     Map<String, byte[]> compile() throws IOException {
         return MutantCompiler.compile(name, Path.of("..", sourceFile), edits);
     }

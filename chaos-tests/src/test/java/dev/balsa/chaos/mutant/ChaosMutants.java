@@ -17,7 +17,7 @@ import java.util.stream.Stream;
  * Loads the mutants in {@code src/mutants}, one per file. {@code #} lines describe the bug, {@code finds:} lists the
  * expected anomalies, {@code test:} names a module, test class and method, and {@code file:} the source file. {@code -}
  * lines are replaced by the following {@code +} lines. Each {@code simulate:} line is a fault in the plan that {@link
- * SimulatedMutantsTest} runs.
+ * SimulatedMutantsTest} runs, and {@code load: transactions} selects its workload.
  */
 final class ChaosMutants {
     private static final String SUFFIX = ".mutant";
@@ -40,6 +40,7 @@ final class ChaosMutants {
         List<Edit> edits = new ArrayList<>();
         Set<Anomaly> finds = EnumSet.noneOf(Anomaly.class);
         List<String> simulatedFaults = new ArrayList<>();
+        boolean needsTransactions = false;
         UnitTest test = null;
         String sourceFile = "";
         StringBuilder original = new StringBuilder();
@@ -55,6 +56,8 @@ final class ChaosMutants {
                 test = new UnitTest(words.get(0), words.get(1), words.get(2));
             } else if (line.startsWith("simulate:")) {
                 simulatedFaults.add(line.substring("simulate:".length()).strip());
+            } else if (line.equals("load: transactions")) {
+                needsTransactions = true;
             } else if (line.startsWith("file:")) {
                 sourceFile = line.substring("file:".length()).strip();
             } else if (line.startsWith("- ")) {
@@ -79,7 +82,8 @@ final class ChaosMutants {
                 edits,
                 test,
                 finds,
-                simulatedFaults);
+                simulatedFaults,
+                needsTransactions);
     }
 
     private static List<String> words(String line) {

@@ -18,22 +18,33 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The whole-cluster simulator detects bugs in health reporting and rollback detection, and passes the same run without the bug. */
+/** The whole-cluster simulator detects bugs in health reporting, rollback detection and transactions, and passes the same run without the bug. */
 @Tag("long")
 class SimulatedMutantsTest {
     private static final int MAX_SEEDS = 6;
 
     /** Runs a seed with the given faults and returns the anomalies, and any violation that ended the run. */
-    public static final class Probe implements BiFunction<Long, List<String>, List<String>> {
+    public static class Probe implements BiFunction<Long, List<String>, List<String>> {
         public Probe() {}
+
+        /** At least 3 s, and until just after the last fault begins. */
+        private static long durationMs(List<String> faults) {
+            String lastStart = faults.getLast().split(" ", -1)[2];
+            return Math.max(3_000, Long.parseLong(lastStart.replace("ms", "")) + 500);
+        }
+
+        VirtualOptions options() {
+            return VirtualOptions.OPERATOR_FAULTS;
+        }
 
         @Override
         public List<String> apply(Long seed, List<String> faults) {
             try {
-                Plan plan = PlanText.parse(Stream.concat(Stream.of("balsa-plan 1", "duration 3000ms"), faults.stream())
+                Plan plan = PlanText.parse(Stream.concat(
+                                Stream.of("balsa-plan 1", "duration " + durationMs(faults) + "ms"), faults.stream())
                         .toList());
-                VirtualResult result = VirtualRun.run(
-                        seed, VirtualOptions.OPERATOR_FAULTS.withBrokers(3).withPlan(plan));
+                VirtualResult result =
+                        VirtualRun.run(seed, options().withBrokers(3).withPlan(plan));
                 System.out.println(result);
                 return Stream.concat(
                                 result.checkResult().found().stream()
@@ -46,6 +57,15 @@ class SimulatedMutantsTest {
         }
     }
 
+    public static final class TransactionProbe extends Probe {
+        public TransactionProbe() {}
+
+        @Override
+        VirtualOptions options() {
+            return VirtualOptions.DEFAULT.withTransactions(true);
+        }
+    }
+
     static Stream<ChaosMutant> mutants() throws IOException {
         return ChaosMutants.all().stream()
                 .filter(mutant -> !mutant.simulatedFaults().isEmpty());
@@ -54,15 +74,16 @@ class SimulatedMutantsTest {
     @ParameterizedTest
     @MethodSource("mutants")
     void isDetected(ChaosMutant mutant) throws Exception {
+        Probe original = mutant.needsTransactions() ? new TransactionProbe() : new Probe();
         try (MutantLoader loader = new MutantLoader(mutant.compile())) {
             @SuppressWarnings("unchecked")
-            var mutated = (BiFunction<Long, List<String>, List<String>>) loader.newInstance(Probe.class);
+            var mutated = (BiFunction<Long, List<String>, List<String>>) loader.newInstance(original.getClass());
             for (long seed = 1; seed <= MAX_SEEDS; seed++) {
                 List<String> found = mutated.apply(seed, mutant.simulatedFaults());
                 if (mutant.finds().stream().map(Anomaly::text).anyMatch(found::contains)) {
                     assertEquals(
                             List.of(),
-                            new Probe().apply(seed, mutant.simulatedFaults()),
+                            original.apply(seed, mutant.simulatedFaults()),
                             "seed " + seed + " without the bug");
                     return;
                 }

@@ -24,7 +24,8 @@ class DocumentedPlanTest {
         assertEquals(2, plan.faults().size());
         assertEquals(
                 List.of(),
-                new PlanValidator(3, List.of(RunOptions.TOPIC + "-0"), List.of(RunOptions.GROUP)).errors(plan));
+                new PlanValidator(3, List.of(RunOptions.TOPIC + "-0"), List.of(RunOptions.GROUP), List.of())
+                        .errors(plan));
         for (FaultKind kind : FaultKind.values()) {
             assertTrue(page.contains("`" + kind.text() + "`") || page.contains("`" + kind.text() + "("), kind::text);
         }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.chaos.run.Scenario;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.HashSet;
@@ -18,8 +19,9 @@ class PlanGeneratorTest {
     private static final int SEEDS = 300;
     private static final Set<FaultKind> GENERATED =
             Arrays.stream(FaultKind.values()).filter(FaultKind::isGenerated).collect(Collectors.toSet());
-    private static final PlanOptions OPTIONS =
-            PlanOptions.of(300_000, GENERATED, List.of("orders-0", "orders-1"), List.of("billing"));
+    private static final PlanOptions OPTIONS = PlanOptions.of(
+                    300_000, GENERATED, List.of("orders-0", "orders-1"), List.of("billing"))
+            .withTransactionalIds(List.of("payments"));
 
     @Test
     void theSameSeedGivesTheSamePlan() {
@@ -57,6 +59,13 @@ class PlanGeneratorTest {
             seen.addAll(kinds);
         }
         assertEquals(GENERATED, seen);
+    }
+
+    @Test
+    void failoverScenarioUsesAllItsKinds() {
+        Set<FaultKind> kinds = Scenario.FAILOVER.kinds(GENERATED);
+        Plan plan = Scenario.FAILOVER.plan(1, PlanOptions.of(1_800_000, kinds, List.of("a-0"), List.of()));
+        assertEquals(kinds, PlanGenerator.kindsOf(plan));
     }
 
     @Test

@@ -20,6 +20,7 @@ class PlanTextTest {
             "3 at 2ms for 10ms restart controller-leader",
             "4 at 3ms for 10ms rolling-restart all",
             "5 at 4ms for 10ms cut coordinator(billing)",
+            "99 at 4ms for 10ms kill transaction-coordinator(payments)",
             "6 at 5ms for 10ms one-way-cut(in) broker(3)",
             "7 at 6ms for 10ms one-way-cut(out) one(5)",
             "8 at 7ms for 10ms bridge one(0)",

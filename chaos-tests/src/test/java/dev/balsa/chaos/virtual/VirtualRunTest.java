@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.chaos.check.Anomaly;
+import dev.balsa.chaos.check.Verdict;
 import dev.balsa.chaos.history.HistoryFile;
 import dev.balsa.chaos.plan.Fault;
 import dev.balsa.chaos.plan.Plan;
@@ -45,6 +46,25 @@ class VirtualRunTest {
         VirtualResult five = passing(5, SHORT.withBrokers(5));
         assertEquals(5, five.brokers());
         assertNotEquals(three.traceHash(), five.traceHash());
+    }
+
+    @Test
+    void transactionsAreDeterministicAndChecked() {
+        VirtualOptions options = SHORT.withBrokers(3).withTransactions(true);
+        VirtualResult result = passing(1, options);
+        assertEquals(result.traceHash(), passing(1, options).traceHash());
+        Set<Anomaly> checked = EnumSet.noneOf(Anomaly.class);
+        result.checkResult().verdicts().stream()
+                .filter(Verdict.Absent.class::isInstance)
+                .forEach(verdict -> checked.add(verdict.anomaly()));
+        assertTrue(
+                checked.containsAll(EnumSet.range(Anomaly.TORN_TRANSACTION, Anomaly.HANGING_TRANSACTION)),
+                checked::toString);
+    }
+
+    @Test
+    void transactionsPassWhileReplicasMove() {
+        passing(2, SHORT.withBrokers(5).withTransactions(true));
     }
 
     private static VirtualResult passing(long seed, VirtualOptions options) {

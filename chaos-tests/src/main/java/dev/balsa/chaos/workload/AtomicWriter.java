@@ -1,0 +1,97 @@
+package dev.balsa.chaos.workload;
+
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.chaos.history.AckLevel;
+import dev.balsa.chaos.history.HistoryEvent;
+import dev.balsa.chaos.history.Request;
+import dev.balsa.chaos.history.Response;
+import dev.balsa.client.TopicPartition;
+import dev.balsa.proto.v1.CommittedWrite;
+import dev.balsa.proto.v1.OffsetCommit;
+import dev.balsa.proto.v1.TransactionOffsets;
+import dev.balsa.proto.v1.TransactionServiceGrpc;
+import dev.balsa.proto.v1.WriteTransactionRequest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.LongStream;
+
+/** Runs each transaction as one WriteTransaction call, which must commit at most once despite retries and duplicates. */
+final class AtomicWriter extends RawClient {
+    private static final double MISMATCH_CHANCE = 0.1;
+    /** No transaction commits this offset. */
+    private static final long IMPOSSIBLE_OFFSET = 1L << 50;
+
+    private final String id;
+    private final UnreliableCalls calls = new UnreliableCalls(this);
+
+    AtomicWriter(ClientProcess process, WorkloadContext context, String id) {
+        super(process, context);
+        this.id = id;
+    }
+
+    @Override
+    public void act() {
+        if (random.chance(0.2)) {
+            new RawOffsets(this, id).fetchStable(isStable -> endTurn());
+        } else {
+            write(!random.chance(MISMATCH_CHANCE));
+            calls.deliverDelayed();
+        }
+    }
+
+    /** @param commit false for a request whose expected offset is wrong, which the history records as an abort */
+    private void write(boolean commit) {
+        long number = context.values().getAndIncrement();
+        context.history().event(new HistoryEvent.Began(process.number(), number, id, TransactionLoad.TIMEOUT_MS));
+        WriteTransactionRequest.Builder request = WriteTransactionRequest.newBuilder()
+                .setTransactionalId(id)
+                .setSequence(number)
+                .setTimeoutMs(TransactionLoad.TIMEOUT_MS);
+        List<PendingOperation> sends = new ArrayList<>();
+        for (TopicPartition partition : context.somePartitions(random, TransactionLoad.MAX_PARTITIONS)) {
+            long[] values = context.nextValues(random.between(1, 3));
+            request.addWrites(RawProduce.write(partition, values));
+            // Not idempotent, because an attempt that aborts leaves a copy of the records.
+            sends.add(invoke(new Request.Send(partition.toString(), AckLevel.ALL, false, values, number)));
+        }
+        TopicPartition input = random.pick(context.partitions());
+        OffsetCommit.Builder offset =
+                OffsetCommit.newBuilder().setTarget(RawProduce.wire(input)).setOffset(number);
+        if (!commit) {
+            offset.setExpectedOffset(IMPOSSIBLE_OFFSET);
+        }
+        request.setOffsets(TransactionOffsets.newBuilder().setGroup(id).addOffsets(offset));
+        PendingOperation offsets = invoke(new Request.SendOffsets(number, id, Map.of(input.toString(), number)));
+        PendingOperation end = invoke(new Request.EndTransaction(number, commit));
+        calls.call(
+                TransactionServiceGrpc.getWriteTransactionMethod(),
+                request.build(),
+                response -> {
+                    for (int i = 0; i < sends.size(); i++) {
+                        sends.get(i).succeeded(sent(response.getWrites(i)));
+                    }
+                    offsets.succeeded(new Response.Done());
+                    end.succeeded(new Response.Done());
+                    endTurn();
+                },
+                failure -> {
+                    sends.forEach(send -> send.unknown(failure));
+                    offsets.unknown(failure);
+                    if (!commit && failure.is(ErrorReason.OFFSET_MISMATCH)) {
+                        end.succeeded(new Response.Done());
+                    } else {
+                        end.failed(failure);
+                    }
+                    endTurn();
+                });
+    }
+
+    private static Response.Sent sent(CommittedWrite write) {
+        return new Response.Sent(
+                AckLevel.ALL,
+                Response.NONE,
+                LongStream.rangeClosed(write.getBaseOffset(), write.getLastOffset())
+                        .toArray());
+    }
+}

@@ -1,0 +1,87 @@
+package dev.balsa.chaos.workload;
+
+import dev.balsa.chaos.history.HistoryEvent;
+import dev.balsa.chaos.history.Request;
+import dev.balsa.client.TopicPartition;
+import java.util.ArrayDeque;
+import java.util.Deque;
+
+/**
+ * The final read of the transactional workload. It reads each partition with read_committed up to its high watermark, and then the
+ * stable offsets of each group, so it waits for all open transactions to time out.
+ */
+public final class FinalCommittedReader extends RawClient {
+    private static final long UNKNOWN = -1;
+    private static final long BACKOFF_MS = 100;
+
+    private final Deque<TopicPartition> partitions;
+    private final Deque<String> groups;
+    private long end = UNKNOWN;
+    private long position;
+
+    public FinalCommittedReader(ClientProcess process, WorkloadContext context) {
+        super(process, context);
+        this.partitions = new ArrayDeque<>(context.partitions());
+        this.groups = new ArrayDeque<>(new TransactionLoad(context.group()).ids());
+    }
+
+    public boolean isDone() {
+        return groups.isEmpty();
+    }
+
+    /** Names the partition or group that is being read. There must be one. */
+    String subject() {
+        return partitions.isEmpty()
+                ? "group " + groups.element()
+                : partitions.element().toString();
+    }
+
+    @Override
+    public void act() {
+        if (!partitions.isEmpty()) {
+            read(partitions.element());
+        } else if (!groups.isEmpty()) {
+            new RawOffsets(this, groups.element()).fetchStable(isStable -> {
+                if (isStable) {
+                    groups.remove();
+                    endTurn();
+                } else {
+                    backOff();
+                }
+            });
+        } else {
+            endTurn();
+        }
+    }
+
+    private void read(TopicPartition partition) {
+        if (end == UNKNOWN) {
+            fetchEndOffset(
+                    partition,
+                    offset -> {
+                        end = offset;
+                        endTurn();
+                    },
+                    failure -> backOff());
+        } else if (position < end) {
+            poll(partition, position, new Request.Poll(null, true, Request.NO_TRANSACTION), nextOffset -> {
+                if (nextOffset == position) {
+                    queryStableOffset(partition, this::backOff);
+                } else {
+                    position = nextOffset;
+                    endTurn();
+                }
+            });
+        } else {
+            context.history().event(new HistoryEvent.Drained(partition.toString(), end, true));
+            partitions.remove();
+            end = UNKNOWN;
+            position = 0;
+            endTurn();
+        }
+    }
+
+    private void backOff() {
+        process.schedule(BACKOFF_MS, this::endTurn);
+    }
+}

@@ -1,0 +1,81 @@
+package dev.balsa.chaos.workload;
+
+import dev.balsa.chaos.history.Request;
+import dev.balsa.chaos.history.Response;
+import dev.balsa.client.TopicPartition;
+import dev.balsa.proto.v1.BrokerMetadata;
+import dev.balsa.proto.v1.GetMetadataRequest;
+import dev.balsa.proto.v1.GetMetadataResponse;
+import dev.balsa.proto.v1.MetadataServiceGrpc;
+import dev.balsa.proto.v1.PartitionMetadata;
+import dev.balsa.proto.v1.PartitionServiceGrpc;
+import dev.balsa.proto.v1.ReassignPartitionRequest;
+import dev.balsa.proto.v1.TransferLeadershipRequest;
+import io.grpc.MethodDescriptor;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Transfers the leadership of the workload's partitions, and moves their replicas if the cluster has spare brokers. */
+public final class ReplicaMover extends RawClient {
+    private static final double MOVE_CHANCE = 0.2;
+
+    public ReplicaMover(ClientProcess process, WorkloadContext context) {
+        super(process, context);
+    }
+
+    @Override
+    public void act() {
+        call(
+                MetadataServiceGrpc.getGetMetadataMethod(),
+                GetMetadataRequest.newBuilder().addTopics(context.topic()).build(),
+                this::change,
+                failure -> endTurn());
+    }
+
+    private void change(GetMetadataResponse metadata) {
+        if (metadata.getTopicsCount() == 0 || metadata.getTopics(0).getPartitionsCount() == 0) {
+            endTurn();
+            return;
+        }
+        PartitionMetadata now = random.pick(metadata.getTopics(0).getPartitionsList());
+        TopicPartition partition = new TopicPartition(context.topic(), now.getPartition());
+        if (now.getTargetReplicasCount() == 0 && random.chance(MOVE_CHANCE)) {
+            List<Integer> brokers = new ArrayList<>(metadata.getBrokersList().stream()
+                    .map(BrokerMetadata::getId)
+                    .toList());
+            random.shuffle(brokers);
+            List<Integer> target = Reassigner.next(now.getReplicasList(), brokers);
+            send(
+                    "replicas of " + partition + " to " + target,
+                    PartitionServiceGrpc.getReassignPartitionMethod(),
+                    ReassignPartitionRequest.newBuilder()
+                            .setTarget(RawProduce.wire(partition))
+                            .addAllReplicas(target)
+                            .build());
+        } else {
+            int leader = random.pick(now.getReplicasList());
+            send(
+                    "leader of " + partition + " to " + leader,
+                    PartitionServiceGrpc.getTransferLeadershipMethod(),
+                    TransferLeadershipRequest.newBuilder()
+                            .setTarget(RawProduce.wire(partition))
+                            .setToBroker(leader)
+                            .build());
+        }
+    }
+
+    private <Q, S> void send(String what, MethodDescriptor<Q, S> method, Q request) {
+        PendingOperation operation = invoke(new Request.Admin(what));
+        call(
+                method,
+                request,
+                response -> {
+                    operation.succeeded(new Response.Done());
+                    endTurn();
+                },
+                failure -> {
+                    operation.failed(failure);
+                    endTurn();
+                });
+    }
+}

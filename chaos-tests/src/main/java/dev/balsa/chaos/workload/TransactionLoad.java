@@ -1,0 +1,53 @@
+package dev.balsa.chaos.workload;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * The producers of the transactional workload. Each has a transactional id, and commits offsets to a group of the same name. It
+ * commits the transaction's number as the offset, so that offsets increase and identify their transaction.
+ *
+ * @param prefix the prefix of the transactional ids
+ */
+public record TransactionLoad(String prefix) {
+    /** Short, because an abandoned transaction blocks all committed reads of its partitions. */
+    static final int TIMEOUT_MS = 2_000;
+
+    static final int MAX_PARTITIONS = 3;
+
+    private List<String> interactiveIds() {
+        return List.of(prefix + "-txn-1", prefix + "-txn-2");
+    }
+
+    private String atomicId() {
+        return prefix + "-txn-atomic";
+    }
+
+    /** Returns the id of the producer that uses the client library. */
+    String libraryId() {
+        return prefix + "-txn-library";
+    }
+
+    /** Returns the ids of the {@link #producers}. */
+    public List<String> rawIds() {
+        return Stream.concat(interactiveIds().stream(), Stream.of(atomicId())).toList();
+    }
+
+    List<String> ids() {
+        return Stream.concat(rawIds().stream(), Stream.of(libraryId())).toList();
+    }
+
+    /** Returns a factory for each producer that uses raw gRPC. */
+    public List<Function<ClientProcess, RawClient>> producers(WorkloadContext context) {
+        List<String> victims =
+                ids().stream().filter(id -> !id.equals(atomicId())).toList();
+        List<Function<ClientProcess, RawClient>> factories = new ArrayList<>();
+        for (String id : interactiveIds()) {
+            factories.add(process -> new RawTransactor(process, context, id, victims));
+        }
+        factories.add(process -> new AtomicWriter(process, context, atomicId()));
+        return factories;
+    }
+}
