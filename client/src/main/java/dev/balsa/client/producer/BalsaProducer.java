@@ -305,7 +305,8 @@ public final class BalsaProducer<K, V> implements Producer<K, V> {
         if (thread.isCurrent()) {
             throw new IllegalStateException(method + "() must not be called from a callback: it would deadlock");
         }
-        requireOpen();
+        // The state reports a fatal error, since only it knows whether a commit may have taken effect.
+        requireNotClosed();
         return transactions;
     }
 
@@ -376,10 +377,14 @@ public final class BalsaProducer<K, V> implements Producer<K, V> {
         }
     }
 
-    private void requireOpen() {
+    private void requireNotClosed() {
         if (closed) {
             throw new IllegalStateException("the producer is closed");
         }
+    }
+
+    private void requireOpen() {
+        requireNotClosed();
         BrokerFailure fatal = sender.fatalError();
         if (fatal != null) {
             throw fatal.toException(true);

@@ -228,6 +228,21 @@ class ProducerTransactionTest {
     }
 
     @Test
+    void fencingLeavesTheOutcomeOfARepeatedCommitUnknown() {
+        try (var producer = begun(Map.of("max.block.ms", 300))) {
+            untilDone(() -> producer.partitionsFor(TOPIC));
+            send(producer, "a");
+            coordinator.failWith(Reason.REASON_COMMIT_TIMEOUT);
+            assertThrows(ClientTimeoutException.class, producer::commitTransaction);
+            coordinator.failWith(Reason.REASON_PRODUCER_FENCED);
+            await().untilAsserted(
+                            () -> assertThrows(ProducerFencedException.class, () -> producer.partitionsFor(TOPIC)));
+            assertFalse(assertThrows(ProducerFencedException.class, producer::commitTransaction)
+                    .definitelyNotWritten());
+        }
+    }
+
+    @Test
     void retriesOfInitDoNotFenceEachOther() {
         coordinator.failWith(Reason.REASON_COMMIT_TIMEOUT);
         try (var producer = producer(Map.of("max.block.ms", 50))) {
