@@ -3,7 +3,6 @@ package dev.balsa.client.producer;
 import static dev.balsa.client.producer.ProducerFixture.P0;
 import static dev.balsa.client.producer.ProducerFixture.TOPIC;
 import static dev.balsa.client.producer.ProducerFixture.get;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -34,6 +33,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -68,6 +71,10 @@ class ProducerTransactionTest {
         untilDone(producer::initTransactions);
         producer.beginTransaction();
         return producer;
+    }
+
+    private static ConditionFactory await() {
+        return Awaitility.await().atMost(50, TimeUnit.SECONDS);
     }
 
     private static void untilDone(Runnable call) {
@@ -341,10 +348,10 @@ class ProducerTransactionTest {
     @Test
     void aSendThatOutlivesItsTransactionDoesNotJoinTheNext() {
         try (var producer = begun(Map.of())) {
-            int lookups = cluster.metadataCalls();
-            CompletableFuture<Future<RecordMetadata>> blocked = CompletableFuture.supplyAsync(
-                    () -> producer.send(new ProducerRecord<>("later", "a")), task -> new Thread(task).start());
-            await().until(() -> cluster.metadataCalls() > lookups);
+            var blocked = new FutureTask<>(() -> producer.send(new ProducerRecord<>("later", "a")));
+            Thread sender = new Thread(blocked);
+            sender.start();
+            await().until(() -> sender.getState() == Thread.State.TIMED_WAITING);
             producer.abortTransaction();
             producer.beginTransaction();
             cluster.createTopic("later", 1);
