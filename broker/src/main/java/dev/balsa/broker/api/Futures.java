@@ -4,6 +4,7 @@ import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import java.util.List;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
@@ -47,11 +48,15 @@ public final class Futures {
         }
         return cause;
     }
+
     /** Returns the error to report to a client. An unexpected exception is logged and reported without details. */
     public static Failure failure(@Nullable Throwable thrown) {
         Throwable cause = cause(thrown);
         if (cause instanceof FailureException expected) {
             return expected.failure();
+        }
+        if (cause instanceof CancellationException) {
+            return Failure.of(ErrorReason.COMMIT_TIMEOUT, "the request was cancelled; its outcome is unknown");
         }
         LOG.error("Unexpected error while handling a request", cause);
         return Failure.of(
