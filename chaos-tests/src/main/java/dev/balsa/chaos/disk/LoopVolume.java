@@ -3,6 +3,7 @@ package dev.balsa.chaos.disk;
 import dev.balsa.chaos.Shell;
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -105,6 +106,22 @@ public final class LoopVolume implements AutoCloseable {
     public void restorePower() throws IOException {
         unmount();
         mount();
+        if (isShutDown()) {
+            // Another mount namespace, such as a container's, still holds the loop device, and mount has attached its
+            // shut-down file system again. A copy of the image gets a new device.
+            Path copy = image.resolveSibling(image.getFileName() + ".new");
+            snapshot(copy, false);
+            replaceBy(copy);
+        }
+    }
+
+    private boolean isShutDown() {
+        try (FileChannel root = FileChannel.open(mountPoint)) {
+            root.force(true);
+            return false;
+        } catch (IOException e) {
+            return true;
+        }
     }
 
     @Override

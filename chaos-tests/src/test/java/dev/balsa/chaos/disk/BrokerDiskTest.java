@@ -61,6 +61,25 @@ class BrokerDiskTest {
         }
     }
 
+    /** A container that starts during a run inherits the mount, and keeps the shut-down file system alive. */
+    @Test
+    void powerIsRestoredWhileAnotherMountNamespaceHoldsTheVolume() throws Exception {
+        try (BrokerDisk disk = BrokerDisk.volume(HOME, 32L << 20)) {
+            Files.createDirectories(disk.data());
+            Path synced = Files.writeString(disk.data().resolve("synced"), "x");
+            disk.restorePower();
+            Process container = new ProcessBuilder("unshare", "--mount", "sh", "-c", "echo ready; read line").start();
+            try {
+                assertEquals("ready", container.inputReader().readLine());
+                disk.cutPower();
+                disk.restorePower();
+                assertEquals("x", Files.readString(synced));
+            } finally {
+                container.destroyForcibly().waitFor();
+            }
+        }
+    }
+
     /** The space must be freed whichever fault is healed first. */
     @Test
     void spaceIsFreedWhenDiskFullOverlapsPowerCut() throws Exception {
