@@ -4,17 +4,23 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.grpc.Status;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Buffers new calls and their events while the broker is paused, then delivers them in order. Flow control bounds the
  * buffer, since no further messages are requested meanwhile.
  */
 public final class PauseInterceptor implements ServerInterceptor {
+    private static final Logger LOG = LoggerFactory.getLogger(PauseInterceptor.class);
+
     private final ActiveFaults faults;
     private final String exempt;
     private final Set<BufferingListener<?>> paused = ConcurrentHashMap.newKeySet();
@@ -32,7 +38,7 @@ public final class PauseInterceptor implements ServerInterceptor {
         if (exempt.equals(call.getMethodDescriptor().getServiceName())) {
             return next.startCall(call, headers);
         }
-        BufferingListener<Q> listener = new BufferingListener<>();
+        BufferingListener<Q> listener = new BufferingListener<>(call);
         listener.begin(() -> next.startCall(call, headers));
         return listener;
     }
@@ -43,7 +49,13 @@ public final class PauseInterceptor implements ServerInterceptor {
 
     private final class BufferingListener<Q> extends ServerCall.Listener<Q> {
         private final Queue<Runnable> waiting = new ArrayDeque<>();
+        private final ServerCall<Q, ?> call;
         private ServerCall.@Nullable Listener<Q> handler;
+        private boolean hasFailed;
+
+        BufferingListener(ServerCall<Q, ?> call) {
+            this.call = call;
+        }
 
         void begin(Start<Q> start) {
             event(() -> handler = start.start());
@@ -66,8 +78,44 @@ public final class PauseInterceptor implements ServerInterceptor {
             }
             paused.remove(this);
             for (Runnable event = waiting.poll(); event != null; event = waiting.poll()) {
-                event.run();
+                try {
+                    event.run();
+                } catch (RuntimeException e) {
+                    fail(e);
+                }
             }
+        }
+
+        /** Ends the call, as gRPC does when a handler throws. Propagating would leave the other calls paused. */
+        private void fail(RuntimeException cause) {
+            LOG.warn(
+                    "A call to {} failed after a pause",
+                    call.getMethodDescriptor().getFullMethodName(),
+                    cause);
+            hasFailed = true;
+            try {
+                call.close(Status.fromThrowable(cause), new Metadata());
+            } catch (IllegalStateException e) {
+                LOG.debug("The call was already closed", e);
+            }
+        }
+
+        /** A failed call gets no further requests. */
+        private void deliver(Consumer<ServerCall.Listener<Q>> event) {
+            event(() -> {
+                if (!hasFailed) {
+                    event.accept(handler());
+                }
+            });
+        }
+
+        /** The last event reaches a failed call too, so that it releases its memory. */
+        private void deliverLast(Consumer<ServerCall.Listener<Q>> event) {
+            event(() -> {
+                if (handler != null) {
+                    event.accept(handler);
+                }
+            });
         }
 
         private ServerCall.Listener<Q> handler() {
@@ -80,27 +128,27 @@ public final class PauseInterceptor implements ServerInterceptor {
 
         @Override
         public void onMessage(Q message) {
-            event(() -> handler().onMessage(message));
+            deliver(started -> started.onMessage(message));
         }
 
         @Override
         public void onHalfClose() {
-            event(() -> handler().onHalfClose());
+            deliver(ServerCall.Listener::onHalfClose);
         }
 
         @Override
         public void onCancel() {
-            event(() -> handler().onCancel());
+            deliverLast(ServerCall.Listener::onCancel);
         }
 
         @Override
         public void onComplete() {
-            event(() -> handler().onComplete());
+            deliverLast(ServerCall.Listener::onComplete);
         }
 
         @Override
         public void onReady() {
-            event(() -> handler().onReady());
+            deliver(ServerCall.Listener::onReady);
         }
     }
 }
