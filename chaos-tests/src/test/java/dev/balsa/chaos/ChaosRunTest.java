@@ -76,11 +76,11 @@ class ChaosRunTest {
                 () -> checkResult.outcome() + " " + checkResult.voidReasons() + " " + checkResult.found());
     }
 
-    /** Flips enough bits to hit the synced part of the journal. */
+    /** Flips enough bits to hit the synced part of the journal, after the slowest workload has made progress. */
     @Test
     void brokerWithCorruptJournalGetsEmptyDisk() throws Exception {
         Plan plan = PlanText.parse(
-                List.of("balsa-plan 1", "seed 1", "duration 8000ms", "1 at 3000ms for 500ms bit-flip(30000) one(1)"));
+                List.of("balsa-plan 1", "seed 1", "duration 20000ms", "1 at 10000ms for 500ms bit-flip(30000) one(1)"));
         CheckResult checkResult = run("corrupt", plan, "", new HistoryHeader.MinimumActivity(100, 1));
         assertEquals(List.of(), checkResult.found());
         assertEquals(List.of(), checkResult.voidReasons());
