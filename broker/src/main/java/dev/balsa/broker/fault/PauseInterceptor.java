@@ -1,10 +1,15 @@
 package dev.balsa.broker.fault;
 
+import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.Set;
@@ -50,6 +55,9 @@ public final class PauseInterceptor implements ServerInterceptor {
     private final class BufferingListener<Q> extends ServerCall.Listener<Q> {
         private final Queue<Runnable> waiting = new ArrayDeque<>();
         private final ServerCall<Q, ?> call;
+        /** Carries the call's deadline, cancellation and memory account to the thread that ends the pause. */
+        private final Context context = Context.current();
+
         private ServerCall.@Nullable Listener<Q> handler;
         private boolean hasFailed;
 
@@ -62,11 +70,19 @@ public final class PauseInterceptor implements ServerInterceptor {
         }
 
         private synchronized void event(Runnable event) {
-            if (waiting.isEmpty() && !faults.isPaused()) {
+            if (mustBuffer()) {
+                buffer(event);
+            } else {
                 event.run();
-                return;
             }
-            waiting.add(event);
+        }
+
+        private boolean mustBuffer() {
+            return !waiting.isEmpty() || faults.isPaused();
+        }
+
+        private void buffer(Runnable event) {
+            waiting.add(context.wrap(event));
             paused.add(this);
             // The pause may have ended between the check and the enqueue.
             drain();
@@ -101,12 +117,12 @@ public final class PauseInterceptor implements ServerInterceptor {
         }
 
         /** A failed call gets no further requests. */
-        private void deliver(Consumer<ServerCall.Listener<Q>> event) {
-            event(() -> {
+        private Runnable unlessFailed(Consumer<ServerCall.Listener<Q>> event) {
+            return () -> {
                 if (!hasFailed) {
                     event.accept(handler());
                 }
-            });
+            };
         }
 
         /** The last event reaches a failed call too, so that it releases its memory. */
@@ -127,13 +143,30 @@ public final class PauseInterceptor implements ServerInterceptor {
         }
 
         @Override
-        public void onMessage(Q message) {
-            deliver(started -> started.onMessage(message));
+        public synchronized void onMessage(Q message) {
+            if (mustBuffer()) {
+                Q retained = retain(message);
+                buffer(unlessFailed(started -> started.onMessage(retained)));
+            } else if (!hasFailed) {
+                handler().onMessage(message);
+            }
+        }
+
+        /** Copies an unparsed request, since gRPC closes its stream when {@link #onMessage} returns. */
+        @SuppressWarnings("unchecked") // Q is InputStream.
+        private Q retain(Q message) {
+            try {
+                return message instanceof InputStream stream
+                        ? (Q) new ByteArrayInputStream(stream.readAllBytes())
+                        : message;
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
         }
 
         @Override
         public void onHalfClose() {
-            deliver(ServerCall.Listener::onHalfClose);
+            event(unlessFailed(ServerCall.Listener::onHalfClose));
         }
 
         @Override
@@ -148,7 +181,7 @@ public final class PauseInterceptor implements ServerInterceptor {
 
         @Override
         public void onReady() {
-            deliver(ServerCall.Listener::onReady);
+            event(unlessFailed(ServerCall.Listener::onReady));
         }
     }
 }

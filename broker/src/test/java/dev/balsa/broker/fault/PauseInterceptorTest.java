@@ -1,14 +1,20 @@
 package dev.balsa.broker.fault;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.balsa.proto.v1.InitProducerRequest;
 import dev.balsa.proto.v1.InitProducerResponse;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
+import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.Status;
+import java.io.BufferedInputStream;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -25,7 +31,7 @@ class PauseInterceptorTest {
             var _ = faults.inject(new Fault.Pause(), ActiveFaults.MAX_LEASE_MS);
             for (int i = 0; i < 2; i++) {
                 ServerCall.Listener<InitProducerRequest> listener =
-                        interceptor.interceptCall(new Call(), new Metadata(), (_, _) -> new FailingHandler());
+                        interceptor.interceptCall(new Call<>(), new Metadata(), (_, _) -> new FailingHandler());
                 listener.onMessage(InitProducerRequest.getDefaultInstance());
                 listener.onHalfClose();
                 listener.onCancel();
@@ -33,6 +39,30 @@ class PauseInterceptorTest {
             assertEquals(List.of(), events);
             assertEquals(1, faults.heal(Set.of()).size());
             assertEquals(List.of("CANCELLED", "cleanup", "CANCELLED", "cleanup"), events);
+        }
+    }
+
+    @Test
+    void resumedCallKeepsItsContextAndRequest() throws IOException {
+        Context.Key<String> owner = Context.key("owner");
+        try (ActiveFaults faults = new ActiveFaults(System::nanoTime, new Random(1), () -> {})) {
+            PauseInterceptor interceptor = new PauseInterceptor(faults, "exempt");
+            var _ = faults.inject(new Fault.Pause(), ActiveFaults.MAX_LEASE_MS);
+            ServerCall.Listener<InputStream> handler = new ServerCall.Listener<>() {
+                @Override
+                public void onMessage(InputStream request) {
+                    events.add(owner.get() + " " + assertDoesNotThrow(() -> request.read()));
+                }
+            };
+            try (InputStream request = new BufferedInputStream(new ByteArrayInputStream(new byte[] {7}))) {
+                Context.current()
+                        .withValue(owner, "client")
+                        .run(() -> interceptor
+                                .interceptCall(new Call<InputStream>(), new Metadata(), (_, _) -> handler)
+                                .onMessage(request));
+            }
+            Context.current().withValue(owner, "healer").run(() -> faults.heal(Set.of()));
+            assertEquals(List.of("client 7"), events);
         }
     }
 
@@ -53,7 +83,7 @@ class PauseInterceptorTest {
         }
     }
 
-    private final class Call extends ServerCall<InitProducerRequest, InitProducerResponse> {
+    private final class Call<Q> extends ServerCall<Q, InitProducerResponse> {
         @Override
         public void request(int messages) {}
 
@@ -74,8 +104,9 @@ class PauseInterceptorTest {
         }
 
         @Override
-        public MethodDescriptor<InitProducerRequest, InitProducerResponse> getMethodDescriptor() {
-            return ProduceServiceGrpc.getInitProducerMethod();
+        @SuppressWarnings("unchecked") // The interceptor reads only the names.
+        public MethodDescriptor<Q, InitProducerResponse> getMethodDescriptor() {
+            return (MethodDescriptor<Q, InitProducerResponse>) ProduceServiceGrpc.getInitProducerMethod();
         }
     }
 }

@@ -57,7 +57,7 @@ class OrdersTest {
         place(
                 cluster,
                 "frozen",
-                () -> cluster.inject(cluster.leader("frozen", 0), BrokerFaults.pause(), Duration.ofSeconds(3)));
+                () -> cluster.inject(cluster.leader("frozen", 0), BrokerFaults.pause(), Duration.ofSeconds(30)));
         assertEquals(expected(), placed(cluster, "frozen"));
     }
 
