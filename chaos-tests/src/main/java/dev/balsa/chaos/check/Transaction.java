@@ -5,7 +5,7 @@ import dev.balsa.chaos.history.Request;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What a history shows about one transaction. A line number of 0 means that the history has no such line. */
+/** The recorded operations and outcome of one transaction. A line number of 0 means that the history has no such line. */
 final class Transaction {
     private final HistoryEvent.Began began;
     private final long beginLine;

@@ -74,7 +74,7 @@ final class RawTransactor extends RawClient {
                 });
     }
 
-    /** Uses an id that nobody initializes again, so that only the timeout ends the transaction. */
+    /** Uses a single-use transactional id, so that only the timeout ends the transaction. */
     private void abandon() {
         init(
                 id + "-" + context.values().getAndIncrement(),
