@@ -57,6 +57,32 @@ def test_exit_flushes_the_producer(t):
     equal(t.end_offset(), 1)
 
 
+def test_callback_that_exits_does_not_stop_the_producer(t):
+    program = (
+        f"import balsa, sys; p = balsa.Producer({t.cluster.bootstrap!r}, linger=100); topic = {t.topic()!r}; "
+        "p.send(topic, b'').add_done_callback(lambda _: sys.exit(1)); p.flush(); p.send(topic, b''); p.close()"
+    )
+    subprocess.run([sys.executable, "-c", program], check=True, timeout=PATIENCE, capture_output=True)
+    equal(t.end_offset(), 2)
+
+
+def test_close_during_an_exception_does_not_commit(t):
+    t.topic()
+    t.fill(numbers(0, 10))
+
+    def crash():
+        consumer = consumer_of(t)
+        try:
+            consumer.subscribe(t.name)
+            for record in consumer:
+                raise ValueError(record.offset)
+        finally:
+            consumer.close()
+
+    equal(raised(crash, ValueError).args, (0,))
+    equal(t.committed().get(0, 0), 0)
+
+
 def test_automatic_commit_covers_only_processed_records(t):
     t.topic()
     t.fill(numbers(0, 10))

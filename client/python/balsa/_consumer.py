@@ -1,5 +1,6 @@
 import logging
 import math
+import sys
 import threading
 import time
 from collections.abc import Callable, Iterable, Iterator, Mapping
@@ -230,9 +231,14 @@ class Consumer:
             self._cursor(partition).paused = False
 
     def close(self) -> None:
-        """Commits if automatic commits are enabled, leaves the group and disconnects."""
+        """Commits if automatic commits are enabled, leaves the group and disconnects.
+
+        Does not commit while an exception is being handled: the last records may not have been processed.
+        """
         if not self._closed:
             self._check_usable()
+            if sys.exc_info()[0] is not None:
+                self._auto_commit_interval = None
             try:
                 self.unsubscribe()
             finally:
@@ -242,10 +248,7 @@ class Consumer:
     def __enter__(self) -> "Consumer":
         return self
 
-    def __exit__(self, exception_type: object, *_: object) -> None:
-        """After an exception, does not commit automatically: the last records may not have been processed."""
-        if exception_type is not None:
-            self._auto_commit_interval = None
+    def __exit__(self, *_: object) -> None:
         self.close()
 
     def _check_usable(self) -> None:

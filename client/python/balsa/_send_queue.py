@@ -1,3 +1,4 @@
+import logging
 import threading
 import time
 from collections import deque
@@ -44,6 +45,16 @@ class Pending:
     record: Record
     size: int
     future: Future[RecordMetadata]
+
+    def complete(self, outcome: RecordMetadata | BalsaError) -> None:
+        try:
+            if isinstance(outcome, BalsaError):
+                self.future.set_exception(outcome)
+            else:
+                self.future.set_result(outcome)
+        except BaseException:
+            # A future catches only Exception from its callbacks. SystemExit would end the sender thread.
+            logging.getLogger("balsa").exception("A callback of a sent record failed; it cannot exit the process")
 
 
 @dataclass

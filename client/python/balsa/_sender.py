@@ -229,11 +229,11 @@ class Sender:
                 level = logging.DEBUG if outcome.abortable else logging.ERROR
                 log.log(level, "Failed to send %d records to %s: %s", len(batch.records), queue.partition, outcome)
                 for pending in batch.records:
-                    pending.future.set_exception(outcome)
+                    pending.complete(outcome)
             else:
                 topic, partition = queue.partition
                 for offset, pending in enumerate(batch.records, outcome):
-                    pending.future.set_result(RecordMetadata(topic, partition, offset))
+                    pending.complete(RecordMetadata(topic, partition, offset))
             with self._changed:
                 queue.completed += len(batch.records)
                 self._changed.notify_all()

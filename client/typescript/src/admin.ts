@@ -9,7 +9,15 @@ import { PartitionService } from './gen/balsa/v1/partition_pb.js';
 import { TopicService } from './gen/balsa/v1/topic_pb.js';
 import { TransactionService, TransactionState } from './gen/balsa/v1/transaction_pb.js';
 import type { TransactionDescription as WireTransaction } from './gen/balsa/v1/transaction_pb.js';
-import { integer, isolation, MAX_INT32, oneOf, type ClientOptions, type IsolationLevel } from './options.js';
+import {
+  checkOptions,
+  integer,
+  isolation,
+  MAX_INT32,
+  oneOf,
+  type ClientOptions,
+  type IsolationLevel,
+} from './options.js';
 import { targetOf, type PartitionOffset, type TopicPartition } from './records.js';
 import { fromPartitionError } from './wire-errors.js';
 
@@ -67,6 +75,7 @@ export class Admin {
   readonly #cluster: Cluster;
 
   constructor(options: ClientOptions) {
+    checkOptions(options, {});
     this.#cluster = new Cluster(options);
   }
 

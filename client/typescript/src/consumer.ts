@@ -6,7 +6,16 @@ import { amend, BalsaError, closedError } from './errors.js';
 import { Fetcher, throwPending } from './fetcher.js';
 import { OffsetService } from './gen/balsa/v1/offset_pb.js';
 import { Membership, type MemberSettings } from './membership.js';
-import { duration, integer, isolation, MAX_INT32, oneOf, type ClientOptions, type IsolationLevel } from './options.js';
+import {
+  checkOptions,
+  duration,
+  integer,
+  isolation,
+  MAX_INT32,
+  oneOf,
+  type ClientOptions,
+  type IsolationLevel,
+} from './options.js';
 import { PartitionState, type OffsetReset } from './partition-state.js';
 import { checkOffset, nameOf, offsetsToWire, targetOf } from './records.js';
 import type { ConsumerRecord, GroupOffsets, PartitionOffset, TopicPartition } from './records.js';
@@ -94,6 +103,21 @@ export class Consumer implements AsyncIterable<ConsumerRecord> {
 
   /** Validates the options. `subscribe` or `assign` opens the connections. */
   constructor(options: ConsumerOptions) {
+    checkOptions(options, {
+      groupId: 'string',
+      autoOffsetReset: 'string',
+      isolationLevel: 'string',
+      groupInstanceId: 'string',
+      assignor: 'string',
+      clientId: 'string',
+      autoCommit: 'boolean',
+      autoCommitIntervalMs: 'number',
+      maxPollRecords: 'number',
+      maxPollIntervalMs: 'number',
+      fetchMaxWaitMs: 'number',
+      sessionTimeoutMs: 'number',
+      heartbeatIntervalMs: 'number',
+    });
     const sessionTimeoutMs = integer('sessionTimeoutMs', options.sessionTimeoutMs ?? 45_000, 2, MAX_INT32);
     const heartbeatIntervalMs = options.heartbeatIntervalMs ?? Math.min(3_000, Math.ceil(sessionTimeoutMs / 3));
     this.#memberSettings = {

@@ -27,6 +27,33 @@ export function isolation(level: IsolationLevel = 'read_uncommitted'): WireIsola
     : WireIsolationLevel.READ_UNCOMMITTED;
 }
 
+/** The `typeof` of each option. */
+type OptionTypes<T> = Record<keyof T, 'string' | 'number' | 'boolean' | 'object' | 'function' | 'any'>;
+
+const CLIENT_OPTIONS: OptionTypes<ClientOptions> = {
+  bootstrapServers: 'any',
+  singleAddress: 'boolean',
+  credentials: 'object',
+  requestTimeoutMs: 'number',
+  apiTimeoutMs: 'number',
+  onWarning: 'function',
+};
+
+/** Rejects unknown and mistyped options, which no compiler checks for JavaScript callers. */
+export function checkOptions<T extends ClientOptions>(
+  options: T,
+  own: OptionTypes<Omit<T, keyof ClientOptions>>,
+): void {
+  const types = new Map<string, string>(Object.entries({ ...CLIENT_OPTIONS, ...own }));
+  for (const [name, value] of Object.entries(options)) {
+    const type = types.get(name);
+    if (!type) throw new RangeError(`${name} is not an option; the options are ${[...types.keys()].join(', ')}`);
+    if (value != null && type !== 'any' && typeof value !== type) {
+      throw new RangeError(`${name} must be of type ${type}, not ${typeof value}`);
+    }
+  }
+}
+
 export const MAX_INT32 = 0x7fff_ffff;
 
 export function integer(name: string, value: number, min: number, max = Number.MAX_SAFE_INTEGER): number {

@@ -2,7 +2,7 @@ import { Cluster } from './cluster.js';
 import { amend, BalsaError, closedError } from './errors.js';
 import { AckLevel } from './gen/balsa/v1/common_pb.js';
 import { ProduceService } from './gen/balsa/v1/produce_pb.js';
-import { duration, integer, MAX_INT32, oneOf, type ClientOptions } from './options.js';
+import { checkOptions, duration, integer, MAX_INT32, oneOf, type ClientOptions } from './options.js';
 import { PartitionWriter, type PendingRecord, type WriterContext } from './partition-writer.js';
 import { partitionForKey, StickyPartitioner } from './partitioner.js';
 import { MAX_REQUEST_BYTES, nameOf, sizeOf, toWire } from './records.js';
@@ -61,6 +61,16 @@ export class Producer {
 
   /** Validates the options. The first record opens the connections. */
   constructor(options: ProducerOptions) {
+    checkOptions(options, {
+      acks: 'string',
+      transactionalId: 'string',
+      lingerMs: 'number',
+      batchBytes: 'number',
+      bufferBytes: 'number',
+      maxBlockMs: 'number',
+      deliveryTimeoutMs: 'number',
+      transactionTimeoutMs: 'number',
+    });
     const bufferBytes = integer('bufferBytes', options.bufferBytes ?? 32 << 20, 1);
     const lingerMs = duration('lingerMs', options.lingerMs ?? 5);
     const deliveryTimeoutMs = duration('deliveryTimeoutMs', options.deliveryTimeoutMs ?? 120_000);

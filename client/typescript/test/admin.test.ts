@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { TopicService } from '../src/gen/balsa/v1/topic_pb.js';
-import { Admin } from '../src/index.js';
+import { Admin, Consumer, Producer } from '../src/index.js';
 import { CONNECTION_LOST, Fixture } from './support.js';
 
 test('topic options, time lookups and groups', async (t) => {
@@ -21,6 +21,15 @@ test('topic options, time lookups and groups', async (t) => {
   assert.ok((await admin.listGroups()).includes(topic));
   await admin.deleteGroup(topic);
   assert.deepEqual(await admin.groupOffsets(topic), []);
+});
+
+test('unknown and mistyped options are rejected', () => {
+  const create = (client: new (options: any) => unknown, options: object) => () =>
+    new client({ bootstrapServers: 'localhost:1', ...options });
+  assert.throws(create(Admin, { timeout: 1 }), /timeout is not an option/);
+  assert.throws(create(Producer, { compression: 'gzip' }), /compression is not an option/);
+  assert.throws(create(Consumer, { enableAutoCommit: false }), /enableAutoCommit is not an option.*autoCommit/);
+  assert.throws(create(Consumer, { autoCommit: 'false' }), /autoCommit must be of type boolean/);
 });
 
 test('a change with an unknown outcome is not repeated', async (t) => {
