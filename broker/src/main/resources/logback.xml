@@ -15,6 +15,8 @@
   <logger name="io.grpc.netty" level="ERROR"/>
   <logger name="io.grpc.netty.shaded" level="ERROR"/>
 
+  <logger name="org.eclipse.jetty" level="WARN"/>
+
   <root level="${BALSA_LOG_LEVEL:-info}">
     <appender-ref ref="lines"/>
   </root>

@@ -7,6 +7,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Layering within the broker: state machines are independent of each other, and gRPC stays at the edge. */
@@ -17,6 +18,8 @@ class BrokerLayersTest {
     private static final String PEER = "dev.balsa.broker.peer";
     private static final String TRANSPORT = "dev.balsa.broker.peer.transport";
     private static final String PROTOCOL = "dev.balsa.broker.protocol..";
+    private static final String HTTP = "dev.balsa.broker.http";
+    private static final String METRICS = "dev.balsa.broker.metrics";
     private static final List<String> STATE_MACHINES =
             List.of("dev.balsa.broker.partition..", "dev.balsa.broker.coordinator..", "dev.balsa.broker.controller..");
 
@@ -63,6 +66,7 @@ class BrokerLayersTest {
                         GRPC,
                         PEER,
                         API,
+                        METRICS,
                         "dev.balsa.broker.replica",
                         "dev.balsa.broker.cluster.health",
                         "dev.balsa.broker.cluster.recovery")
@@ -99,6 +103,21 @@ class BrokerLayersTest {
                 .check(Product.CLASSES);
     }
 
+    /** Lower layers expose plain values, so that they and the simulator do not depend on these libraries. */
+    @ParameterizedTest
+    @CsvSource({"io.prometheus..," + METRICS, "org.eclipse.jetty..," + HTTP})
+    void monitoringLibrariesStayInOnePackage(String library, String owner) {
+        noClasses()
+                .that()
+                .resideInAnyPackage(Product.BROKER, Product.RAFT, Product.LOG)
+                .and()
+                .resideOutsideOfPackage(owner)
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage(library)
+                .check(Product.CLASSES);
+    }
+
     @Test
     void applicationLayerIsIndependentOfWireProtocols() {
         noClasses()
@@ -125,10 +144,10 @@ class BrokerLayersTest {
                 .that()
                 .resideInAPackage(Product.BROKER)
                 .and()
-                .resideOutsideOfPackages(COMPOSITION_ROOT, API, GRPC, PEER, PROTOCOL)
+                .resideOutsideOfPackages(COMPOSITION_ROOT, API, GRPC, PEER, PROTOCOL, HTTP, METRICS)
                 .should()
                 .dependOnClassesThat()
-                .resideInAnyPackage(API, GRPC, PEER, PROTOCOL)
+                .resideInAnyPackage(API, GRPC, PEER, PROTOCOL, HTTP, METRICS)
                 .check(Product.CLASSES);
     }
 

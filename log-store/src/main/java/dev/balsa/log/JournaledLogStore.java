@@ -29,6 +29,7 @@ import dev.balsa.log.write.SegmentWriter;
 import dev.balsa.log.write.StoreFailure;
 import dev.balsa.log.write.StoreWriter;
 import dev.balsa.log.write.SyncGauge;
+import dev.balsa.log.write.SyncTimes;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.log.DiskState;
@@ -434,6 +435,11 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
      */
     public long syncNanos() {
         return syncs.nanos();
+    }
+
+    /** Thread-safe. */
+    public SyncTimes syncTimes() {
+        return syncs.times();
     }
 
     /**

@@ -84,7 +84,7 @@ public final class ByteBudget {
         return fits;
     }
 
-    long limitBytes() {
+    public long limitBytes() {
         return limitBytes;
     }
 

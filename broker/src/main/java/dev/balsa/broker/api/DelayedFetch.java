@@ -197,8 +197,12 @@ final class DelayedFetch {
     }
 
     private Result<FetchedRecords> result(PartitionState partition) {
-        return partition.failure != null
-                ? router.failed(partition.failure)
-                : new Result.Ok<>(new FetchedRecords(Objects.requireNonNull(partition.found)));
+        if (partition.failure != null) {
+            router.observer().onFetchError(partition.failure.reason());
+            return router.failed(partition.failure);
+        }
+        ReadOutcome.Found found = Objects.requireNonNull(partition.found);
+        router.observer().onFetched(partition.request.id().topic(), found.batches());
+        return new Result.Ok<>(new FetchedRecords(found));
     }
 }

@@ -51,7 +51,7 @@ public final class PartitionPositions {
         return fanOut(queries, null, timeoutNanos);
     }
     /** Returns one result per query, in order, asking other brokers where necessary. */
-    CompletableFuture<List<Result<Position>>> find(List<Query> queries, long deadlineNanos) {
+    public CompletableFuture<List<Result<Position>>> find(List<Query> queries, long deadlineNanos) {
         // Peers get a shorter timeout, so that a slow one fails only its own partitions.
         Forwarding<Position> forwarding = (leaderId, indexes, nanos) ->
                 peers.positions(leaderId, indexes.stream().map(queries::get).toList(), nanos - nanos / 10);

@@ -40,11 +40,17 @@ public final class PartitionRouter {
     private final int brokerId;
     private final LeaderLookup lookup;
     private final Replicas replicas;
+    private final RequestObserver observer;
 
-    public PartitionRouter(int brokerId, LeaderLookup lookup, Replicas replicas) {
+    public PartitionRouter(int brokerId, LeaderLookup lookup, Replicas replicas, RequestObserver observer) {
         this.brokerId = brokerId;
         this.lookup = lookup;
         this.replicas = replicas;
+        this.observer = observer;
+    }
+
+    RequestObserver observer() {
+        return observer;
     }
 
     Target route(PartitionId partition) {

@@ -134,6 +134,7 @@ final class PartitionSubscription implements CommitWaiter.Listener {
             }
             try {
                 lastSentNanos = clock.nanos();
+                router.observer().onFetched(replica.partition().topic(), found.batches());
                 long nextOffset = subscriber.send(new FetchedRecords(found), offset);
                 if (!empty && nextOffset == offset) {
                     awaitMemory();

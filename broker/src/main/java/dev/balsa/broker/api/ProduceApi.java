@@ -122,7 +122,7 @@ public final class ProduceApi {
                     .toList();
             return topics.ensure(names)
                     .thenCompose(failures -> write(context, request, forwarding, deadlineNanos)
-                            .thenApply(results -> explain(results, names, failures)))
+                            .thenApply(results -> countErrors(explain(results, names, failures))))
                     .whenComplete((_, _) -> budget.release(share, request.sizeBytes()));
         } catch (RuntimeException e) {
             budget.release(share, request.sizeBytes());
@@ -155,6 +155,15 @@ public final class ProduceApi {
                                 sequence,
                                 pipelines.computeIfAbsent(write.partition(), _ -> new WritePipeline()),
                                 outcome -> result(outcome, router).match(onValue, onFailure)));
+    }
+
+    private <T> List<Result<T>> countErrors(List<Result<T>> results) {
+        for (Result<T> result : results) {
+            if (result instanceof Result.Failed<T>(Failure failure)) {
+                router.observer().onProduceError(failure.reason());
+            }
+        }
+        return results;
     }
 
     /** Replaces {@code UNKNOWN_TOPIC} with the reason why the topic was not created. */

@@ -188,6 +188,9 @@ public final class ProduceSession {
                             order.queue(),
                             outcome -> serial.execute(() -> {
                                 completeWrites(request, 1);
+                                if (outcome instanceof ProduceOutcome.Rejected(Failure failure)) {
+                                    router.observer().onProduceError(failure.reason());
+                                }
                                 WriteResult result =
                                         new WriteResult(index, partition, ProduceApi.result(outcome, router));
                                 order.complete(slot, new Response(request, result), outgoing::add);

@@ -39,6 +39,7 @@ public final class WriteValidation {
     private final BatchValidator validator;
     private final MonotonicClock clock;
     private final FairExecutor pool;
+    private final RequestObserver observer;
 
     /** @param pool decompresses; its queue holds one task per connection with unvalidated batches */
     public WriteValidation(
@@ -46,12 +47,14 @@ public final class WriteValidation {
             TransactionRegistrar registrar,
             WallClock wallClock,
             MonotonicClock clock,
-            Executor pool) {
+            Executor pool,
+            RequestObserver observer) {
         this.producerIds = producerIds;
         this.registrar = registrar;
         this.validator = new BatchValidator(wallClock);
         this.clock = clock;
         this.pool = new FairExecutor(pool);
+        this.observer = observer;
     }
 
     /** Creates the sequence for one request or session. */
@@ -142,7 +145,21 @@ public final class WriteValidation {
                         pipeline,
                         write.resume(),
                         registration == null ? null : registration.of(replica),
-                        done)));
+                        observed(write, batch, acks, done))));
+    }
+
+    private Consumer<ProduceOutcome> observed(
+            ProduceApi.Write write, CheckedBatch batch, Acks acks, Consumer<ProduceOutcome> done) {
+        String topic = write.partition().topic();
+        int records = batch.recordCount();
+        int bytes = batch.sizeBytes();
+        long startNanos = clock.nanos();
+        return outcome -> {
+            if (outcome instanceof ProduceOutcome.Appended appended && !appended.duplicate()) {
+                observer.onProduced(topic, records, bytes, acks, clock.nanos() - startNanos);
+            }
+            done.accept(outcome);
+        };
     }
 
     /** The rejection goes through the replica's queue, so that it does not fail earlier writes. */

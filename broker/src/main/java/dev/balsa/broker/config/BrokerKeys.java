@@ -48,6 +48,23 @@ public final class BrokerKeys {
             ConfigType.optional(ConfigType.endpoint()),
             "",
             "Address advertised to other brokers. Defaults to peer.listener.");
+    public static final ConfigKey<Optional<Endpoint>> HTTP_LISTENER = new ConfigKey<>(
+            "http.listener",
+            ConfigType.optional(ConfigType.endpoint()),
+            "",
+            "Address to listen on for HTTP: /metrics, /healthz and /readyz. If empty, no metrics are collected. balsa up"
+                    + " sets it to the client port plus 200.");
+    public static final ConfigKey<Integer> METRICS_MAX_TOPICS = new ConfigKey<>(
+            "metrics.max.topics",
+            ConfigType.number(0, 20_000),
+            "500",
+            "Number of topics with their own time series. The others are summed under the topic __other.");
+    public static final ConfigKey<Integer> METRICS_MAX_GROUPS = new ConfigKey<>(
+            "metrics.max.groups",
+            ConfigType.number(0, 20_000),
+            "500",
+            "Number of consumer lag time series, one per group and topic, largest lag first. The others are summed"
+                    + " under the group __other.");
     public static final ConfigKey<List<String>> QUORUM_VOTERS = new ConfigKey<>(
             "controller.quorum.voters",
             ConfigType.list(ConfigType.text(300)),
@@ -224,6 +241,9 @@ public final class BrokerKeys {
             ADVERTISED_LISTENER,
             PEER_LISTENER,
             ADVERTISED_PEER_LISTENER,
+            HTTP_LISTENER,
+            METRICS_MAX_TOPICS,
+            METRICS_MAX_GROUPS,
             QUORUM_VOTERS,
             ROLLBACK_CHECK_TIMEOUT_MS,
             CONTROLLER_ADDRESSES,

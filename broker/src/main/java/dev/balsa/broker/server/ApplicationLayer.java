@@ -18,6 +18,7 @@ import dev.balsa.broker.api.PartitionPositions;
 import dev.balsa.broker.api.PartitionRouter;
 import dev.balsa.broker.api.ProduceApi;
 import dev.balsa.broker.api.ProducerIdBlocks;
+import dev.balsa.broker.api.RequestObserver;
 import dev.balsa.broker.api.TopicAutoCreation;
 import dev.balsa.broker.api.TopicAutoCreator;
 import dev.balsa.broker.api.TopicVisibility;
@@ -32,13 +33,14 @@ import java.util.List;
 
 /** Assembles the application layer on top of the state machines and the control plane. */
 record ApplicationLayer(
-        BrokerApi api, ClientMemory memory, PartitionPositions positions, TransactionLayer transactions) {
+        BrokerApi api, ClientMemory memory, PartitionPositions positions, TransactionLayer transactions, RequestObserver observer) {
     static ApplicationLayer of(
             BrokerContext context,
             MetadataSource metadata,
             RaftHost host,
             StateMachines machines,
-            ControlPlane control) {
+            ControlPlane control,
+            RequestObserver observer) {
         BrokerSettings settings = context.settings();
         BrokerStorage storage = context.storage();
         BrokerThreads threads = context.threads();
@@ -55,7 +57,7 @@ record ApplicationLayer(
                         name, settings.groupTopicPartitions(), settings.groupTopicReplicationFactor()),
                 metadata,
                 visibility);
-        var partitions = new PartitionRouter(brokerId, leaders, machines.replicas);
+        var partitions = new PartitionRouter(brokerId, leaders, machines.replicas, observer);
         var groups = new GroupRouter(brokerId, groupTopic, leaders, machines.coordinators, threads.calls());
         var controller = new ControllerRouter(brokerId, machines.controller, leaders, clock);
         var positions = new PartitionPositions(partitions, peers, context.wallClock(), clock);
@@ -66,7 +68,7 @@ record ApplicationLayer(
         var transactions = TransactionLayer.of(context, metadata, machines, control, visibility, producerIds);
         TransactionRegistrar registrar = transactions.registrar();
         var validation =
-                new WriteValidation(producerIds, registrar, context.wallClock()::millis, clock, threads.validation());
+                new WriteValidation(producerIds, registrar, context.wallClock()::millis, clock, threads.validation(), observer);
         TopicAutoCreation autoCreation = settings.createsTopicsAutomatically()
                 ? new TopicAutoCreator(metadata, control.controller::autoCreateTopic, visibility)
                 : TopicAutoCreation.DISABLED;
@@ -92,6 +94,6 @@ record ApplicationLayer(
                         List.of(machines.coordinators, machines.transactions),
                         storage.logs()),
                 new MaintenanceApi(controller, control.recovery, leaders));
-        return new ApplicationLayer(api, memory, positions, transactions);
+        return new ApplicationLayer(api, memory, positions, transactions, observer);
     }
 }

@@ -1,9 +1,12 @@
 package dev.balsa.broker.server;
 
+import dev.balsa.broker.api.RequestObserver;
+import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataPublisher;
+import dev.balsa.broker.metrics.RequestMetrics;
 import dev.balsa.broker.peer.transport.GrpcPeerTransport;
 import dev.balsa.broker.replica.DiskMonitor;
 import dev.balsa.common.net.Endpoint;
@@ -12,6 +15,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,6 +39,7 @@ public final class Broker implements AutoCloseable {
     private final StateMachines machines;
     private final ControlPlane control;
     private final Listeners listeners;
+    private final @Nullable BrokerMonitoring monitoring;
     private volatile boolean closed;
     /**
      * Starts serving from recovered storage. Returns once the listeners are bound, without waiting for leaders.
@@ -52,8 +57,23 @@ public final class Broker implements AutoCloseable {
             replication = new Replication(context, metadata, node.prober(), membership.detector());
             machines = new StateMachines(context, metadata, replication);
             control = new ControlPlane(context, node, metadata, replication, machines, this::registration);
-            ApplicationLayer layer = ApplicationLayer.of(context, metadata, replication.host, machines, control);
+            RequestMetrics requests = settings.httpListener().isEmpty()
+                    ? null
+                    : new RequestMetrics(
+                            settings.config().get(BrokerKeys.METRICS_MAX_TOPICS),
+                            topic -> image().topic(topic) != null);
+            ApplicationLayer layer = ApplicationLayer.of(
+                    context,
+                    metadata,
+                    replication.host,
+                    machines,
+                    control,
+                    requests == null ? RequestObserver.NONE : requests);
             listeners = new Listeners(context, node, replication, control, layer);
+            monitoring = requests == null
+                    ? null
+                    : new BrokerMonitoring(
+                            context, metadata, replication, machines, control, layer, listeners, requests);
             schedulePeriodicTasks(layer);
             started = true;
         } finally {
@@ -79,6 +99,12 @@ public final class Broker implements AutoCloseable {
     /** Whether the broker is registered and has applied the metadata log up to its registration. */
     public boolean isReady() {
         return control.session.isReady();
+    }
+
+    /** Null without an HTTP listener. */
+    @Nullable
+    BrokerMonitoring monitoring() {
+        return monitoring;
     }
 
     DiskMonitor disk() {
@@ -138,7 +164,12 @@ public final class Broker implements AutoCloseable {
             control.session.tick();
             boolean ready = isReady();
             machines.tick(control.controller, ready);
-            listeners.tick(ready);
+            listeners.tick(ready
+                    && (monitoring == null
+                            || monitoring
+                                    .watchdog
+                                    .stalls(BrokerMonitoring.READINESS_STALL)
+                                    .isEmpty()));
         } catch (RuntimeException e) {
             // The executor would silently stop rescheduling the task. During shutdown, errors are expected.
             if (!closed) {

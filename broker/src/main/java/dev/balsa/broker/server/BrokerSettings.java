@@ -69,6 +69,10 @@ public final class BrokerSettings {
         if (listener.equals(peerListener) && listener.port() != 0) {
             problems.add("listener and peer.listener are both " + listener + "; use different ports");
         }
+        config.get(BrokerKeys.HTTP_LISTENER)
+                .filter(http -> http.port() != 0 && (http.equals(listener) || http.equals(peerListener)))
+                .ifPresent(http -> problems.add(
+                        "http.listener=" + http + " is the address of another listener; use a different port"));
         checkAdvertised(
                 listener, "listener", config.get(BrokerKeys.ADVERTISED_LISTENER).isPresent(), problems);
         checkAdvertised(
@@ -180,7 +184,9 @@ public final class BrokerSettings {
     /** Returns the warnings to log at startup. */
     public List<String> warnings() {
         List<String> warnings = new ArrayList<>();
-        for (Endpoint endpoint : List.of(listener(), peerListener())) {
+        List<Endpoint> endpoints = new ArrayList<>(List.of(listener(), peerListener()));
+        httpListener().ifPresent(endpoints::add);
+        for (Endpoint endpoint : endpoints) {
             if (!endpoint.isLoopback()) {
                 warnings.add("NO SECURITY: anyone who can reach " + endpoint
                         + " can read, write and delete everything; use it in a trusted network only");
@@ -215,6 +221,10 @@ public final class BrokerSettings {
 
     Endpoint peerListener() {
         return config.get(BrokerKeys.PEER_LISTENER);
+    }
+
+    Optional<Endpoint> httpListener() {
+        return config.get(BrokerKeys.HTTP_LISTENER);
     }
 
     /** Returns the address advertised to clients, given the bound port. */

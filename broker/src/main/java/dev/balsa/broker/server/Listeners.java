@@ -5,6 +5,7 @@ import dev.balsa.broker.api.ClientMemory;
 import dev.balsa.broker.grpc.ClientListeners;
 import dev.balsa.broker.grpc.ClientServices;
 import dev.balsa.broker.grpc.MaintenanceService;
+import dev.balsa.broker.grpc.RequestTracers;
 import dev.balsa.broker.grpc.limits.ClientConnections;
 import dev.balsa.broker.grpc.limits.RequestDecoder;
 import dev.balsa.broker.peer.PositionService;
@@ -40,7 +41,7 @@ final class Listeners {
                 layer.api(), control.forwarding, context.threads().responses(), context.wallClock());
         peerServer = bindPeerServer(node, replication, control, layer, clientServices);
         context.resources().onClose("peer listener", () -> GrpcServers.shutdownNow(peerServer));
-        clientServer = bindClientServer(control, layer.api(), clientServices);
+        clientServer = bindClientServer(control, layer, clientServices);
         context.resources().onClose("client listener", () -> drain(replication.host));
     }
 
@@ -51,6 +52,11 @@ final class Listeners {
     Endpoint peerEndpoint() {
         return settings.advertisedPeerListener(peerServer.getPort());
     }
+
+    int connections() {
+        return connections.count();
+    }
+
     /** Evicts stalled clients and publishes the broker's readiness. Control thread only. */
     void tick(boolean ready) {
         connections.evictSlowClients();
@@ -82,12 +88,17 @@ final class Listeners {
         return GrpcServers.bind(context.faults().peers(builder), "peer.listener", endpoint);
     }
 
-    private Server bindClientServer(ControlPlane control, BrokerApi api, List<ServerServiceDefinition> clientServices)
+    private Server bindClientServer(
+            ControlPlane control, ApplicationLayer layer, List<ServerServiceDefinition> clientServices)
             throws IOException {
+        BrokerApi api = layer.api();
         Endpoint endpoint = settings.listener();
         BrokerThreads threads = context.threads();
         ServerBuilder<?> builder =
                 context.network().clientListener(endpoint, threads.calls(), connections, settings.clientLimits());
+        if (settings.httpListener().isPresent()) {
+            builder.addStreamTracerFactory(new RequestTracers(layer.observer(), context.clock()));
+        }
         List<ServerServiceDefinition> services = new ArrayList<>(clientServices);
         services.add(new MaintenanceService(api.maintenance(), control.maintenancePeers).bindService());
         services.add(readiness.service().bindService());

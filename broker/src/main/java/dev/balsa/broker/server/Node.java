@@ -28,7 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -62,7 +62,8 @@ public final class Node implements AutoCloseable {
     private Map<Integer, String> reached = Map.of();
     private long ticks;
     private final long createdNanos;
-    private boolean closed;
+    private volatile boolean closed;
+    private final AtomicReference<@Nullable String> endReason = new AtomicReference<>();
     private volatile @Nullable Membership membership;
     private volatile @Nullable Exception failure;
     private volatile String waitingFor = "";
@@ -72,9 +73,8 @@ public final class Node implements AutoCloseable {
         this.settings = settings;
         this.ports = ports;
         // A failing disk stops both the broker and the node's own thread.
-        AtomicBoolean ended = new AtomicBoolean();
         this.end = reason -> {
-            if (ended.compareAndSet(false, true)) {
+            if (endReason.compareAndSet(null, reason)) {
                 end.accept(reason);
             }
         };
@@ -128,6 +128,17 @@ public final class Node implements AutoCloseable {
         return waitingFor;
     }
 
+    /** Returns why the node cannot continue, or null. */
+    @Nullable
+    String endReason() {
+        return endReason.get();
+    }
+
+    /** True from the start of the shutdown. */
+    boolean isClosed() {
+        return closed;
+    }
+
     /** Returns the error that stopped the node's thread, if any. */
     @Nullable
     Exception failure() {
@@ -164,6 +175,10 @@ public final class Node implements AutoCloseable {
     private synchronized void open() throws IOException, ConfigException {
         // First, so that starting peers wait for this node during its recovery.
         listen();
+        Optional<Endpoint> http = settings.httpListener();
+        if (http.isPresent()) {
+            opened.onClose("HTTP listener", NodeMonitoring.listen(http.get(), this, settings.config())::stop);
+        }
         if (directories.recover()) {
             join(false);
         } else {

@@ -30,12 +30,12 @@ class FrontEndTest implements LeaderLookup {
     private final ReplicaFixture world = new ReplicaFixture();
     private final ClientMemory budgets = ClientMemory.withDefaults();
     private final TestContext context = new TestContext(budgets);
-    private final PartitionRouter router = new PartitionRouter(1, this, world.replicas);
+    private final PartitionRouter router = new PartitionRouter(1, this, world.replicas, RequestObserver.NONE);
     private final ProducerIds ids = (onId, _) -> onId.accept(1);
     private final ProduceApi produce = new ProduceApi(
             router,
             ids,
-            new WriteValidation(ids, world.coordinator, world.clock, world.clock, Runnable::run),
+            new WriteValidation(ids, world.coordinator, world.clock, world.clock, Runnable::run, RequestObserver.NONE),
             TopicAutoCreation.DISABLED,
             budgets.produce(),
             world.clock);

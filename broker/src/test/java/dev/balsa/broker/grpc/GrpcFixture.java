@@ -8,6 +8,7 @@ import dev.balsa.broker.api.LeaderLookup;
 import dev.balsa.broker.api.PartitionRouter;
 import dev.balsa.broker.api.ProduceApi;
 import dev.balsa.broker.api.ProducerIds;
+import dev.balsa.broker.api.RequestObserver;
 import dev.balsa.broker.api.TopicAutoCreation;
 import dev.balsa.broker.api.WriteValidation;
 import dev.balsa.broker.error.LeaderAddress;
@@ -65,12 +66,12 @@ final class GrpcFixture implements AutoCloseable, LeaderLookup, BrokerChannels {
         this.budget = memory.produce();
         BrokerIdentity identity = new BrokerIdentity(CLUSTER, 1);
         ProducerIds ids = (onId, failed) -> onId.accept(nextProducerId++);
-        PartitionRouter router = new PartitionRouter(1, this, world.replicas);
+        PartitionRouter router = new PartitionRouter(1, this, world.replicas, RequestObserver.NONE);
         ProduceApi produceApi = new ProduceApi(
                 router,
                 ids,
                 new WriteValidation(
-                        ids, world.coordinator, world.clock, world.clock, task -> validations.execute(task)),
+                        ids, world.coordinator, world.clock, world.clock, task -> validations.execute(task), RequestObserver.NONE),
                 TopicAutoCreation.DISABLED,
                 budget,
                 world.clock);

@@ -64,6 +64,11 @@ public final class FakeLogMaintenance implements LogMaintenance {
     }
 
     @Override
+    public long sizeBytes() {
+        return 0;
+    }
+
+    @Override
     public long bytesPendingDeletion() {
         return bytesPendingDeletion;
     }

@@ -5,6 +5,7 @@ import dev.balsa.cli.ExitCode;
 import dev.balsa.log.directory.Provisioning;
 import dev.balsa.log.io.NioFileIo;
 import java.io.IOException;
+import java.io.Reader;
 import java.net.BindException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -15,13 +16,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Properties;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The directories and processes of one local cluster. */
 final class LocalCluster {
     private static final String AUTO_CREATE_TOPICS = "auto.create.topics.enable";
+    private static final String HTTP_LISTENER = "http.listener";
 
     /**
      * The requested cluster.
@@ -117,7 +121,7 @@ final class LocalCluster {
                     "the data directories of brokers " + lost + " are missing, so the controller quorum is lost",
                     "restore them, or start a new cluster with another --dir");
         }
-        Path config = layout.brokerDirectory(brokerId).resolve("broker.properties");
+        Path config = configFile(brokerId);
         String options = Files.readString(config);
         if (!options.contains("controller.quorum.voters")) {
             // Written by a version that formatted the directories itself.
@@ -163,6 +167,9 @@ final class LocalCluster {
         if (!configs.containsKey(AUTO_CREATE_TOPICS)) {
             lines.add(AUTO_CREATE_TOPICS + "=true");
         }
+        if (!configs.containsKey(HTTP_LISTENER)) {
+            lines.add(HTTP_LISTENER + "=" + layout.httpEndpoint(brokerId));
+        }
         configs.forEach((key, value) -> lines.add(key + "=" + value));
         DurableFile.write(home.resolve("broker.properties"), String.join("\n", lines) + "\n");
     }
@@ -180,8 +187,38 @@ final class LocalCluster {
     }
 
     ProcessHandle start(int brokerId, List<String> serverCommand) throws IOException {
-        Path home = layout.brokerDirectory(brokerId).toAbsolutePath();
-        return process(brokerId).start(serverCommand, home.resolve("broker.properties"));
+        Path config = configFile(brokerId);
+        if (httpListener(brokerId) == null) {
+            // Written by a version without an HTTP listener.
+            DurableFile.write(
+                    config,
+                    Files.readString(config) + "\n" + HTTP_LISTENER + "=" + layout.httpEndpoint(brokerId) + "\n");
+        }
+        return process(brokerId).start(serverCommand, config);
+    }
+
+    /** Returns the addresses of the brokers' HTTP listeners, omitting disabled ones. */
+    List<String> httpUrls() throws IOException {
+        List<String> urls = new ArrayList<>();
+        for (int id : layout.brokerIds()) {
+            String endpoint = httpListener(id);
+            if (endpoint != null && !endpoint.isBlank()) {
+                urls.add("http://" + endpoint.strip());
+            }
+        }
+        return urls;
+    }
+
+    private @Nullable String httpListener(int brokerId) throws IOException {
+        Properties options = new Properties();
+        try (Reader in = Files.newBufferedReader(configFile(brokerId))) {
+            options.load(in);
+        }
+        return options.getProperty(HTTP_LISTENER);
+    }
+
+    private Path configFile(int brokerId) {
+        return layout.brokerDirectory(brokerId).toAbsolutePath().resolve("broker.properties");
     }
 
     BrokerProcess process(int brokerId) {

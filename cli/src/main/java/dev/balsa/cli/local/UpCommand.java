@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -44,7 +45,7 @@ public final class UpCommand implements Callable<Integer> {
             names = "--port",
             paramLabel = "P",
             description = "Client port of the first broker. Further brokers use consecutive ports; peer ports are "
-                    + "100 higher (default: 9092).")
+                    + "100 higher and HTTP ports 200 higher (default: 9092).")
     private int port;
 
     @Option(
@@ -76,15 +77,18 @@ public final class UpCommand implements Callable<Integer> {
         Profile profile = Profile.load(System.getenv());
         profile.save(layout.bootstrap(), chosen);
         new ReadinessWaiter(cluster, terminal, launcher).await(TIMEOUT);
-        report(layout, launcher);
+        report(layout, launcher, cluster.httpUrls());
         return ExitCode.OK;
     }
 
-    private void report(ClusterLayout layout, BrokerLauncher launcher) {
+    private void report(ClusterLayout layout, BrokerLauncher launcher, List<String> httpUrls) {
         terminal.line(
                 launcher.isEmpty()
                         ? layout.brokers() + " brokers are already running: " + layout.bootstrap()
                         : layout.brokers() + " brokers are ready: " + layout.bootstrap());
+        if (!httpUrls.isEmpty()) {
+            terminal.line("HTTP (/metrics, /healthz, /readyz): " + String.join(" ", httpUrls));
+        }
         terminal.line("data and logs: " + layout.directory());
         terminal.line("");
         terminal.line("Try next:");

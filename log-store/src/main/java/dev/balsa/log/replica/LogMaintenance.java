@@ -31,6 +31,9 @@ public interface LogMaintenance {
      */
     void setServesReaders(boolean enabled);
 
+    /** Bytes in all segments. */
+    long sizeBytes();
+
     /** Bytes in whole segments below the log start offset that are not yet deleted. */
     long bytesPendingDeletion();
 

@@ -239,6 +239,11 @@ public final class ReplicaLog implements PartitionLog, LogMaintenance {
     }
 
     @Override
+    public long sizeBytes() {
+        return segments.sizeBytes();
+    }
+
+    @Override
     public long bytesPendingDeletion() {
         return segments.bytesBefore(startOffset());
     }

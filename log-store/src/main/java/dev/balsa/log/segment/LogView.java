@@ -130,6 +130,10 @@ record LogView(List<ClosedSegment> closed, @Nullable ActiveView active, SegmentP
                 .sum();
     }
 
+    long sizeBytes() {
+        return bytesBefore(Long.MAX_VALUE) + (active == null ? 0 : active.endPosition());
+    }
+
     /** @throws IllegalArgumentException if the entries do not continue the log */
     void requireContinuation(List<Entry> entries, Path path) {
         long index = end.lastIndex();

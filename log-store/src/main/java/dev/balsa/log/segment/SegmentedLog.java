@@ -255,6 +255,11 @@ public final class SegmentedLog implements AutoCloseable {
         return view.bytesBefore(offset);
     }
 
+    /** Bytes in all segments. */
+    public long sizeBytes() {
+        return view.sizeBytes();
+    }
+
     /** The position after the last appended entry. */
     public SegmentPosition end() {
         return view.end();

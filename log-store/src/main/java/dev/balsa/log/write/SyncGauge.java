@@ -1,6 +1,12 @@
 package dev.balsa.log.write;
 
 import dev.balsa.raft.runtime.MonotonicClock;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 
 /** Measures journal fsync latency, including the fsync in flight. Updated by the journal thread, read by any thread. */
 public final class SyncGauge {
@@ -8,8 +14,14 @@ public final class SyncGauge {
     private static final long NONE = Long.MIN_VALUE;
     private static final long SLOW_NANOS = 500_000_000L;
     private static final int SLOW_SYNCS = 4;
+    private static final List<Long> BOUNDS_NANOS = LongStream.of(
+                    100, 250, 500, 1_000, 2_500, 5_000, 10_000, 25_000, 50_000, 100_000, 250_000, 1_000_000, 10_000_000)
+            .mapToObj(TimeUnit.MICROSECONDS::toNanos)
+            .toList();
 
     private final MonotonicClock clock;
+    private final AtomicLongArray counts = new AtomicLongArray(BOUNDS_NANOS.size() + 1);
+    private final AtomicLong totalNanos = new AtomicLong();
     private volatile long startedNanos = NONE;
     private volatile long smoothedNanos;
     private volatile int consecutiveSlowSyncs;
@@ -32,6 +44,19 @@ public final class SyncGauge {
             consecutiveSlowSyncs = 0;
         }
         startedNanos = NONE;
+        int bucket = 0;
+        while (bucket < BOUNDS_NANOS.size() && duration > BOUNDS_NANOS.get(bucket)) {
+            bucket++;
+        }
+        counts.incrementAndGet(bucket);
+        totalNanos.addAndGet(duration);
+    }
+
+    public SyncTimes times() {
+        return new SyncTimes(
+                BOUNDS_NANOS,
+                IntStream.range(0, counts.length()).mapToObj(counts::get).toList(),
+                totalNanos.get());
     }
 
     /** Whether several consecutive fsyncs were slow; the first fast one clears it. */

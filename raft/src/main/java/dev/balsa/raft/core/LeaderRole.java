@@ -1,6 +1,7 @@
 package dev.balsa.raft.core;
 
 import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.message.RaftMessage;
 import java.util.ArrayList;
 import java.util.List;
@@ -360,6 +361,18 @@ final class LeaderRole implements RoleState {
             statuses.add(status(peer, PeerStatus.MemberType.OBSERVER));
         }
         return statuses;
+    }
+
+    int inSyncVoters(long index) {
+        Configuration voters = state.configuration();
+        int count = voters.isVoter(state.self) ? 1 : 0;
+        for (PeerProgress peer : peers.members()) {
+            boolean isInSync = peer.state() == PeerProgress.State.REPLICATE
+                    && index <= peer.matchIndex()
+                    && state.tick() - peer.contactTick() < state.settings.electionTicksMax();
+            count += isInSync && voters.isVoter(peer.id) ? 1 : 0;
+        }
+        return count;
     }
 
     private PeerStatus status(PeerProgress peer, PeerStatus.MemberType memberType) {

@@ -343,6 +343,15 @@ public final class RaftCore {
         return role instanceof LeaderRole leaderRole ? leaderRole.peers() : List.of();
     }
 
+    public int voterCount() {
+        return state.configuration().voters().size();
+    }
+
+    /** Counts the voters that respond and have stored this index, including the leader. 0 on other replicas. */
+    public int inSyncVoters(long index) {
+        return role instanceof LeaderRole leaderRole ? leaderRole.inSyncVoters(index) : 0;
+    }
+
     public long commitIndex() {
         return state.commitIndex();
     }

@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -47,6 +48,7 @@ final class GroupLoop {
     private final AtomicLong offeredBytes = new AtomicLong();
     private final AtomicLong droppedMessages = new AtomicLong();
 
+    private final AtomicReference<ElectionCounts> elections = new AtomicReference<>(ElectionCounts.NONE);
     private final Map<GroupId, HostedGroup> groups = new LinkedHashMap<>();
     private final Map<Integer, ReplicaId> lastSeen = new HashMap<>();
     private final Outbox outbox = new Outbox();
@@ -130,6 +132,14 @@ final class GroupLoop {
     void onJournalFailed(String cause) {
         execute(() -> onStoreFailed(cause));
         ports.failures().onHostFailed(cause);
+    }
+
+    void countElections(ElectionCounts added) {
+        elections.accumulateAndGet(added, ElectionCounts::plus);
+    }
+
+    ElectionCounts elections() {
+        return elections.get();
     }
 
     long droppedMessages() {

@@ -45,6 +45,7 @@ final class HostedGroup implements RaftGroup {
     private final SnapshotInstaller installer;
     private final SnapshotReads snapshotReads;
     private final DiskStateMonitor diskMonitor;
+    private final ReplicaMonitor monitor;
     private final long appliedAtStart;
     private final GroupListener listener;
     private final PendingCalls calls = new PendingCalls();
@@ -80,6 +81,7 @@ final class HostedGroup implements RaftGroup {
         this.installer = new SnapshotInstaller(this, loop.blockingIo(), delivery);
         this.snapshotReads = new SnapshotReads(this, loop.blockingIo());
         this.diskMonitor = new DiskStateMonitor(this);
+        this.monitor = new ReplicaMonitor(log, core, loop::countElections);
         this.appliedAtStart = applied.index();
         this.listener = listener.apply(this);
     }
@@ -227,6 +229,11 @@ final class HostedGroup implements RaftGroup {
         return listener.snapshots();
     }
 
+    /** Thread-safe. */
+    ReplicaStats stats() {
+        return monitor.stats();
+    }
+
     ReplicaInspection inspect() {
         return new ReplicaInspection(id, status(), core.tail(), core.lastEntry());
     }
@@ -271,6 +278,7 @@ final class HostedGroup implements RaftGroup {
     /** Most ticks have no effects, so the group is marked dirty only if needed. */
     void tick() {
         if (ticks.isCoreDue() && tryStep(TICK) && !(effects.isEmpty() && events.isEmpty())) {
+            monitor.onTick();
             loop.markDirty(this);
         }
     }
@@ -447,6 +455,7 @@ final class HostedGroup implements RaftGroup {
         isHalted = true;
         if (haltReason == null) {
             haltReason = reason;
+            monitor.onHalted();
             LOG.log(Level.ERROR, () -> id + " replica " + self + " has halted: " + reason);
             failPendingCalls();
             callListener(application -> application.onHalted(reason));
@@ -477,6 +486,7 @@ final class HostedGroup implements RaftGroup {
         boolean isLeader = status.role() == Role.LEADER;
         boolean isNotable = isLeader || wasLeader || id.equals(GroupId.METADATA);
         wasLeader = isLeader;
+        monitor.onRoleChanged(status);
         LOG.log(
                 isNotable ? Level.INFO : Level.DEBUG,
                 () -> id + " replica " + self + " is " + status.role() + " in term " + status.term() + ", leader "

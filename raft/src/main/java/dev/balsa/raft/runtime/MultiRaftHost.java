@@ -8,6 +8,7 @@ import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.log.RecoveredLog;
 import dev.balsa.raft.membership.Configuration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -157,6 +158,25 @@ public final class MultiRaftHost implements RaftHost {
         if (group != null) {
             group.execute(() -> group.step(force));
         }
+    }
+
+    /** Returns a mutable copy of what each replica last published. Thread-safe; does not involve the event loops. */
+    public Map<GroupId, ReplicaStats> replicaStats() {
+        Map<GroupId, ReplicaStats> stats = new HashMap<>();
+        groups.forEach((id, group) -> stats.put(id, group.stats()));
+        return stats;
+    }
+
+    /** Thread-safe; does not involve the event loops. */
+    public ElectionCounts elections() {
+        return loops.stream().map(GroupLoop::elections).reduce(ElectionCounts.NONE, ElectionCounts::plus);
+    }
+
+    /** Completes once every event loop has run the tasks that are queued now. Thread-safe. */
+    public CompletableFuture<Void> probeLoops() {
+        return CompletableFuture.allOf(loops.stream()
+                .map(loop -> CompletableFuture.runAsync(() -> {}, loop::execute))
+                .toArray(CompletableFuture<?>[]::new));
     }
 
     /** The number of messages dropped since startup because their recipient is not hosted here. */

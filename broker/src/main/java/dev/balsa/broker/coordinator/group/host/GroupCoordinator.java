@@ -94,6 +94,11 @@ public final class GroupCoordinator implements Coordinator, TransactionParticipa
         return view;
     }
 
+    /** The committed state of this replica, which may be stale. */
+    public GroupsState state() {
+        return runtime.state();
+    }
+
     @Override
     public boolean isMember() {
         return runtime.isMember();

@@ -1,0 +1,66 @@
+package dev.balsa.broker.http;
+
+import dev.balsa.broker.api.MemoryAccount;
+import dev.balsa.broker.api.RequestContext;
+import org.eclipse.jetty.server.Request;
+
+/** Presents one HTTP request to the application layer. */
+final class HttpCall implements RequestContext {
+    private final MemoryAccount memory;
+    private final String clientHost;
+    private volatile Runnable cancelHandler = () -> {};
+    private volatile boolean cancelled;
+
+    HttpCall(Request request, MemoryAccount memory) {
+        this.memory = memory;
+        clientHost = Request.getRemoteAddr(request);
+        request.addFailureListener(_ -> cancel());
+        Request.addCompletionListener(request, _ -> {
+            cancel();
+            memory.close();
+        });
+    }
+
+    private void cancel() {
+        cancelled = true;
+        cancelHandler.run();
+    }
+
+    @Override
+    public String principal() {
+        return ANONYMOUS;
+    }
+
+    @Override
+    public String listener() {
+        return "http";
+    }
+
+    @Override
+    public String clientHost() {
+        return clientHost;
+    }
+
+    @Override
+    public long remainingNanos() {
+        return Long.MAX_VALUE;
+    }
+
+    @Override
+    public boolean isCancelled() {
+        return cancelled;
+    }
+
+    @Override
+    public void onCancel(Runnable handler) {
+        cancelHandler = handler;
+        if (cancelled) {
+            handler.run();
+        }
+    }
+
+    @Override
+    public MemoryAccount memory() {
+        return memory;
+    }
+}

@@ -1,0 +1,19 @@
+package dev.balsa.broker.http;
+
+import dev.balsa.broker.config.BrokerConfig;
+import dev.balsa.broker.metrics.Samples;
+import org.jspecify.annotations.Nullable;
+
+/** What HTTP handlers can reach of their node. Thread-safe; no method waits for an event loop or a disk. */
+public interface NodeAccess {
+    BrokerConfig config();
+
+    NodeStatus status();
+
+    /** Null during log recovery and until the node has joined a cluster. A quarantine replaces it, so do not keep it. */
+    @Nullable
+    BrokerAccess broker();
+
+    /** The current values of this node's metrics. Takes time linear in the number of partitions. */
+    Samples metrics();
+}

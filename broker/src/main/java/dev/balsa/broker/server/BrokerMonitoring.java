@@ -1,0 +1,116 @@
+package dev.balsa.broker.server;
+
+import dev.balsa.broker.config.BrokerConfig;
+import dev.balsa.broker.config.BrokerKeys;
+import dev.balsa.broker.http.BrokerAccess;
+import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.metrics.ClientMetrics;
+import dev.balsa.broker.metrics.ClusterMetrics;
+import dev.balsa.broker.metrics.GroupMetrics;
+import dev.balsa.broker.metrics.MetricSource;
+import dev.balsa.broker.metrics.RequestMetrics;
+import dev.balsa.broker.metrics.StorageMetrics;
+import dev.balsa.broker.metrics.Watchdog;
+import dev.balsa.broker.metrics.Watchdog.Component;
+import dev.balsa.broker.metrics.Watchdog.Probe;
+import dev.balsa.broker.peer.transport.EventLoops;
+import dev.balsa.log.JournaledLogStore;
+import dev.balsa.raft.runtime.MultiRaftHost;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** Assembles one broker's metrics and runs its watchdog. It exists only if the HTTP listener is enabled. */
+final class BrokerMonitoring {
+    /** A broker that is stalled for this long is not ready. */
+    static final Duration READINESS_STALL = Duration.ofSeconds(5);
+    /** A broker that is stalled for this long is not live. */
+    static final Duration LIVENESS_STALL = Duration.ofSeconds(60);
+
+    private static final long PROBE_INTERVAL_MS = 2_000;
+
+    final BrokerAccess access;
+    final List<MetricSource> sources;
+    final Watchdog watchdog;
+
+    BrokerMonitoring(
+            BrokerContext context,
+            MetadataSource metadata,
+            Replication replication,
+            StateMachines machines,
+            ControlPlane control,
+            ApplicationLayer layer,
+            Listeners listeners,
+            RequestMetrics requests) {
+        BrokerConfig config = context.settings().config();
+        BrokerPlatform platform = context.ports().platform();
+        ExecutorService disks = platform.workers("balsa-disk-space-", 1, 0);
+        context.resources().onClose("disk space thread", disks::shutdown);
+        ScheduledExecutorService timer = platform.timer("balsa-watchdog");
+        context.resources().onClose("watchdog", timer::shutdown);
+
+        var storage = new StorageMetrics(
+                context.storage().logs(),
+                replication.host,
+                control.disk::stats,
+                config.get(BrokerKeys.METRICS_MAX_TOPICS));
+        List<Probe> probes = eventLoopProbes(context, replication.host);
+        context.storage().logs().stores().forEach(store -> probes.add(diskProbe(store)));
+        probes.add(new Probe(Component.DISK, "the file system", () -> disks.submit(storage::measureSpace)));
+        watchdog = new Watchdog(probes, context.clock());
+        var _ = timer.scheduleWithFixedDelay(watchdog::poll, 0, PROBE_INTERVAL_MS, TimeUnit.MILLISECONDS);
+
+        access = new BrokerAccess(layer.api(), layer.memory());
+        sources = List.of(
+                watchdog,
+                requests,
+                storage,
+                new ClientMetrics(layer.memory(), listeners::connections),
+                new ClusterMetrics(
+                        context.identity(),
+                        metadata,
+                        replication.host,
+                        replication.transport,
+                        control.leaders,
+                        control.session::isAlive),
+                new GroupMetrics(
+                        machines.coordinators,
+                        machines.replicas,
+                        metadata,
+                        layer.positions(),
+                        context.threads().calls(),
+                        context.clock(),
+                        config.get(BrokerKeys.METRICS_MAX_GROUPS)));
+    }
+
+    private static List<Probe> eventLoopProbes(BrokerContext context, MultiRaftHost host) {
+        List<Probe> probes = new ArrayList<>();
+        probes.add(new Probe(Component.EVENT_LOOP, "a Raft event loop", host::probeLoops));
+        probes.add(threadProbe("the control thread", context.threads().control()));
+        if (context.network() instanceof NettyNetwork(EventLoops loops)) {
+            loops.group().forEach(loop -> probes.add(threadProbe("a network event loop", loop)));
+        }
+        return probes;
+    }
+
+    private static Probe threadProbe(String name, Executor thread) {
+        return new Probe(Component.EVENT_LOOP, name, () -> CompletableFuture.runAsync(() -> {}, thread));
+    }
+
+    /** Only a journal that has written nothing since the last probe gets an extra fsync. */
+    private static Probe diskProbe(JournaledLogStore store) {
+        AtomicLong lastPosition = new AtomicLong(-1);
+        return new Probe(Component.DISK, "the disk of " + store.directory(), () -> {
+            long position = store.journalPosition();
+            return lastPosition.getAndSet(position) == position
+                    ? store.probeSync()
+                    : CompletableFuture.completedFuture(null);
+        });
+    }
+}
