@@ -1,6 +1,7 @@
 <!--
   Logging of a process that has the broker in it. BALSA_LOG_FORMAT=text (default) or json, BALSA_LOG_LEVEL=debug, info
   (default), warn or error. Everything goes to standard error, so that a command's standard output stays its own.
+  BrokerLogging moves a broker's log to BALSA_LOG_FILE.
 -->
 <configuration>
   <!-- Report errors in this file, but not Logback's status messages. -->

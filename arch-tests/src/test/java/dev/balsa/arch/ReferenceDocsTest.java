@@ -8,6 +8,7 @@ import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.metadata.TopicOption;
+import dev.balsa.broker.metrics.Metric;
 import dev.balsa.client.admin.AdminOptions;
 import dev.balsa.client.consumer.ConsumerConfig;
 import dev.balsa.client.producer.ProducerConfig;
@@ -16,6 +17,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -70,6 +72,19 @@ class ReferenceDocsTest {
                     sentence(comment.group(1).replaceAll("\n *//", ""))));
         }
         check(ERRORS, "reasons", table);
+    }
+
+    @Test
+    void metricsAreCurrent() throws IOException {
+        StringBuilder table = new StringBuilder(header("Metric", "Type", "Labels", "Description"));
+        for (Metric metric : Metric.values()) {
+            table.append(row(
+                    code(metric.exposedName()),
+                    metric.type().name().toLowerCase(Locale.ROOT),
+                    metric.labels().stream().map(ReferenceDocsTest::code).collect(Collectors.joining(", ")),
+                    metric.help()));
+        }
+        check(SourceTree.ROOT.resolve("docs/reference/metrics.md"), "metrics", table);
     }
 
     @Test

@@ -8,8 +8,8 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Predicate;
 import org.eclipse.jetty.http.HttpStatus;
-import org.eclipse.jetty.http.pathmap.PathSpec;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.HttpConnectionFactory;
@@ -17,7 +17,6 @@ import org.eclipse.jetty.server.NetworkConnectionLimit;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
 import org.eclipse.jetty.server.handler.ErrorHandler;
-import org.eclipse.jetty.server.handler.PathMappingsHandler;
 import org.eclipse.jetty.server.handler.QoSHandler;
 import org.eclipse.jetty.server.handler.SizeLimitHandler;
 import org.eclipse.jetty.util.component.LifeCycle;
@@ -29,6 +28,7 @@ import org.eclipse.jetty.util.thread.ScheduledExecutorScheduler;
  * and extensions cannot take all of its own, so health probes are answered whatever else is stuck.
  */
 public final class HttpListener {
+    private static final String METRICS_PATH = "/metrics";
     private static final int MAX_SCRAPES = 4;
     private static final int MAX_EXTENSION_REQUESTS = 16;
     private static final int MAX_THREADS = MAX_SCRAPES + MAX_EXTENSION_REQUESTS + 4;
@@ -98,22 +98,18 @@ public final class HttpListener {
         SizeLimitHandler bounded = new SizeLimitHandler(MAX_BODY_BYTES, -1);
         bounded.setHandler(added);
 
-        PathMappingsHandler routes = new PathMappingsHandler();
-        routes.addMapping(PathSpec.from("/healthz"), new ReadOnlyHandler(() -> {
-            NodeStatus status = node.status();
-            return probe(status.live(), status);
-        }));
-        routes.addMapping(PathSpec.from("/readyz"), new ReadOnlyHandler(() -> {
-            NodeStatus status = node.status();
-            return probe(status.isReady(), status);
-        }));
-        routes.addMapping(PathSpec.from("/metrics"), limit(MAX_SCRAPES, new ReadOnlyHandler(() -> scrape(metrics))));
-        routes.addMapping(PathSpec.from("/"), limit(MAX_EXTENSION_REQUESTS, bounded));
-        return routes;
+        QoSHandler scrapes = limit(MAX_SCRAPES, new ReadOnlyHandler(METRICS_PATH, () -> scrape(metrics)));
+        scrapes.includePath(METRICS_PATH);
+        // Not a PathMappingsHandler: under its mapping for "/", Request.getPathInContext throws in Jetty 12.1.13.
+        return new Handler.Sequence(
+                new ReadOnlyHandler("/healthz", () -> probe(node.status(), NodeStatus::live)),
+                new ReadOnlyHandler("/readyz", () -> probe(node.status(), NodeStatus::isReady)),
+                scrapes,
+                limit(MAX_EXTENSION_REQUESTS, bounded));
     }
 
-    private static Reply probe(boolean passes, NodeStatus status) {
-        return passes
+    private static Reply probe(NodeStatus status, Predicate<NodeStatus> passes) {
+        return passes.test(status)
                 ? Reply.text(HttpStatus.OK_200, "ok")
                 : Reply.text(HttpStatus.SERVICE_UNAVAILABLE_503, String.join("\n", status.problems()));
     }
@@ -124,7 +120,7 @@ public final class HttpListener {
         return new Reply(HttpStatus.OK_200, NodeMetrics.CONTENT_TYPE, body.toByteArray());
     }
 
-    private static Handler limit(int maxInFlight, Handler handler) {
+    private static QoSHandler limit(int maxInFlight, Handler handler) {
         QoSHandler limiter = new QoSHandler(handler);
         limiter.setMaxRequestCount(maxInFlight);
         limiter.setMaxSuspendedRequestCount(MAX_WAITING_REQUESTS);

@@ -11,7 +11,7 @@ import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
-/** Serves GET and HEAD with content that is computed for each request. */
+/** Serves GET and HEAD of one path, with content that is computed for each request. */
 final class ReadOnlyHandler extends Handler.Abstract {
     record Reply(int status, String contentType, byte[] body) {
         static Reply text(int status, String text) {
@@ -23,14 +23,19 @@ final class ReadOnlyHandler extends Handler.Abstract {
         Reply get() throws IOException;
     }
 
+    private final String path;
     private final Resource resource;
 
-    ReadOnlyHandler(Resource resource) {
+    ReadOnlyHandler(String path, Resource resource) {
+        this.path = path;
         this.resource = resource;
     }
 
     @Override
     public boolean handle(Request request, Response response, Callback callback) throws IOException {
+        if (!path.equals(Request.getPathInContext(request))) {
+            return false;
+        }
         boolean isRead = HttpMethod.GET.is(request.getMethod()) || HttpMethod.HEAD.is(request.getMethod());
         Reply reply = isRead ? resource.get() : Reply.text(HttpStatus.METHOD_NOT_ALLOWED_405, "use GET");
         response.setStatus(reply.status());

@@ -1,16 +1,49 @@
 package dev.balsa.broker.server;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.ConsoleAppender;
+import dev.balsa.broker.config.ConfigException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import java.util.logging.LogManager;
+import org.slf4j.LoggerFactory;
 import org.slf4j.bridge.SLF4JBridgeHandler;
 
-/** Routes {@code java.util.logging} output of libraries and the Raft core to SLF4J. */
+/** Completes the logging setup of {@code logback.xml}. */
 public final class BrokerLogging {
+    /** The environment variable that names the log file. */
+    public static final String FILE_VARIABLE = "BALSA_LOG_FILE";
+
+    private static final long MAX_FILE_BYTES = 10 << 20;
+
     private BrokerLogging() {}
 
-    /** Call once, at process startup. */
+    /** Routes {@code java.util.logging} output of libraries and the Raft core to SLF4J. Call once, at process startup. */
     public static void install() {
         LogManager.getLogManager().reset();
         SLF4JBridgeHandler.removeHandlersForRootLogger();
         SLF4JBridgeHandler.install();
+    }
+
+    /**
+     * Moves the log from standard error to a rotating file, if the environment names one. This is not part of {@code
+     * logback.xml}, since a command run in the same environment must not write to the broker's file.
+     */
+    static void configure(Map<String, String> environment) throws ConfigException, IOException {
+        String format = environment.getOrDefault("BALSA_LOG_FORMAT", "text");
+        if (!List.of("text", "json").contains(format)) {
+            throw new ConfigException("BALSA_LOG_FORMAT is '" + format + "'; use text or json");
+        }
+        String file = environment.getOrDefault(FILE_VARIABLE, "");
+        if (!file.isEmpty()
+                && LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME) instanceof Logger root
+                && root.getAppender("lines") instanceof ConsoleAppender<ILoggingEvent> console) {
+            root.addAppender(
+                    RotatingLog.open(root.getLoggerContext(), console.getEncoder(), Path.of(file), MAX_FILE_BYTES));
+            root.detachAppender(console);
+        }
     }
 }

@@ -35,6 +35,7 @@ public final class BrokerServer {
     public static int run(BrokerConfig config) throws ConfigException, IOException {
         BrokerLogging.install();
 
+        BrokerLogging.configure(System.getenv());
         BrokerSettings settings = BrokerSettings.of(config);
         settings.warnings().forEach(LOG::warn);
         CountDownLatch ended = new CountDownLatch(1);

@@ -1,5 +1,6 @@
 package dev.balsa.cli.local;
 
+import dev.balsa.broker.server.BrokerLogging;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
 import java.io.IOException;
@@ -36,8 +37,11 @@ final class BrokerProcess {
         List<String> command = new ArrayList<>(DETACHED);
         command.addAll(serverCommand);
         command.add(config.toString());
-        Process process = new ProcessBuilder(command)
-                .redirectInput(ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()))
+        ProcessBuilder builder = new ProcessBuilder(command);
+        builder.environment()
+                .put(BrokerLogging.FILE_VARIABLE, log().toAbsolutePath().toString());
+        Process process = builder.redirectInput(
+                        ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()))
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(log().toFile()))
                 .redirectErrorStream(true)
                 .start();

@@ -1,0 +1,163 @@
+package dev.balsa.broker.http;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.balsa.broker.config.BrokerConfig;
+import dev.balsa.broker.metrics.NodeMetrics;
+import dev.balsa.broker.metrics.Samples;
+import dev.balsa.common.net.Endpoint;
+import java.io.IOException;
+import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Callback;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class HttpListenerTest implements NodeAccess {
+    private final HttpClient client =
+            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private final NodeMetrics metrics = new NodeMetrics(() -> true, List::of);
+    private final CountDownLatch release = new CountDownLatch(1);
+    private final AtomicInteger blocked = new AtomicInteger();
+    private volatile NodeStatus status = new NodeStatus(true, List.of());
+    private HttpListener listener;
+
+    @BeforeEach
+    void start() throws IOException {
+        HttpExtension blocking = _ -> new Handler.Abstract() {
+            @Override
+            public boolean handle(Request request, Response response, Callback callback) throws Exception {
+                if (!Request.getPathInContext(request).equals("/block")) {
+                    return false;
+                }
+                blocked.incrementAndGet();
+                release.await();
+                callback.succeeded();
+                return true;
+            }
+        };
+        listener = HttpListener.start(Endpoint.parse("127.0.0.1:0"), this, metrics, List.of(blocking));
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        release.countDown();
+        client.shutdownNow();
+        listener.stop();
+    }
+
+    @Test
+    void probesReportTheCause() throws Exception {
+        assertEquals("200 ok\n", get("/readyz"));
+        status = new NodeStatus(true, List.of("a", "b"));
+        assertEquals("503 a\nb\n", get("/readyz"));
+        assertEquals("200 ok\n", get("/healthz"));
+        status = new NodeStatus(false, List.of("c"));
+        assertEquals("503 c\n", get("/healthz"));
+    }
+
+    @Test
+    void blockedExtensionsStarveNeitherProbesNorScrapes() throws Exception {
+        List<CompletableFuture<HttpResponse<Void>>> responses = Stream.generate(
+                        () -> client.sendAsync(request("/block").build(), HttpResponse.BodyHandlers.discarding()))
+                .limit(40)
+                .toList();
+        Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> blocked.get() >= 16);
+        assertEquals("200 ok\n", get("/healthz"));
+        assertTrue(get("/metrics").contains("\njvm_memory_used_bytes{"));
+        assertEquals(16, blocked.get());
+
+        release.countDown();
+        Awaitility.await()
+                .atMost(Duration.ofSeconds(30))
+                .until(() -> responses.stream().allMatch(CompletableFuture::isDone));
+        assertTrue(get("/nothing").startsWith("404 "));
+    }
+
+    @Test
+    void idleConnectionsDoNotLockOutProbes() throws Exception {
+        List<Socket> idle = new ArrayList<>();
+        try {
+            for (int i = 0; i < 300; i++) {
+                idle.add(new Socket("127.0.0.1", listener.port()));
+            }
+            assertEquals("200 ok\n", get("/healthz"));
+        } finally {
+            for (Socket socket : idle) {
+                socket.close();
+            }
+        }
+    }
+
+    @Test
+    void rejectsWritesToProbesAndLargeBodies() throws Exception {
+        assertEquals("HTTP/1.1 405", post("/metrics", 0));
+        assertEquals("HTTP/1.1 413", post("/block", 5 << 20));
+    }
+
+    @Test
+    void namesTheOptionIfThePortIsInUse() {
+        Endpoint taken = Endpoint.parse("127.0.0.1:" + listener.port());
+        IOException error = assertThrows(IOException.class, () -> HttpListener.start(taken, this, metrics, List.of()));
+        assertTrue(error.getMessage().startsWith("cannot listen on http.listener=" + taken), error.getMessage());
+    }
+
+    /** Announces a body without sending it. */
+    private String post(String path, int bodyBytes) throws IOException {
+        try (Socket socket = new Socket("127.0.0.1", listener.port())) {
+            socket.setSoTimeout(20_000);
+            String head = "POST " + path + " HTTP/1.1\r\nHost: x\r\nContent-Length: " + bodyBytes + "\r\n\r\n";
+            socket.getOutputStream().write(head.getBytes(StandardCharsets.US_ASCII));
+            return new String(socket.getInputStream().readNBytes(12), StandardCharsets.US_ASCII);
+        }
+    }
+
+    private String get(String path) throws Exception {
+        HttpResponse<String> response = client.send(request(path).build(), HttpResponse.BodyHandlers.ofString());
+        return response.statusCode() + " " + response.body();
+    }
+
+    private HttpRequest.Builder request(String path) {
+        return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + listener.port() + path))
+                .timeout(Duration.ofSeconds(20));
+    }
+
+    @Override
+    public BrokerConfig config() {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public NodeStatus status() {
+        return status;
+    }
+
+    @Override
+    public @Nullable BrokerAccess broker() {
+        return null;
+    }
+
+    @Override
+    public Samples metrics() {
+        return metrics.collect();
+    }
+}

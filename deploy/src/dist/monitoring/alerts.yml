@@ -1,0 +1,151 @@
+# Prometheus alert rules for Balsa. They expect one scrape job per cluster, with "balsa" in its name.
+groups:
+  - name: balsa
+    rules:
+      - alert: BalsaNodeDown
+        expr: up{job=~".*balsa.*"} == 0
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: 'Prometheus cannot scrape {{ $labels.instance }}.'
+          description: 'Start the node, or read its log if it does not start. Stop no other node until it is back.'
+
+      - alert: BalsaBrokersDown
+        expr: max by (job) (balsa_brokers{state="down"}) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $value }} nodes of {{ $labels.job }} send no heartbeats to the controller.'
+          description: 'Run `balsa cluster health`, which names the nodes and any broken links.'
+
+      - alert: BalsaNodeNotReady
+        expr: balsa_ready == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} is running but cannot serve clients.'
+          description: 'Request /readyz from the node, which returns the cause.'
+
+      - alert: BalsaNodeStalled
+        expr: balsa_stall_seconds > 5
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The {{ $labels.component }} of {{ $labels.instance }} does not respond.'
+          description: 'Request /readyz for details. Check the disk, or take a thread dump and restart the node.'
+
+      - alert: BalsaNoActiveController
+        expr: sum by (job) (balsa_controller_active) == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.job }} has no active controller, so its metadata cannot change.'
+          description: 'Start a majority of the controllers. Existing partitions keep working.'
+
+      - alert: BalsaControllerOutOfSync
+        expr: max by (job) (balsa_controller_voters_out_of_sync) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $value }} controllers of {{ $labels.job }} are unreachable or lagging.'
+          description: 'Run `balsa cluster health`. Losing another controller may cost the quorum.'
+
+      - alert: BalsaPartitionsLeaderless
+        expr: max by (job) (balsa_partitions_leaderless) > 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $value }} partitions of {{ $labels.job }} have no leader that every node can reach.'
+          description: 'Run `balsa cluster health`, then start or reconnect the nodes that it names.'
+
+      - alert: BalsaPartitionsUnderReplicated
+        expr: sum by (job) (balsa_partitions_under_replicated) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $value }} partitions of {{ $labels.job }} have a replica that is unreachable or lagging.'
+          description: 'Run `balsa cluster health`. Losing another replica may cost the quorum.'
+
+      - alert: BalsaReplicasHalted
+        expr: balsa_replicas{role="halted"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $value }} replicas on {{ $labels.instance }} have halted.'
+          description: 'Search the log for "has halted", correct the cause and restart the node.'
+
+      - alert: BalsaFrequentElections
+        expr: sum by (job) (increase(balsa_raft_elections_total{result="won"}[5m])) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The leaders of {{ $labels.job }} have kept changing for half an hour.'
+          description: 'Unless nodes are being restarted, look for long fsyncs, GC pauses and packet loss, or raise election.timeout.ms.'
+
+      - alert: BalsaDiskAlmostFull
+        expr: balsa_disk_available_bytes / balsa_disk_size_bytes < 0.15
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.directory }} on {{ $labels.instance }} has {{ $value | humanizePercentage }} free space.'
+          description: 'Shorten the retention, move partitions away or enlarge the disk.'
+
+      - alert: BalsaDiskFull
+        expr: balsa_disk_state{state="read_only"} == 1
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.directory }} on {{ $labels.instance }} is full and accepts no records.'
+          description: 'Delete records or topics, or enlarge the disk. Writes resume automatically.'
+
+      - alert: BalsaSlowFsync
+        expr: histogram_quantile(0.99, rate(balsa_log_fsync_duration_seconds_bucket[5m])) > 0.25
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The 99th percentile of fsyncs in {{ $labels.directory }} on {{ $labels.instance }} is {{ $value | humanizeDuration }}.'
+          description: 'Check the disk and what else is using it.'
+
+      - alert: BalsaCorruptLog
+        expr: balsa_log_corrupt_ranges > 0
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} cannot repair {{ $value }} corrupt ranges from its peers.'
+          description: 'Run `balsa cluster disks`, and start the other replicas.'
+
+      - alert: BalsaProduceErrors
+        expr: |
+          sum by (job) (rate(balsa_produce_errors_total[5m]))
+          > 0.05 * (sum by (job) (rate(balsa_produce_duration_seconds_count[5m])) or 0 * sum by (job) (balsa_ready))
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.job }} rejects {{ $value | humanize }} batches per second, more than 1 for every 20 that it accepts.'
+          description: 'Find the reason in balsa_produce_errors_total and look it up in the error reference.'
+
+      - alert: BalsaConsumerLagGrowing
+        expr: |
+          max by (job, group, topic) (balsa_group_lag_records) > 10000
+          and deriv((max by (job, group, topic) (balsa_group_lag_records))[15m:1m]) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Group {{ $labels.group }} is {{ $value | humanize }} records behind on {{ $labels.topic }} and not catching up.'
+          description: 'Run `balsa group lag`. Restart or add consumers, or delete the group if it is abandoned.'
+
+      - alert: BalsaGarbageCollectionOverload
+        expr: sum by (job, instance) (rate(jvm_gc_collection_seconds_sum{job=~".*balsa.*"}[5m])) > 0.2
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} spends {{ $value | humanizePercentage }} of its time collecting garbage.'
+          description: 'Give the broker a larger heap.'
+
+      - alert: BalsaFileDescriptorsLow
+        expr: process_open_fds{job=~".*balsa.*"} / process_max_fds > 0.9
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptors.'
+          description: 'Raise the limit (ulimit -n, LimitNOFILE) or lower max.connections.'

@@ -1,0 +1,37 @@
+# For `promtool test rules`: the alerts whose expressions are more than a comparison.
+rule_files: [../../dist/monitoring/alerts.yml]
+evaluation_interval: 1m
+tests:
+  - name: produce errors fire even if no batch has ever succeeded, but not if they are rare
+    interval: 1m
+    input_series:
+      - {series: 'balsa_ready{job="failing"}', values: 1x20}
+      - {series: 'balsa_produce_errors_total{job="failing"}', values: 0+60x20}
+      - {series: 'balsa_ready{job="busy"}', values: 1x20}
+      - {series: 'balsa_produce_errors_total{job="busy"}', values: 0+60x20}
+      - {series: 'balsa_produce_duration_seconds_count{job="busy"}', values: 0+6000x20}
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="BalsaProduceErrors",job="failing"}', value: 1}]
+
+  - name: lag fires if it grows, also across a change of coordinator, but not while a group catches up
+    interval: 1m
+    input_series:
+      - {series: 'balsa_group_lag_records{job="j",instance="a",group="stuck",topic="t"}', values: 20000+100x10 stale}
+      - {series: 'balsa_group_lag_records{job="j",instance="b",group="stuck",topic="t"}', values: _x11 21100+100x10}
+      - {series: 'balsa_group_lag_records{job="j",instance="a",group="catching-up",topic="t"}', values: 90000-100x21}
+    promql_expr_test:
+      - expr: count by (alertname, group) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="BalsaConsumerLagGrowing",group="stuck"}', value: 1}]
+
+  - name: elections fire if they go on, but not after one failover
+    interval: 1m
+    input_series:
+      - {series: 'balsa_raft_elections_total{job="flapping",result="won"}', values: 0+1x40}
+      - {series: 'balsa_raft_elections_total{job="failover",result="won"}', values: 0x20 5000x20}
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 40m
+        exp_samples: [{labels: '{alertname="BalsaFrequentElections",job="flapping"}', value: 1}]
