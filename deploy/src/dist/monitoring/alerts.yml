@@ -134,6 +134,22 @@ groups:
           summary: 'Group {{ $labels.group }} is {{ $value | humanize }} records behind on {{ $labels.topic }} and not catching up.'
           description: 'Run `balsa group lag`. Restart or add consumers, or delete the group if it is abandoned.'
 
+      - alert: BalsaTransactionOpenTooLong
+        expr: balsa_transaction_oldest_open_seconds > 300
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'A transaction coordinated by {{ $labels.instance }} has held back read_committed consumers for {{ $value | humanizeDuration }}.'
+          description: 'Find it with `balsa transaction list`, then repair its producer or abort it.'
+
+      - alert: BalsaTransactionsTimingOut
+        expr: sum by (job) (increase(balsa_transactions_ended_total{outcome="timed_out"}[10m])) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Transactions in {{ $labels.job }} have kept timing out for half an hour.'
+          description: 'The coordinators log the transactional ids. Check those producers and their transaction.timeout.ms.'
+
       - alert: BalsaGarbageCollectionOverload
         expr: sum by (job, instance) (rate(jvm_gc_collection_seconds_sum{job=~".*balsa.*"}[5m])) > 0.2
         for: 10m

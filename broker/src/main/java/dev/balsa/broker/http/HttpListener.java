@@ -100,7 +100,8 @@ public final class HttpListener {
 
         QoSHandler scrapes = limit(MAX_SCRAPES, new ReadOnlyHandler(METRICS_PATH, () -> scrape(metrics)));
         scrapes.includePath(METRICS_PATH);
-        // Not a PathMappingsHandler: under its mapping for "/", Request.getPathInContext throws in Jetty 12.1.13.
+        // Not a PathMappingsHandler: below one that has no ContextHandler, Request.getPathInContext throws in Jetty
+        // 12.1.13.
         return new Handler.Sequence(
                 new ReadOnlyHandler("/healthz", () -> probe(node.status(), NodeStatus::live)),
                 new ReadOnlyHandler("/readyz", () -> probe(node.status(), NodeStatus::isReady)),

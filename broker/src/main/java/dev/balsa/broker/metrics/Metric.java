@@ -54,6 +54,15 @@ public enum Metric {
             "topic"),
     GROUP_LAG_UNKNOWN_OFFSETS(Type.GAUGE, "Committed offsets left out of the lag because the log end is not known."),
 
+    TRANSACTIONS_ENDED(
+            Type.COUNTER,
+            "Transactions that this broker ended as coordinator: committed, aborted, timed_out or aborted_by_operator.",
+            "outcome"),
+    TRANSACTIONS_OPEN(Type.GAUGE, "Open transactions that this broker coordinates."),
+    TRANSACTIONS_COMPLETING(Type.GAUGE, "Ended transactions whose markers are not yet confirmed in all partitions."),
+    TRANSACTION_OLDEST_OPEN_SECONDS(
+            Type.GAUGE, "Age of the oldest open transaction, which holds back read_committed consumers; 0 if none."),
+
     LOG_FSYNC_DURATION_SECONDS(Type.HISTOGRAM, "Time to write and fsync one journal frame.", "directory"),
     LOG_JOURNAL_WRITTEN_BYTES(Type.COUNTER, "Bytes written to the journal.", "directory"),
     LOG_QUEUED_BYTES(Type.GAUGE, "Bytes submitted to the journal and not yet durable.", "directory"),

@@ -33,7 +33,11 @@ import java.util.List;
 
 /** Assembles the application layer on top of the state machines and the control plane. */
 record ApplicationLayer(
-        BrokerApi api, ClientMemory memory, PartitionPositions positions, TransactionLayer transactions, RequestObserver observer) {
+        BrokerApi api,
+        ClientMemory memory,
+        PartitionPositions positions,
+        TransactionLayer transactions,
+        RequestObserver observer) {
     static ApplicationLayer of(
             BrokerContext context,
             MetadataSource metadata,
@@ -67,8 +71,8 @@ record ApplicationLayer(
                 context.identity().clusterId());
         var transactions = TransactionLayer.of(context, metadata, machines, control, visibility, producerIds);
         TransactionRegistrar registrar = transactions.registrar();
-        var validation =
-                new WriteValidation(producerIds, registrar, context.wallClock()::millis, clock, threads.validation(), observer);
+        var validation = new WriteValidation(
+                producerIds, registrar, context.wallClock()::millis, clock, threads.validation(), observer);
         TopicAutoCreation autoCreation = settings.createsTopicsAutomatically()
                 ? new TopicAutoCreator(metadata, control.controller::autoCreateTopic, visibility)
                 : TopicAutoCreation.DISABLED;

@@ -10,6 +10,7 @@ import dev.balsa.broker.metrics.GroupMetrics;
 import dev.balsa.broker.metrics.MetricSource;
 import dev.balsa.broker.metrics.RequestMetrics;
 import dev.balsa.broker.metrics.StorageMetrics;
+import dev.balsa.broker.metrics.TransactionMetrics;
 import dev.balsa.broker.metrics.Watchdog;
 import dev.balsa.broker.metrics.Watchdog.Component;
 import dev.balsa.broker.metrics.Watchdog.Probe;
@@ -79,6 +80,7 @@ final class BrokerMonitoring {
                         replication.transport,
                         control.leaders,
                         control.session::isAlive),
+                new TransactionMetrics(machines.transactions, context.wallClock()),
                 new GroupMetrics(
                         machines.coordinators,
                         machines.replicas,

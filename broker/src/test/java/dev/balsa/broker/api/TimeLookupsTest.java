@@ -19,7 +19,8 @@ import org.junit.jupiter.api.Test;
 /** Connections take turns at lookups by time. */
 class TimeLookupsTest implements LeaderLookup {
     private final ReplicaFixture world = new ReplicaFixture();
-    private final FetchApi api = new FetchApi(new PartitionRouter(1, this, world.replicas), world.clock, Runnable::run);
+    private final FetchApi api = new FetchApi(
+            new PartitionRouter(1, this, world.replicas, RequestObserver.NONE), world.clock, Runnable::run);
     private final TestContext greedy = new TestContext();
 
     @BeforeEach

@@ -71,7 +71,12 @@ final class GrpcFixture implements AutoCloseable, LeaderLookup, BrokerChannels {
                 router,
                 ids,
                 new WriteValidation(
-                        ids, world.coordinator, world.clock, world.clock, task -> validations.execute(task), RequestObserver.NONE),
+                        ids,
+                        world.coordinator,
+                        world.clock,
+                        world.clock,
+                        task -> validations.execute(task),
+                        RequestObserver.NONE),
                 TopicAutoCreation.DISABLED,
                 budget,
                 world.clock);

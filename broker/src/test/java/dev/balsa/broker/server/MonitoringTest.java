@@ -9,6 +9,7 @@ import dev.balsa.log.io.NioFileIo;
 import dev.balsa.proto.v1.CommitOffsetsRequest;
 import dev.balsa.proto.v1.OffsetCommit;
 import dev.balsa.proto.v1.OffsetServiceGrpc;
+import dev.balsa.proto.v1.TransactionalProducer;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -22,6 +23,7 @@ import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -30,6 +32,8 @@ class MonitoringTest {
     private final HttpClient client =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
+    private final ScriptedDisk disk = new ScriptedDisk();
+
     @TempDir
     Path directory;
 
@@ -37,11 +41,13 @@ class MonitoringTest {
 
     @AfterEach
     void stop() {
+        disk.release();
         client.shutdownNow();
         brokers.close();
     }
 
     @Test
+    @Tag("long")
     void followsAClusterFromBootstrapToALostMajority() throws Exception {
         brokers = new LocalBrokers(directory, 3, 3).option("offsets.topic.num.partitions", "1");
         launch(1, new NioFileIo());
@@ -50,7 +56,7 @@ class MonitoringTest {
         assertEquals(List.of(0.0), values(1, "balsa_ready "));
 
         launch(2, new NioFileIo());
-        launch(3, new NioFileIo());
+        launch(3, disk);
         eventually(() -> assertEquals(3, sum("balsa_ready ")));
         BrokerCalls.create(brokers, 1, "three", 1, 3);
         // One partition on each broker, so that the group coordinator has to ask two others for the lag.
@@ -78,6 +84,13 @@ class MonitoringTest {
         assertTrue(BrokerCalls.produce(brokers, 1, "three", 7, "value").hasError());
         assertEquals(1, sum("balsa_produce_errors_total{reason=\"UNKNOWN_PARTITION\"}"));
 
+        // Broker 3 stays connected but stores nothing. If it leads, a write makes it step down.
+        disk.hang();
+        BrokerCalls.produceWithRetry(brokers, 1, "three", 0, "value");
+        eventually(() -> assertTrue(sum("balsa_partitions_under_replicated ") >= 1));
+        disk.release();
+        eventually(() -> assertEquals(0, sum("balsa_partitions_under_replicated ")));
+
         brokers.kill(3);
         eventually(() -> {
             assertEquals(2, sum("balsa_partitions_under_replicated "));
@@ -93,7 +106,6 @@ class MonitoringTest {
     @Test
     void reportsAStalledEventLoopAndAnIdleStalledDisk() throws Exception {
         brokers = new LocalBrokers(directory, 1, 1);
-        ScriptedDisk disk = new ScriptedDisk();
         launch(1, disk);
         eventually(() -> assertEquals("200 ok\n", get(1, "/readyz")));
 
@@ -113,6 +125,27 @@ class MonitoringTest {
             disk.release();
         }
         eventually(() -> assertEquals("200 ok\n", get(1, "/readyz")));
+    }
+
+    @Test
+    void countsTransactionsByOutcome() throws Exception {
+        brokers = new LocalBrokers(directory, 1, 1);
+        launch(1, disk);
+        eventually(() -> assertEquals("200 ok\n", get(1, "/readyz")));
+        BrokerCalls.create(brokers, 1, "t", 1, 1);
+        TransactionCalls calls = new TransactionCalls(brokers, 1);
+
+        TransactionalProducer first = calls.init("tx", 600_000);
+        calls.produce(first, "committed", BrokerCalls.target("t", 0));
+        TransactionalProducer second = calls.end(first, true);
+        calls.end(first, true);
+        calls.produce(second, "fenced", BrokerCalls.target("t", 0));
+        eventually(() -> assertEquals(1, sum("balsa_transactions_open ")));
+        calls.init("tx", 600_000);
+
+        eventually(() -> assertEquals(0, sum("balsa_transactions_open ") + sum("balsa_transactions_completing ")));
+        assertEquals(1, sum("balsa_transactions_ended_total{outcome=\"committed\"}"));
+        assertEquals(1, sum("balsa_transactions_ended_total{outcome=\"aborted\"}"));
     }
 
     private void launch(int id, FileIo files) throws Exception {

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,9 +38,16 @@ public final class TransactionCoordinator implements Coordinator {
     private final TransactionPorts ports;
     private final StateMachineRuntime<TransactionsState, TransactionCommand, TransactionRecord> runtime;
     private final TransactionDeadlines deadlines = new TransactionDeadlines();
+    private final Consumer<TransactionalId.Outcome> onEnded;
     private volatile View view = new View(0, LeaderAddress.UNKNOWN_ID, false);
 
-    TransactionCoordinator(int partition, RaftGroup group, TransactionPorts ports, StoredTransactions store) {
+    TransactionCoordinator(
+            int partition,
+            RaftGroup group,
+            TransactionPorts ports,
+            StoredTransactions store,
+            Consumer<TransactionalId.Outcome> onEnded) {
+        this.onEnded = onEnded;
         this.partition = partition;
         this.group = group;
         this.ports = ports;
@@ -106,6 +114,11 @@ public final class TransactionCoordinator implements Coordinator {
         return runtime.read(state -> state, REQUEST_BYTES, deadlineNanos);
     }
 
+    /** The committed state of this replica, which may be stale. */
+    public TransactionsState state() {
+        return runtime.state();
+    }
+
     private void publish(View next) {
         view = next;
         ports.leadership().onLeaderChange(group.id(), next.term(), next.leaderId());
@@ -148,7 +161,7 @@ public final class TransactionCoordinator implements Coordinator {
 
         @Override
         public TransactionLeader lead(long timeMs) {
-            return new TransactionLeader(runtime, group::execute, ports, deadlines);
+            return new TransactionLeader(runtime, group::execute, ports, deadlines, onEnded);
         }
 
         @Override

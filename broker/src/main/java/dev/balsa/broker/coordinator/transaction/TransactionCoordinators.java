@@ -1,8 +1,11 @@
 package dev.balsa.broker.coordinator.transaction;
 
 import dev.balsa.broker.coordinator.CoordinatorRegistry;
+import dev.balsa.broker.coordinator.transaction.TransactionalId.Outcome;
 import dev.balsa.raft.runtime.RaftGroup;
 import dev.balsa.raft.runtime.RaftHost;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 
 /** The registry of this broker's transaction coordinator replicas. Thread-safe. */
 public final class TransactionCoordinators extends CoordinatorRegistry<TransactionCoordinator, StoredTransactions> {
@@ -10,6 +13,7 @@ public final class TransactionCoordinators extends CoordinatorRegistry<Transacti
     public static final String TOPIC = "__transactions";
 
     private final TransactionPorts ports;
+    private final Map<Outcome, Long> ended = new ConcurrentHashMap<>();
 
     public TransactionCoordinators(RaftHost host, TransactionPorts ports) {
         super(host, ports.stores(), ports.worker(), ports.wallClock());
@@ -18,6 +22,12 @@ public final class TransactionCoordinators extends CoordinatorRegistry<Transacti
 
     @Override
     protected TransactionCoordinator create(int partition, RaftGroup group, StoredTransactions store) {
-        return new TransactionCoordinator(partition, group, ports, store);
+        return new TransactionCoordinator(
+                partition, group, ports, store, outcome -> ended.merge(outcome, 1L, Long::sum));
+    }
+
+    /** The number of transactions that this broker has ended with this outcome since it started. */
+    public long ended(Outcome outcome) {
+        return ended.getOrDefault(outcome, 0L);
     }
 }

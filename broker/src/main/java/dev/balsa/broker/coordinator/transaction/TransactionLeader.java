@@ -8,10 +8,12 @@ import dev.balsa.broker.statemachine.StateMachine;
 import dev.balsa.broker.statemachine.StateMachineRuntime;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,6 +27,7 @@ final class TransactionLeader implements StateMachine.Leader<TransactionsState, 
     private final TransactionPorts ports;
     private final TransactionDeadlines deadlines;
     private final PendingMarkers markers;
+    private final Consumer<TransactionalId.Outcome> onEnded;
 
     /** Timers pause while their earlier requests are pending, which bounds the queue. */
     private int pendingInternal;
@@ -36,7 +39,9 @@ final class TransactionLeader implements StateMachine.Leader<TransactionsState, 
             StateMachineRuntime<TransactionsState, TransactionCommand, TransactionRecord> runtime,
             Executor eventLoop,
             TransactionPorts ports,
-            TransactionDeadlines deadlines) {
+            TransactionDeadlines deadlines,
+            Consumer<TransactionalId.Outcome> onEnded) {
+        this.onEnded = onEnded;
         this.runtime = runtime;
         this.ports = ports;
         this.deadlines = deadlines;
@@ -62,8 +67,15 @@ final class TransactionLeader implements StateMachine.Leader<TransactionsState, 
                 for (TransactionRequest complete : markers.completed(command.request.transactionalId())) {
                     decider.decide(complete, OptionalLong.empty());
                 }
+                String name = command.request.transactionalId();
+                TransactionalId before = decider.state().find(name);
                 TransactionReply reply = decider.decide(command.request, command.spareProducerId);
-                return _ -> respond(command, reply);
+                Optional<TransactionalId.Outcome> outcome =
+                        outcome(command.request, before, decider.state().find(name));
+                return _ -> {
+                    outcome.ifPresent(onEnded);
+                    respond(command, reply);
+                };
             }
 
             @Override
@@ -76,6 +88,22 @@ final class TransactionLeader implements StateMachine.Leader<TransactionsState, 
                 return decider.state();
             }
         };
+    }
+
+    /** Returns how the request ended the open transaction, if it did. */
+    private static Optional<TransactionalId.Outcome> outcome(
+            TransactionRequest request, @Nullable TransactionalId before, @Nullable TransactionalId after) {
+        if (before == null || after == null || before.open() == null) {
+            return Optional.empty();
+        }
+        if (after.open() != null && after.transactionNumber() == before.transactionNumber()) {
+            return Optional.empty();
+        }
+        // Only requests that name an outcome store it; the others abort a predecessor's transaction.
+        TransactionalId.Ended ended = after.ended();
+        boolean isFenced =
+                request instanceof TransactionRequest.Init || request instanceof TransactionRequest.BeginWrite;
+        return Optional.of(ended == null || isFenced ? TransactionalId.Outcome.ABORTED : ended.outcome());
     }
 
     private static void respond(TransactionCommand command, TransactionReply reply) {

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# In Jetty 12.1.13, a handler that PathMappingsHandler reaches through the default mapping "/" gets a null context path,
-# so the usual Request.getPathInContext throws. Under the mapping "/*" it works. Balsa's HttpListener routes with a
+# In Jetty 12.1.13, a handler under a PathMappingsHandler without an enclosing ContextHandler gets a null context path,
+# so the usual Request.getPathInContext throws. Inside a ContextHandler for "/" it works. Balsa's HttpListener routes with a
 # Handler.Sequence instead (HttpListenerTest).
 #
 # Output seen:
-#   /*: /page
-#   /: NullPointerException
+#   in a context: /page
+#   without: NullPointerException
 #
 # Needs a JDK 17 or newer and Maven.
 set -euo pipefail
@@ -27,20 +27,20 @@ mvn -B -ntp -q org.apache.maven.plugins:maven-dependency-plugin:3.9.0:build-clas
 cat > Mappings.java <<'JAVA'
 import org.eclipse.jetty.http.pathmap.PathSpec;
 import org.eclipse.jetty.server.*;
-import org.eclipse.jetty.server.handler.PathMappingsHandler;
+import org.eclipse.jetty.server.handler.*;
 import org.eclipse.jetty.util.Callback;
 
 public class Mappings {
     public static void main(String[] arguments) throws Exception {
-        for (String spec : new String[] {"/*", "/"}) {
+        for (String setup : new String[] {"in a context", "without"}) {
             var routes = new PathMappingsHandler();
-            routes.addMapping(PathSpec.from(spec), new Handler.Abstract() {
+            routes.addMapping(PathSpec.from("/"), new Handler.Abstract() {
                 @Override
                 public boolean handle(Request request, Response response, Callback callback) {
                     try {
-                        System.out.println(spec + ": " + Request.getPathInContext(request));
+                        System.out.println(setup + ": " + Request.getPathInContext(request));
                     } catch (RuntimeException e) {
-                        System.out.println(spec + ": " + e.getClass().getSimpleName());
+                        System.out.println(setup + ": " + e.getClass().getSimpleName());
                     }
                     callback.succeeded();
                     return true;
@@ -49,7 +49,7 @@ public class Mappings {
             var server = new Server();
             var connector = new LocalConnector(server);
             server.addConnector(connector);
-            server.setHandler(routes);
+            server.setHandler(setup.equals("without") ? routes : new ContextHandler(routes, "/"));
             server.start();
             connector.getResponse("GET /page HTTP/1.0\r\n\r\n");
             server.stop();
@@ -59,6 +59,6 @@ public class Mappings {
 JAVA
 java -cp "$(cat classpath)" Mappings.java | tee seen
 diff seen - <<'EXPECTED'
-/*: /page
-/: NullPointerException
+in a context: /page
+without: NullPointerException
 EXPECTED
