@@ -49,7 +49,9 @@ class MonitoringTest {
     @Test
     @Tag("long")
     void followsAClusterFromBootstrapToALostMajority() throws Exception {
-        brokers = new LocalBrokers(directory, 3, 3).option("offsets.topic.num.partitions", "1");
+        brokers = new LocalBrokers(directory, 3, 3)
+                .option("offsets.topic.num.partitions", "1")
+                .option("election.timeout.ms", "2000");
         launch(1, new NioFileIo());
         assertEquals("200 ok\n", get(1, "/healthz"));
         eventually(() -> assertTrue(get(1, "/readyz").matches("(?s)503 .*controller 2.*"), get(1, "/readyz")));
