@@ -117,7 +117,7 @@ groups:
       - alert: BalsaProduceErrors
         expr: |
           sum by (job) (rate(balsa_produce_errors_total[5m]))
-          > 0.05 * (sum by (job) (rate(balsa_produce_duration_seconds_count[5m])) or 0 * sum by (job) (balsa_ready))
+          > 0.05 * sum by (job) (rate(balsa_produce_duration_seconds_count[5m]))
         for: 10m
         labels: {severity: warning}
         annotations:

@@ -5,9 +5,8 @@ tests:
   - name: produce errors fire even if no batch has ever succeeded, but not if they are rare
     interval: 1m
     input_series:
-      - {series: 'balsa_ready{job="failing"}', values: 1x20}
+      - {series: 'balsa_produce_duration_seconds_count{job="failing"}', values: 0x20}
       - {series: 'balsa_produce_errors_total{job="failing"}', values: 0+60x20}
-      - {series: 'balsa_ready{job="busy"}', values: 1x20}
       - {series: 'balsa_produce_errors_total{job="busy"}', values: 0+60x20}
       - {series: 'balsa_produce_duration_seconds_count{job="busy"}', values: 0+6000x20}
     promql_expr_test:

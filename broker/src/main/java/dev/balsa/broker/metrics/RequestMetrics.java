@@ -41,6 +41,10 @@ public final class RequestMetrics implements RequestObserver, MetricSource {
     public RequestMetrics(int maxTopics, Predicate<String> topicExists) {
         this.maxTopics = maxTopics;
         this.topicExists = topicExists;
+        // Prometheus misses the observations that precede a series' first scrape.
+        for (Acks acks : Acks.values()) {
+            produceDurations.initLabelValues(label(acks));
+        }
     }
 
     @Override
@@ -56,12 +60,15 @@ public final class RequestMetrics implements RequestObserver, MetricSource {
         Traffic traffic = traffic(topic);
         traffic.producedRecords.add(records);
         traffic.producedBytes.add(bytes);
-        String level = switch (acks) {
+        produceDurations.labelValues(label(acks)).observe(nanos / Samples.NANOS_PER_SECOND);
+    }
+
+    private static String label(Acks acks) {
+        return switch (acks) {
             case NONE -> "0";
             case LEADER -> "1";
             case QUORUM -> "all";
         };
-        produceDurations.labelValues(level).observe(nanos / Samples.NANOS_PER_SECOND);
     }
 
     @Override
