@@ -181,7 +181,9 @@ class BadInputTest {
                 "--override",
                 "listener=127.0.0.1:0",
                 "--override",
-                "peer.listener=127.0.0.1:0");
+                "peer.listener=127.0.0.1:0",
+                "--override",
+                "http.listener=");
         assertEquals(1, result.exitCode(), result.errors());
         assertTrue(result.errors().contains("error: ") && result.errors().contains("in use"), result.errors());
     }
