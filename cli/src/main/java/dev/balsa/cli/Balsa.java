@@ -5,6 +5,8 @@ import dev.balsa.cli.group.GroupCommand;
 import dev.balsa.cli.local.DownCommand;
 import dev.balsa.cli.local.UpCommand;
 import dev.balsa.cli.log.LogCommand;
+import dev.balsa.cli.membership.BrokerCommand;
+import dev.balsa.cli.membership.ControllerCommand;
 import dev.balsa.cli.partition.PartitionCommand;
 import dev.balsa.cli.perf.PerfCommand;
 import dev.balsa.cli.records.ConsumeCommand;
@@ -33,6 +35,8 @@ import picocli.CommandLine.HelpCommand;
             ProduceCommand.class,
             ConsumeCommand.class,
             ClusterCommand.class,
+            BrokerCommand.class,
+            ControllerCommand.class,
             PerfCommand.class,
             ServerCommand.class,
             LogCommand.class,

@@ -36,6 +36,7 @@ public final class ErrorMapper {
                 ExitCode.NOT_FOUND;
             case "TOPIC_EXISTS",
                     "TOO_FEW_BROKERS",
+                    "QUORUM_AT_RISK",
                     "WRONG_CLUSTER",
                     "PRODUCER_FENCED",
                     "GROUP_NOT_EMPTY",
@@ -67,6 +68,7 @@ public final class ErrorMapper {
         return switch (reason) {
             case "UNKNOWN_TOPIC", "UNKNOWN_PARTITION" -> "balsa topic list";
             case "UNKNOWN_GROUP" -> "balsa group list";
+            case "UNKNOWN_BROKER" -> "balsa cluster status";
             case "GROUP_NOT_EMPTY", "GROUP_SUBSCRIBED_TO_TOPIC" -> "balsa group describe, and stop its members";
             case "UNKNOWN_TRANSACTIONAL_ID", "INVALID_TRANSACTIONAL_ID" -> "balsa transaction list";
             case "PRODUCER_FENCED" -> "a transactional id that no other producer uses";

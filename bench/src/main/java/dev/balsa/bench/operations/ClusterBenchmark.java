@@ -76,7 +76,8 @@ public final class ClusterBenchmark {
         for (int round = 1; round <= rounds; round++) {
             measureStart(round);
         }
-        try (ProcessCluster cluster = ProcessCluster.in(home, 3, List.of())) {
+        // An automatic transfer would count as a gap caused by the next fault.
+        try (ProcessCluster cluster = ProcessCluster.in(home, 3, List.of("auto.leader.rebalance.enable=false"))) {
             cluster.up();
             Await.pause(IDLE);
             for (int id = 1; id <= cluster.brokers(); id++) {

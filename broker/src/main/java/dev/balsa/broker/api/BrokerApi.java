@@ -11,4 +11,5 @@ public record BrokerApi(
         MetadataApi metadata,
         AdminApi admin,
         ClusterApi cluster,
+        MembershipApi membership,
         MaintenanceApi maintenance) {}

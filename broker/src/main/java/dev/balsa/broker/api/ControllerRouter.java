@@ -9,8 +9,10 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.raft.GroupId;
+import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.Role;
 import dev.balsa.raft.runtime.MonotonicClock;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
@@ -35,6 +37,14 @@ public final class ControllerRouter {
     /** Reads the metadata linearizably. */
     CompletableFuture<MetadataImage> read(long timeoutNanos) {
         return route(() -> controller.read(clock.nanos() + timeoutNanos));
+    }
+
+    /** Returns the ids of the committed voters of the metadata log, as this broker knows them. */
+    List<Integer> voters() {
+        return controller.status().configuration().voters().stream()
+                .map(ReplicaId::brokerId)
+                .sorted()
+                .toList();
     }
 
     private <T> CompletableFuture<T> route(Supplier<CompletableFuture<T>> local) {

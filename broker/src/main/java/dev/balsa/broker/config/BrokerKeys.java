@@ -69,7 +69,7 @@ public final class BrokerKeys {
             "controller.quorum.voters",
             ConfigType.list(ConfigType.text(300)),
             "",
-            "The controllers as id@host:port of their peer listeners, the same on every node. Required while the data directory is empty.");
+            "The controllers as id@host:port of their peer listeners. Required while the data directory is empty, and the same on every node of a new cluster. Later it only helps to find the cluster.");
     public static final ConfigKey<Integer> ROLLBACK_CHECK_TIMEOUT_MS = new ConfigKey<>(
             "rollback.check.timeout.ms",
             ConfigType.number(0, Integer.MAX_VALUE),
@@ -84,7 +84,19 @@ public final class BrokerKeys {
             "broker.rack",
             ConfigType.text(128),
             "",
-            "Rack of this broker. Informational; replica placement ignores it.");
+            "Rack or availability zone of this broker. The replicas of a partition are spread over as many racks as possible.");
+
+    public static final ConfigKey<Boolean> AUTO_LEADER_REBALANCE_ENABLE = new ConfigKey<>(
+            "auto.leader.rebalance.enable",
+            ConfigType.flag(),
+            "true",
+            "Makes this broker hand the leadership of a partition back to its preferred leader, the first of its replicas.");
+
+    public static final ConfigKey<Integer> LEADER_REBALANCE_DELAY_MS = new ConfigKey<>(
+            "leader.rebalance.delay.ms",
+            ConfigType.number(0, 86_400_000),
+            "20000",
+            "A preferred leader takes over after it has been a healthy follower for 1 to 1.5 times this long.");
 
     public static final ConfigKey<Integer> NUM_PARTITIONS = new ConfigKey<>(
             "num.partitions", ConfigType.number(1, 2_000), "1", "Default number of partitions for a new topic.");
@@ -248,6 +260,8 @@ public final class BrokerKeys {
             ROLLBACK_CHECK_TIMEOUT_MS,
             CONTROLLER_ADDRESSES,
             RACK,
+            AUTO_LEADER_REBALANCE_ENABLE,
+            LEADER_REBALANCE_DELAY_MS,
             NUM_PARTITIONS,
             DEFAULT_REPLICATION_FACTOR,
             AUTO_CREATE_TOPICS_ENABLE,

@@ -81,6 +81,12 @@ final class CommandEvaluator {
             case ReportReplicas report -> ReassignmentControl.complete(image, report);
             case RaiseFeatureLevel raise -> FeatureControl.raise(image, raise.level());
             case FenceDirectories fence -> fence(image, fence.directories());
+            case ControllerCommand.ChangeMembership change ->
+                MembershipControl.decide(image, change, initialControllers, live);
+            case ControllerCommand.AdvanceMoves advance ->
+                new Decision(
+                        MoveScheduler.advance(image, live, advance.metadataMembers()),
+                        new CommandResult.ClusterChanged());
         };
     }
 
@@ -98,6 +104,12 @@ final class CommandEvaluator {
                     ErrorReason.INVALID_CONFIG,
                     "`balsa cluster recover` declared this data directory of broker " + requested.id()
                             + " lost; move it aside and start the broker with an empty one");
+        }
+        if (image.membership().decommissioned().contains(requested.replicaId())) {
+            throw failure(
+                    ErrorReason.INVALID_CONFIG,
+                    "broker " + requested.id()
+                            + " was decommissioned; to add it again, start it with an empty data directory");
         }
         List<MetadataRecord> records = new ArrayList<>(FeatureControl.admit(image, requested));
         BrokerRegistration known = image.broker(requested.id());
@@ -232,19 +244,24 @@ final class CommandEvaluator {
             int byDefault = settings.defaultReplicationFactor();
             return byDefault == 0 ? automaticReplicationFactor(image, true) : byDefault;
         }
+        checkReplicationFactor(requested);
+        return requested;
+    }
+
+    static void checkReplicationFactor(int requested) throws FailureException {
         if (requested < 1 || requested > ControllerSettings.MAX_REPLICATION_FACTOR) {
             throw failure(
                     ErrorReason.INVALID_REPLICATION_FACTOR,
                     "the replication factor must be 1 to " + ControllerSettings.MAX_REPLICATION_FACTOR + ", not "
                             + requested);
         }
-        return requested;
     }
 
     /** @param countsLost true for user topics: unlike internal ones, they do not grow when a lost broker is replaced */
     private int automaticReplicationFactor(MetadataImage image, boolean countsLost) {
         long registered = image.brokers().values().stream()
                 .filter(broker -> !broker.controllerOnly()
+                        && !image.membership().isDecommissioning(broker.id())
                         && (countsLost || !image.fenced().contains(broker.replicaId())))
                 .count();
         return Math.clamp(
@@ -252,7 +269,7 @@ final class CommandEvaluator {
     }
 
     private List<Integer> unregistered(MetadataImage image) {
-        return initialControllers.stream()
+        return image.membership().controllersOr(initialControllers).stream()
                 .filter(id -> image.broker(id) == null)
                 .toList();
     }

@@ -1,8 +1,10 @@
 package dev.balsa.broker.controller;
 
+import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;
 import java.util.List;
+import java.util.Set;
 
 /** The result of a successful controller command. */
 public sealed interface CommandResult {
@@ -25,4 +27,18 @@ public sealed interface CommandResult {
     record ReplicasReported() implements CommandResult {}
 
     record ClusterChanged() implements CommandResult {}
+
+    /**
+     * @param image includes the change, even if it was only validated
+     * @param controllers ids of the intended voters of the metadata log
+     * @param alive ids of the registered brokers that send heartbeats
+     */
+    record MembershipChanged(MetadataImage image, List<Integer> controllers, Set<Integer> alive)
+            implements CommandResult {
+
+        /** Plans all remaining moves, those in progress first. Takes long in a large cluster, so call it off the event loop. */
+        public List<PartitionMove> remainingMoves() {
+            return MoveScheduler.remaining(image, alive::contains);
+        }
+    }
 }

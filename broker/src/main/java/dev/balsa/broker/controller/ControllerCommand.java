@@ -5,6 +5,7 @@ import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /** A request to the controller. Its arguments are not yet validated. */
 public sealed interface ControllerCommand {
@@ -77,4 +78,15 @@ public sealed interface ControllerCommand {
             directories = List.copyOf(directories);
         }
     }
+
+    /** @param validateOnly check everything, change nothing */
+    record ChangeMembership(MembershipRequest request, QuorumSurvey survey, boolean validateOnly)
+            implements ControllerCommand {}
+
+    /**
+     * Takes the next steps towards the operator's goals. The active controller submits it periodically.
+     *
+     * @param metadataMembers ids of the brokers that are in the configuration of the metadata group
+     */
+    record AdvanceMoves(Set<Integer> metadataMembers) implements ControllerCommand {}
 }

@@ -15,15 +15,22 @@ import dev.balsa.broker.statemachine.Request;
 import dev.balsa.broker.statemachine.StateMachine;
 import dev.balsa.broker.statemachine.StateMachine.Batch;
 import dev.balsa.broker.statemachine.StateMachineRuntime;
+import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftStatus;
+import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.runtime.GroupListener;
 import dev.balsa.raft.runtime.RaftGroup;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,9 +45,18 @@ public final class MetadataGroup implements Controller {
     static final StateMachineRuntime.Options OPTIONS =
             new StateMachineRuntime.Options("controller", 2_000, 1, 1_000, true);
 
+    private static final long ADVANCE_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
     private final MetadataPorts ports;
     private final CommandEvaluator evaluator;
     private final StateMachineRuntime<MetadataImage, CommandRequest, MetadataRecord> runtime;
+
+    private Future<?> advancing = CompletableFuture.completedFuture(null);
+    private long advancedNanos;
+    private @Nullable PlanInputs planned;
+
+    /** The version also changes with the leader and with the configuration of the metadata group. */
+    private record PlanInputs(long version, List<Integer> alive) {}
 
     /** The store in {@code ports} must be loaded. */
     public MetadataGroup(RaftGroup group, MetadataPorts ports) {
@@ -76,6 +92,36 @@ public final class MetadataGroup implements Controller {
     @Override
     public int leadingTerm() {
         return runtime.leadingTerm();
+    }
+
+    /** As active controller, takes the next steps towards the operator's goals. Call it periodically, from one thread. */
+    public void advanceMoves(long nowNanos) {
+        MetadataImage image = runtime.state();
+        boolean hasWork =
+                image.membership().movesReplicas() || image.membership().throttleBytesPerSecond() > 0;
+        if (!hasWork
+                || leadingTerm() == 0
+                || ports.liveness().isInGracePeriod()
+                || !advancing.isDone()
+                || (planned != null && nowNanos - advancedNanos < ADVANCE_INTERVAL_NANOS)) {
+            return;
+        }
+        advancedNanos = nowNanos;
+        // Planning visits every partition on the event loop, so it is not repeated while a long move changes nothing.
+        PlanInputs inputs = new PlanInputs(
+                image.version(),
+                image.brokers().keySet().stream()
+                        .filter(ports.liveness()::isAlive)
+                        .toList());
+        if (inputs.equals(planned) && advancing.state() == Future.State.SUCCESS) {
+            return;
+        }
+        planned = inputs;
+        Configuration configuration = status().configuration();
+        Set<Integer> members = Stream.concat(configuration.voters().stream(), configuration.learners().stream())
+                .map(ReplicaId::brokerId)
+                .collect(Collectors.toSet());
+        advancing = submit(new ControllerCommand.AdvanceMoves(members), nowNanos + 10 * ADVANCE_INTERVAL_NANOS);
     }
 
     /** The Raft status as of the last role or configuration change. */

@@ -27,7 +27,8 @@ record PlacementCandidates(List<BrokerRegistration> live, List<ReplicaId> down) 
             MetadataImage image, LiveBrokers liveness, List<Integer> unregistered, int replicationFactor)
             throws FailureException {
         List<BrokerRegistration> registered = image.brokers().values().stream()
-                .filter(broker -> !broker.controllerOnly())
+                .filter(broker ->
+                        !broker.controllerOnly() && !image.membership().isDecommissioning(broker.id()))
                 .toList();
         int shortfall = replicationFactor - registered.size();
         // Waiting even without a shortfall keeps the first topic's partitions from all landing on the fastest broker.

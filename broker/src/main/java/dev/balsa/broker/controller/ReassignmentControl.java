@@ -51,13 +51,14 @@ final class ReassignmentControl {
 
     /** Assigns a registering broker to every partition of an internal topic that has fewer than three replicas. */
     static List<MetadataRecord> growInternalTopics(MetadataImage image, BrokerRegistration broker) {
-        if (broker.controllerOnly()) {
+        if (broker.controllerOnly() || image.membership().isDecommissioning(broker.id())) {
             return List.of();
         }
         List<MetadataRecord> records = new ArrayList<>();
         for (PartitionAssignment assignment : image.partitions().values()) {
             List<Integer> brokers = new ArrayList<>(assignment.partition().brokers());
             if (TopicName.isInternal(assignment.topic())
+                    && !image.membership().fixedSize().contains(assignment.topicId())
                     && brokers.size() < ControllerSettings.RECOMMENDED_REPLICATION_FACTOR
                     && !brokers.contains(broker.id())) {
                 brokers.add(broker.id());
@@ -85,6 +86,11 @@ final class ReassignmentControl {
                         broker == null
                                 ? "there is no broker " + id
                                 : "broker " + id + " is a controller only and holds no partitions");
+            }
+            if (!partition.brokers().contains(id) && image.membership().isDecommissioning(id)) {
+                throw failure(
+                        ErrorReason.INVALID_REQUEST,
+                        "broker " + id + " is being decommissioned and takes no replicas; choose another");
             }
             if (!partition.brokers().contains(id) && !live.isAlive(id)) {
                 throw failure(

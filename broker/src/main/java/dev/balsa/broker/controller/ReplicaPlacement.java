@@ -12,7 +12,7 @@ import java.util.TreeMap;
 
 /**
  * Places new partitions deterministically. The broker with the fewest preferred leaderships leads, and those with the
- * fewest replicas follow. Ties are broken in ring order of broker ids.
+ * fewest replicas follow, from different racks as far as possible. Ties are broken in ring order of broker ids.
  */
 final class ReplicaPlacement {
     private static final class Load {
@@ -28,9 +28,11 @@ final class ReplicaPlacement {
     }
 
     private final List<Load> loads = new ArrayList<>();
+    private final Racks racks;
 
     /** @param candidates brokers that may take replicas, ordered by id */
     ReplicaPlacement(MetadataImage image, List<BrokerRegistration> candidates) {
+        racks = new Racks(image);
         TreeMap<ReplicaId, Load> byReplica = new TreeMap<>();
         for (BrokerRegistration broker : candidates) {
             Load load = new Load(broker, loads.size());
@@ -62,11 +64,17 @@ final class ReplicaPlacement {
                 .orElseThrow();
         Comparator<Load> followersFirst = Comparator.<Load>comparingInt(load -> load.replicas)
                 .thenComparingInt(load -> Math.floorMod(load.position - leader.position, loads.size()));
-        List<Load> chosen = new ArrayList<>(loads.stream()
-                .filter(load -> load != leader)
-                .sorted(followersFirst)
-                .limit(replicationFactor - 1L)
-                .toList());
+        List<Load> chosen = new ArrayList<>();
+        List<Integer> taken = new ArrayList<>(List.of(leader.broker.id()));
+        while (taken.size() < replicationFactor) {
+            Load follower = loads.stream()
+                    .filter(load -> !taken.contains(load.broker.id()))
+                    .min(Comparator.<Load>comparingInt(load -> racks.neighbors(load.broker.id(), taken))
+                            .thenComparing(followersFirst))
+                    .orElseThrow();
+            chosen.add(follower);
+            taken.add(follower.broker.id());
+        }
         // Followers take over in this order, so rotating spreads a failed broker's leaderships.
         Collections.rotate(chosen, leader.preferred);
         chosen.addFirst(leader);

@@ -56,6 +56,7 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
     private static final int PLAIN_PRODUCER_ID_LIMIT = 3;
     private static final int FEATURE_LEVEL = 1;
     private static final int FENCED = 2;
+    private static final int MEMBERSHIP = 3;
 
     /** Key prefix of replica tasks. */
     private static final byte TASKS = 1;
@@ -91,6 +92,11 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
             rows.write(
                     StateKeys.row(GROUP, CLUSTER, FENCED),
                     MetadataRecordCodec.encode(new DirectoriesFenced(List.copyOf(after.fenced()))));
+        }
+        if (!before.membership().equals(after.membership())) {
+            rows.write(
+                    StateKeys.row(GROUP, CLUSTER, MEMBERSHIP),
+                    MetadataRecordCodec.encode(new MetadataRecord.MembershipChanged(after.membership())));
         }
         diffTable(
                 before.brokers(),
@@ -205,7 +211,8 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
                 names,
                 partitions,
                 cluster.featureLevel(),
-                cluster.fenced());
+                cluster.fenced(),
+                cluster.membership());
     }
 
     private static List<MetadataRecord> records(StateRows rows, byte table) throws IOException {

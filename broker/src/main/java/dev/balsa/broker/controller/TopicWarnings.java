@@ -1,11 +1,13 @@
 package dev.balsa.broker.controller;
 
 import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.raft.ReplicaId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** Produces warnings about valid but risky settings of a new topic. */
 final class TopicWarnings {
@@ -25,6 +27,19 @@ final class TopicWarnings {
         } else if (replicas % 2 == 0) {
             warnings.add("replication factor " + replicas + " survives the loss of " + (replicas - 1) / 2
                     + " replicas, as " + (replicas - 1) + " does");
+        }
+        Racks racks = new Racks(before);
+        for (PartitionImage partition : topic.partitions()) {
+            List<Integer> placed = partition.brokers();
+            Optional<Integer> crowded = placed.stream()
+                    .filter(id -> 2 * (racks.neighbors(id, placed) + 1) > replicas)
+                    .findFirst();
+            if (replicas > 2 && crowded.isPresent()) {
+                warnings.add(
+                        "rack " + TopicName.quoted(racks.of(crowded.get()))
+                                + " holds the majority of a partition's replicas, so its loss stops writes; run brokers in three racks");
+                break;
+            }
         }
         for (ReplicaId down : brokers.down()) {
             warnings.add("broker " + down.brokerId() + " is down: the topic is under-replicated until it returns");

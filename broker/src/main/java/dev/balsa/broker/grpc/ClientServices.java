@@ -33,6 +33,7 @@ public final class ClientServices {
                 new MetadataService(identity, api.metadata(), messages).bindService(),
                 new TopicService(identity, api.admin(), messages, forwarder).bindService(),
                 new PartitionService(identity, api.admin(), messages, forwarder).bindService(),
+                new MembershipService(identity, api.membership(), forwarder).bindService(),
                 new ClusterService(identity, api.cluster()).bindService());
     }
 }

@@ -41,6 +41,9 @@ final class HealthMessages {
                     .setPeerEndpoint(registration.peerEndpoint())
                     .setIncarnation(registration.incarnation().toString())
                     .setAlive(broker.alive())
+                    .setRack(registration.rack())
+                    .setState(
+                            health.image().membership().state(registration.id()).name())
                     .setControllerVoter(broker.controllerVoter())
                     .setLastContactMs(broker.lastContactMs())
                     .setLeaders(broker.leaders())

@@ -14,8 +14,11 @@ public final class FeatureLevel {
     /** Adds transaction markers, the transaction state of partitions and groups, and the transaction coordinator. */
     public static final int TRANSACTIONS = 3;
 
+    /** Adds the metadata records for draining and decommissioning brokers, changing controllers, and rebalancing. */
+    public static final int MEMBERSHIP = 4;
+
     /** The highest level that this version supports; new clusters start at it. */
-    public static final int LATEST = TRANSACTIONS;
+    public static final int LATEST = MEMBERSHIP;
 
     private FeatureLevel() {}
 }

@@ -43,6 +43,7 @@ public final class ImageBuilder {
     private NavigableMap<GroupId, PartitionAssignment> partitions;
     private int featureLevel;
     private SortedSet<ReplicaId> fenced;
+    private ClusterMembership membership;
 
     public ImageBuilder(MetadataImage base) {
         this.version = base.version();
@@ -55,6 +56,7 @@ public final class ImageBuilder {
         this.partitions = base.partitions();
         this.featureLevel = base.featureLevel();
         this.fenced = base.fenced();
+        this.membership = base.membership();
     }
 
     /** Sets the Raft index up to which the log is applied. */
@@ -83,6 +85,9 @@ public final class ImageBuilder {
             case ReplicasChanged changed -> applyReplicas(changed);
             case FeatureLevelRaised raised -> applyFeatureLevel(raised.level());
             case DirectoriesFenced lost -> applyFence(lost.directories());
+            case MetadataRecord.MembershipChanged changed -> membership = changed.membership();
+            case MetadataRecord.BrokerUnregistered gone -> applyUnregistration(gone.brokerId());
+            case MetadataRecord.ReplicationFactorChanged changed -> applyReplicationFactor(changed);
         }
         return this;
     }
@@ -98,18 +103,27 @@ public final class ImageBuilder {
                 topicNames,
                 partitions,
                 featureLevel,
-                fenced);
+                fenced,
+                membership);
     }
 
     public MetadataDelta delta() {
         return new MetadataDelta(image(), created, deleted, replicaChanges, brokersCopied);
     }
 
+    private void applyUnregistration(int brokerId) {
+        copyBrokersOnWrite();
+        brokers.remove(brokerId);
+    }
+
+    private void applyReplicationFactor(MetadataRecord.ReplicationFactorChanged record) {
+        TopicImage topic = topicOf(record.topicId());
+        copyTopicsOnWrite();
+        topics.put(topic.name(), topic.withReplicationFactor(record.replicationFactor()));
+    }
+
     private void applyBroker(BrokerRegistration registration) {
-        if (!brokersCopied) {
-            brokersCopied = true;
-            brokers = new TreeMap<>(brokers);
-        }
+        copyBrokersOnWrite();
         BrokerRegistration known = brokers.get(registration.id());
         if (known == null || known.incarnation().equals(registration.incarnation())) {
             brokers.put(registration.id(), registration);
@@ -242,6 +256,13 @@ public final class ImageBuilder {
             throw new IllegalStateException("the metadata log names the unknown topic id " + topicId);
         }
         return topic;
+    }
+
+    private void copyBrokersOnWrite() {
+        if (!brokersCopied) {
+            brokersCopied = true;
+            brokers = new TreeMap<>(brokers);
+        }
     }
 
     private void copyTopicsOnWrite() {

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param partitions by Raft group
  * @param featureLevel the cluster's {@link FeatureLevel}
  * @param fenced data directories that a recovery declared lost
+ * @param membership the operator's goals
  */
 public record MetadataImage(
         long version,
@@ -35,7 +36,8 @@ public record MetadataImage(
         NavigableMap<UUID, String> topicNames,
         NavigableMap<GroupId, PartitionAssignment> partitions,
         int featureLevel,
-        SortedSet<ReplicaId> fenced) {
+        SortedSet<ReplicaId> fenced,
+        ClusterMembership membership) {
     /** Ids start at 1: group 0 is the metadata group, and producer id 0 would match an unset field. */
     public static final MetadataImage EMPTY = new MetadataImage(
             0,
@@ -47,7 +49,8 @@ public record MetadataImage(
             Collections.emptyNavigableMap(),
             Collections.emptyNavigableMap(),
             FeatureLevel.BASELINE,
-            Collections.emptySortedSet());
+            Collections.emptySortedSet(),
+            ClusterMembership.INITIAL);
 
     public MetadataImage {
         brokers = Collections.unmodifiableNavigableMap(brokers);
@@ -59,6 +62,11 @@ public record MetadataImage(
 
     public @Nullable BrokerRegistration broker(int id) {
         return brokers.get(id);
+    }
+
+    /** Returns whether a broker id was decommissioned and has not been reused. */
+    public boolean isDecommissioned(int id) {
+        return !brokers.containsKey(id) && membership.decommissioned().stream().anyMatch(gone -> gone.brokerId() == id);
     }
 
     public @Nullable TopicImage topic(String name) {

@@ -68,4 +68,28 @@ public sealed interface MetadataRecord {
             return FeatureLevel.OPERATIONS;
         }
     }
+
+    /** Replaces the operator's goals. */
+    record MembershipChanged(ClusterMembership membership) implements MetadataRecord {
+        @Override
+        public int featureLevel() {
+            return FeatureLevel.MEMBERSHIP;
+        }
+    }
+
+    /** Removes a broker that has no replicas. */
+    record BrokerUnregistered(int brokerId) implements MetadataRecord {
+        @Override
+        public int featureLevel() {
+            return FeatureLevel.MEMBERSHIP;
+        }
+    }
+
+    /** Sets the replication factor for a topic's future partitions. Reassignments change the existing ones. */
+    record ReplicationFactorChanged(UUID topicId, int replicationFactor) implements MetadataRecord {
+        @Override
+        public int featureLevel() {
+            return FeatureLevel.MEMBERSHIP;
+        }
+    }
 }

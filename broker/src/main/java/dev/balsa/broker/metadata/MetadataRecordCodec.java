@@ -11,6 +11,7 @@ import dev.balsa.broker.metadata.MetadataRecord.ReplicasChanged;
 import dev.balsa.broker.metadata.MetadataRecord.TopicConfigured;
 import dev.balsa.broker.metadata.MetadataRecord.TopicCreated;
 import dev.balsa.broker.metadata.MetadataRecord.TopicDeleted;
+import dev.balsa.proto.internal.v1.MembershipChanged;
 import dev.balsa.proto.internal.v1.PlacedReplica;
 import dev.balsa.proto.internal.v1.TopicConfig;
 import dev.balsa.raft.GroupId;
@@ -18,13 +19,15 @@ import dev.balsa.raft.ReplicaId;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 
 /** Serializes metadata records; see {@code metadata_log.proto}. */
 public final class MetadataRecordCodec {
     /** The highest supported format version. */
-    static final int VERSION = 3;
+    static final int VERSION = 4;
 
     private MetadataRecordCodec() {}
 
@@ -66,6 +69,16 @@ public final class MetadataRecordCodec {
                 featureLevel(message.getFeatureLevelRaised().getLevel());
             case DIRECTORIES_FENCED ->
                 new DirectoriesFenced(replicas(message.getDirectoriesFenced().getDirectoriesList()));
+            case MEMBERSHIP_CHANGED -> new MetadataRecord.MembershipChanged(membership(message.getMembershipChanged()));
+            case BROKER_UNREGISTERED ->
+                new MetadataRecord.BrokerUnregistered(
+                        message.getBrokerUnregistered().getBrokerId());
+            case REPLICATION_FACTOR_CHANGED ->
+                new MetadataRecord.ReplicationFactorChanged(
+                        new UUID(
+                                message.getReplicationFactorChanged().getTopicIdHigh(),
+                                message.getReplicationFactorChanged().getTopicIdLow()),
+                        message.getReplicationFactorChanged().getReplicationFactor());
             case TYPE_NOT_SET ->
                 throw new MetadataFormatException(
                         "the metadata log contains an unknown record type; run a newer version");
@@ -105,6 +118,16 @@ public final class MetadataRecordCodec {
                         .addAllDirectories(fenced.directories().stream()
                                 .map(MetadataRecordCodec::toMessage)
                                 .toList());
+            case MetadataRecord.MembershipChanged changed ->
+                message.setVersion(4).setMembershipChanged(toMessage(changed.membership()));
+            case MetadataRecord.BrokerUnregistered gone ->
+                message.setVersion(4).getBrokerUnregisteredBuilder().setBrokerId(gone.brokerId());
+            case MetadataRecord.ReplicationFactorChanged changed ->
+                message.setVersion(4)
+                        .getReplicationFactorChangedBuilder()
+                        .setTopicIdHigh(changed.topicId().getMostSignificantBits())
+                        .setTopicIdLow(changed.topicId().getLeastSignificantBits())
+                        .setReplicationFactor(changed.replicationFactor());
             case ReplicasChanged changed -> {
                 var changedMessage = message.getReplicasChangedBuilder()
                         .setGroupId(changed.group().value());
@@ -235,5 +258,44 @@ public final class MetadataRecordCodec {
                     + ", but this version of Balsa supports " + FeatureRange.SUPPORTED + "; run a newer version");
         }
         return new FeatureLevelRaised(level);
+    }
+
+    private static MembershipChanged toMessage(ClusterMembership membership) {
+        MembershipChanged.Builder message = MembershipChanged.newBuilder()
+                .addAllControllers(membership.controllers())
+                .addAllDrained(membership.brokersIn(BrokerState.DRAINED))
+                .addAllDecommissioning(membership.brokersIn(BrokerState.DECOMMISSIONING))
+                .setRebalancing(membership.rebalancing())
+                .setThrottleBytesPerSecond(membership.throttleBytesPerSecond());
+        membership.decommissioned().forEach(directory -> message.addDecommissioned(toMessage(directory)));
+        membership
+                .resizing()
+                .forEach((id, factor) ->
+                        message.addResizingBuilder().setTopicId(id.toString()).setReplicationFactor(factor));
+        membership.fixedSize().forEach(id -> message.addFixedSize(id.toString()));
+        return message.build();
+    }
+
+    private static ClusterMembership membership(MembershipChanged message) throws MetadataFormatException {
+        SortedMap<Integer, BrokerState> states = new TreeMap<>();
+        message.getDrainedList().forEach(id -> states.put(id, BrokerState.DRAINED));
+        message.getDecommissioningList().forEach(id -> states.put(id, BrokerState.DECOMMISSIONING));
+        SortedMap<UUID, Integer> resizing = new TreeMap<>();
+        SortedSet<UUID> fixedSize = new TreeSet<>();
+        try {
+            message.getResizingList()
+                    .forEach(topic -> resizing.put(UUID.fromString(topic.getTopicId()), topic.getReplicationFactor()));
+            message.getFixedSizeList().forEach(id -> fixedSize.add(UUID.fromString(id)));
+        } catch (IllegalArgumentException e) {
+            throw new MetadataFormatException("a membership record has an invalid topic id: " + e.getMessage());
+        }
+        return new ClusterMembership(
+                message.getControllersList(),
+                states,
+                new TreeSet<>(replicas(message.getDecommissionedList())),
+                message.getRebalancing(),
+                resizing,
+                fixedSize,
+                message.getThrottleBytesPerSecond());
     }
 }

@@ -45,7 +45,16 @@ public record PartitionImage(
 
     /** Returns the target brokers during a reassignment, otherwise the current ones, in order of leader preference. */
     public List<Integer> brokers() {
-        return target.isEmpty() ? replicas.stream().map(ReplicaId::brokerId).toList() : target;
+        return isReassigning() ? target : currentBrokers();
+    }
+
+    /** Returns the brokers of {@link #replicas}. */
+    public List<Integer> currentBrokers() {
+        return replicas.stream().map(ReplicaId::brokerId).toList();
+    }
+
+    public boolean isReassigning() {
+        return !target.isEmpty();
     }
 
     /**

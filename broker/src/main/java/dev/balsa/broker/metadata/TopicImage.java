@@ -46,6 +46,10 @@ public record TopicImage(
         return new TopicImage(name, id, replicationFactor, newConfigs, partitions);
     }
 
+    TopicImage withReplicationFactor(int factor) {
+        return new TopicImage(name, id, factor, configs, partitions);
+    }
+
     TopicImage withChanged(PartitionImage changed) {
         List<PartitionImage> updated = new ArrayList<>(partitions);
         updated.set(changed.partition(), changed);

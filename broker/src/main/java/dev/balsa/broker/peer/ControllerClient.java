@@ -39,23 +39,23 @@ public final class ControllerClient implements ControllerLink {
     private final ControllerHandler local;
     private final KnownLeaders leaders;
     private final BrokerChannels peers;
-    private final List<Integer> controllers;
+    private final Supplier<List<Integer>> controllers;
 
     /**
      * @param peers channels to peer listeners
-     * @param controllers the broker ids of the initial controllers
+     * @param controllers supplies the broker ids of the controllers, as far as this broker knows them
      */
     public ControllerClient(
             BrokerIdentity identity,
             ControllerHandler local,
             KnownLeaders leaders,
             BrokerChannels peers,
-            List<Integer> controllers) {
+            Supplier<List<Integer>> controllers) {
         this.identity = identity;
         this.local = local;
         this.leaders = leaders;
         this.peers = peers;
-        this.controllers = List.copyOf(controllers);
+        this.controllers = controllers;
     }
 
     @Override
@@ -155,7 +155,7 @@ public final class ControllerClient implements ControllerLink {
         if (known.isKnown()) {
             candidates.add(known.leaderId());
         }
-        candidates.addAll(controllers);
+        candidates.addAll(controllers.get());
         CompletableFuture<R> response = CompletableFuture.failedFuture(noController());
         for (int candidate : candidates) {
             response = response.exceptionallyCompose(thrown -> {

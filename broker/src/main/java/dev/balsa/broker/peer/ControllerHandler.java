@@ -39,6 +39,7 @@ import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /**
  * Handles broker requests on the active controller, from {@link ControllerService} or directly from the local
@@ -52,13 +53,17 @@ public final class ControllerHandler {
     private final BrokerLiveness liveness;
     private final MetadataSource metadata;
     private final MonotonicClock clock;
+    private final Consumer<ReplicaId> observers;
 
+    /** @param observers makes sure that the metadata log is replicated to a broker */
     public ControllerHandler(
             BrokerIdentity identity,
             Controller controller,
             BrokerLiveness liveness,
             MetadataSource metadata,
-            MonotonicClock clock) {
+            MonotonicClock clock,
+            Consumer<ReplicaId> observers) {
+        this.observers = observers;
         this.identity = identity;
         this.controller = controller;
         this.liveness = liveness;
@@ -99,6 +104,7 @@ public final class ControllerHandler {
                     ErrorReason.UNKNOWN_BROKER, "broker " + known.id() + " is registered with other feature levels");
         }
         liveness.onHeartbeat(request.getBrokerId());
+        observers.accept(known.replicaId());
         BrokerHeartbeatResponse.Builder response =
                 BrokerHeartbeatResponse.newBuilder().setControllerId(identity.brokerId());
         image.brokers().keySet().stream().filter(liveness::isAlive).forEach(response::addAlive);

@@ -6,19 +6,26 @@ import io.grpc.ManagedChannel;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.IntFunction;
+import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps one channel per broker, opened lazily and replaced when the endpoint changes. Thread-safe. */
+/** Keeps one channel per broker, opened lazily and replaced when the endpoint changes or the broker returns from an outage. Its
+ * host name may have a new address by then, while the old channel is still connected to a dead or different machine. Thread-safe. */
 public final class EndpointChannels implements BrokerChannels, AutoCloseable {
-    private record Open(String endpoint, ManagedChannel channel) {}
+    private record Open(String endpoint, int reconnects, ManagedChannel channel) {}
 
     private final IntFunction<String> endpoints;
+    private final IntUnaryOperator reconnects;
     private final CallChannels network;
     private final Map<Integer, Open> channels = new HashMap<>();
     private boolean closed;
 
-    /** @param endpoints broker id to host:port, empty when unknown */
-    public EndpointChannels(IntFunction<String> endpoints, CallChannels network) {
+    /**
+     * @param endpoints broker id to host:port, empty when unknown
+     * @param reconnects broker id to the number of times that it became reachable
+     */
+    public EndpointChannels(IntFunction<String> endpoints, IntUnaryOperator reconnects, CallChannels network) {
+        this.reconnects = reconnects;
         this.endpoints = endpoints;
         this.network = network;
     }
@@ -30,7 +37,8 @@ public final class EndpointChannels implements BrokerChannels, AutoCloseable {
             return null;
         }
         Open open = channels.get(brokerId);
-        if (open != null && open.endpoint().equals(endpoint)) {
+        int reconnected = reconnects.applyAsInt(brokerId);
+        if (open != null && open.endpoint().equals(endpoint) && open.reconnects() == reconnected) {
             if (open.channel().getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
                 // gRPC would fail calls for up to two minutes of backoff after the broker is back. Callers pace their
                 // own retries.
@@ -43,7 +51,7 @@ public final class EndpointChannels implements BrokerChannels, AutoCloseable {
             open.channel().shutdown();
         }
         ManagedChannel channel = network.open(endpoint);
-        channels.put(brokerId, new Open(endpoint, channel));
+        channels.put(brokerId, new Open(endpoint, reconnected, channel));
         return channel;
     }
 

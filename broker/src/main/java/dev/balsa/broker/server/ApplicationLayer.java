@@ -12,6 +12,7 @@ import dev.balsa.broker.api.GroupRouter;
 import dev.balsa.broker.api.InternalTopic;
 import dev.balsa.broker.api.KnownLeaders;
 import dev.balsa.broker.api.MaintenanceApi;
+import dev.balsa.broker.api.MembershipApi;
 import dev.balsa.broker.api.MetadataApi;
 import dev.balsa.broker.api.OffsetApi;
 import dev.balsa.broker.api.PartitionPositions;
@@ -97,6 +98,7 @@ record ApplicationLayer(
                         machines.replicas,
                         List.of(machines.coordinators, machines.transactions),
                         storage.logs()),
+                new MembershipApi(controller, control.health, threads.control(), threads.calls()),
                 new MaintenanceApi(controller, control.recovery, leaders));
         return new ApplicationLayer(api, memory, positions, transactions, observer);
     }

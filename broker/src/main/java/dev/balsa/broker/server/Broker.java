@@ -111,7 +111,8 @@ public final class Broker implements AutoCloseable {
         return control.disk;
     }
 
-    MetadataImage image() {
+    /** The metadata that this broker has applied. */
+    public MetadataImage image() {
         return metadata.image();
     }
 

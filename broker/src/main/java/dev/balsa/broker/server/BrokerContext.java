@@ -8,6 +8,7 @@ import dev.balsa.raft.runtime.MonotonicClock;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.function.IntFunction;
+import java.util.function.IntUnaryOperator;
 
 /**
  * The settings, storage and platform services that all components of a broker share.
@@ -46,7 +47,7 @@ record BrokerContext(
         return storage.controllers().stream().map(ControllerVoter::brokerId).toList();
     }
     /** Opens a separate set of connections to the other brokers. */
-    BrokerChannels openChannels(String name, IntFunction<String> endpoints) {
-        return resources.add(name, new EndpointChannels(endpoints, network.calls()));
+    BrokerChannels openChannels(String name, IntFunction<String> endpoints, IntUnaryOperator reconnects) {
+        return resources.add(name, new EndpointChannels(endpoints, reconnects, network.calls()));
     }
 }

@@ -3,6 +3,7 @@ package dev.balsa.broker.server;
 import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.ConfigException;
 import java.io.IOException;
+import java.security.Security;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
@@ -10,7 +11,7 @@ import org.slf4j.LoggerFactory;
 
 /** Runs one broker as a process until it is stopped or fails. */
 public final class BrokerServer {
-    /** Exit code after a requested shutdown. */
+    /** Exit code after a requested shutdown or a decommission. */
     public static final int STOPPED = 0;
 
     /** Exit code after a startup failure or fatal error; the last logged error gives the cause. */
@@ -33,6 +34,7 @@ public final class BrokerServer {
      * @throws IOException if the data directory or a listener cannot be used
      */
     public static int run(BrokerConfig config) throws ConfigException, IOException {
+        limitDnsCaching();
         BrokerLogging.install();
 
         BrokerLogging.configure(System.getenv());
@@ -69,8 +71,20 @@ public final class BrokerServer {
             case IOException e -> throw e;
             case ConfigException e -> throw e;
             case RuntimeException e -> throw e;
-            case null, default -> status.get();
+            case null, default -> node.isDecommissioned() ? STOPPED : status.get();
         };
+    }
+
+    /**
+     * A restarted peer may have a new IP address, and no DNS record while it is down. By default the JVM would remember the old address for 30 s and
+     * the missing record for 10 s. The JVM reads these properties once, at its first lookup.
+     */
+    private static void limitDnsCaching() {
+        if (Security.getProperty("networkaddress.cache.ttl") == null
+                && System.getProperty("sun.net.inetaddr.ttl") == null) {
+            Security.setProperty("networkaddress.cache.ttl", "2");
+            Security.setProperty("networkaddress.cache.negative.ttl", "1");
+        }
     }
 
     /** Halts the JVM if closing is slow: a failing disk may hang, and a half-alive broker is worse than a dead one. */

@@ -395,6 +395,13 @@ public final class BrokerSettings {
                 config.get(BrokerKeys.MAX_CONNECTIONS), config.get(BrokerKeys.MAX_CALLS_PER_CONNECTION));
     }
 
+    /** Empty if leader balancing is disabled. */
+    Optional<Duration> leaderBalancingDelay() {
+        return config.get(BrokerKeys.AUTO_LEADER_REBALANCE_ENABLE)
+                ? Optional.of(Duration.ofMillis(config.get(BrokerKeys.LEADER_REBALANCE_DELAY_MS)))
+                : Optional.empty();
+    }
+
     Duration shutdownTimeout() {
         return Duration.ofMillis(config.get(BrokerKeys.SHUTDOWN_TIMEOUT_MS));
     }

@@ -116,10 +116,16 @@ record BrokerStorage(
         // Compare ids only: after a disk replacement the controller is a new replica, which votes again once caught up.
         boolean isVoter = controllers.stream().anyMatch(controller -> controller.brokerId() == self.brokerId());
         List<ProcessRole> roles = settings.config().get(BrokerKeys.PROCESS_ROLES);
-        if (!roles.isEmpty() && roles.contains(ProcessRole.CONTROLLER) != isVoter) {
-            throw new ConfigException("process.roles "
-                    + (isVoter ? "leaves out" : "names") + " controller, but " + path + " was "
-                    + (isVoter ? "" : "not ") + "formatted as a controller's; correct process.roles");
+        // The controllers may have changed since, in which case an updated controller.quorum.voters agrees with the
+        // roles.
+        boolean isUpdated = !settings.config().get(BrokerKeys.QUORUM_VOTERS).isEmpty()
+                && settings.controllerAddresses().containsKey(self.brokerId()) != isVoter;
+        if (!roles.isEmpty() && !isUpdated && roles.contains(ProcessRole.CONTROLLER) != isVoter) {
+            throw new ConfigException(
+                    "process.roles "
+                            + (isVoter ? "leaves out" : "names") + " controller, but " + path + " was "
+                            + (isVoter ? "" : "not ")
+                            + "formatted as a controller's; correct process.roles, or update controller.quorum.voters if the controllers have changed");
         }
     }
 

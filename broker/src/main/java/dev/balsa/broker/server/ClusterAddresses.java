@@ -2,6 +2,7 @@ package dev.balsa.broker.server;
 
 import dev.balsa.broker.cluster.bootstrap.Prober;
 import dev.balsa.broker.config.ControllerVoter;
+import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.peer.transport.PeerAddresses;
 import dev.balsa.common.net.Endpoint;
@@ -11,7 +12,8 @@ import java.util.TreeMap;
 
 /**
  * Resolves peer addresses. In increasing precedence: the stored initial controllers, broker registrations, the
- * configuration, and the address at which a probe reached the broker. Thread-safe.
+ * configuration, and the address at which a probe reached the broker. Nodes that have left the cluster are omitted, even if the
+ * configuration still names them. Thread-safe.
  */
 final class ClusterAddresses implements PeerAddresses {
     private final List<ControllerVoter> controllers;
@@ -36,8 +38,10 @@ final class ClusterAddresses implements PeerAddresses {
         for (ControllerVoter controller : controllers) {
             put(addresses, controller.brokerId(), controller.endpoint());
         }
-        metadata.image().brokers().forEach((id, broker) -> put(addresses, id, Endpoint.parse(broker.peerEndpoint())));
+        MetadataImage image = metadata.image();
+        image.brokers().forEach((id, broker) -> put(addresses, id, Endpoint.parse(broker.peerEndpoint())));
         configured.forEach((id, endpoint) -> put(addresses, id, endpoint));
+        addresses.keySet().removeIf(id -> hasLeft(image, id));
         prober.reached().forEach((id, endpoint) -> put(addresses, id, Endpoint.parse(endpoint)));
         return addresses;
     }
@@ -46,6 +50,16 @@ final class ClusterAddresses implements PeerAddresses {
     String endpoint(int brokerId) {
         Endpoint address = current().get(brokerId);
         return address == null || prober.isMisdirected(brokerId) ? "" : address.toString();
+    }
+
+    /** An initial controller that never registered cannot be decommissioned, only removed from the controllers. */
+    private boolean hasLeft(MetadataImage image, int id) {
+        List<Integer> intended = image.membership().controllers();
+        return image.isDecommissioned(id)
+                || (image.broker(id) == null
+                        && !intended.isEmpty()
+                        && !intended.contains(id)
+                        && controllers.stream().anyMatch(initial -> initial.brokerId() == id));
     }
 
     private static void put(Map<Integer, Endpoint> addresses, int id, Endpoint endpoint) {

@@ -23,10 +23,12 @@ import dev.balsa.broker.peer.ReportClient;
 import dev.balsa.broker.peer.ReportService;
 import dev.balsa.broker.peer.transport.GrpcPeerTransport;
 import dev.balsa.broker.replica.DiskMonitor;
+import dev.balsa.raft.GroupId;
 import dev.balsa.raft.runtime.MonotonicClock;
 import io.grpc.BindableService;
 import java.util.List;
 import java.util.function.IntFunction;
+import java.util.function.IntUnaryOperator;
 import java.util.function.Supplier;
 
 /**
@@ -59,14 +61,15 @@ final class ControlPlane {
         MonotonicClock clock = context.clock();
         ClusterAddresses addresses = replication.addresses;
         transport = replication.transport;
+        IntUnaryOperator reconnects = node.prober()::reconnects;
         leaders = new KnownLeaders(metadata, replication.leaderships, this::isDead);
-        peerChannels = context.openChannels("peer requests", addresses::endpoint);
+        peerChannels = context.openChannels("peer requests", addresses::endpoint, reconnects);
         IntFunction<String> forwardTo =
                 id -> servesClientsOnPeerListener(metadata, id) ? addresses.endpoint(id) : leaders.endpoint(id);
         forwarding = new ForwardingChannels(
-                context.openChannels("forwarded requests", forwardTo),
-                context.openChannels("forwarded fetches", forwardTo),
-                context.openChannels("forwarded group requests", forwardTo));
+                context.openChannels("forwarded requests", forwardTo, reconnects),
+                context.openChannels("forwarded fetches", forwardTo, reconnects),
+                context.openChannels("forwarded group requests", forwardTo, reconnects));
 
         disk = new DiskMonitor(
                 identity.brokerId(),
@@ -78,8 +81,19 @@ final class ControlPlane {
                 storage.state()::failure,
                 context.fatal());
 
-        var handler = new ControllerHandler(identity, machines.controller, machines.liveness, metadata, clock);
-        controller = new ControllerClient(identity, handler, leaders, peerChannels, context.initialControllerIds());
+        var handler = new ControllerHandler(
+                identity,
+                machines.controller,
+                machines.liveness,
+                metadata,
+                clock,
+                broker -> replication.host.addObserver(GroupId.METADATA, broker));
+        controller = new ControllerClient(
+                identity,
+                handler,
+                leaders,
+                peerChannels,
+                () -> metadata.image().membership().controllersOr(context.initialControllerIds()));
         session = new BrokerSession(
                 identity.brokerId(),
                 registration,
@@ -90,7 +104,7 @@ final class ControlPlane {
                 clock,
                 context.fatal());
 
-        BrokerChannels healthChannels = context.openChannels("health checks", addresses::endpoint);
+        BrokerChannels healthChannels = context.openChannels("health checks", addresses::endpoint, reconnects);
         var reports = new ReportClient(
                 identity, metadata, addresses, transport::isConnected, healthChannels, forwarding.requests());
         var sources = new BrokerInspector.Sources(

@@ -120,7 +120,8 @@ final class Membership implements RollbackDetector.Host, AutoCloseable {
         return detector;
     }
 
-    private MetadataImage image() {
+    @Override
+    public MetadataImage image() {
         Broker running = broker;
         return running == null ? storage.loaded() : running.image();
     }

@@ -66,6 +66,7 @@ public final class Node implements AutoCloseable {
     private final AtomicReference<@Nullable String> endReason = new AtomicReference<>();
     private volatile @Nullable Membership membership;
     private volatile @Nullable Exception failure;
+    private volatile boolean decommissioned;
     private volatile String waitingFor = "";
     private volatile List<String> divergences = List.of();
 
@@ -121,6 +122,11 @@ public final class Node implements AutoCloseable {
     /** Describes each quarantined directory that may hold acknowledged records which the cluster has lost. */
     public List<String> divergences() {
         return divergences;
+    }
+
+    /** Returns whether the node has ended because its data directory was decommissioned. */
+    public boolean isDecommissioned() {
+        return decommissioned;
     }
 
     /** Returns why there is no broker yet; empty if there is one. */
@@ -180,6 +186,7 @@ public final class Node implements AutoCloseable {
             opened.onClose("HTTP listener", NodeMonitoring.listen(http.get(), this, settings.config())::stop);
         }
         if (directories.recover()) {
+            DecommissionMarker.checkAbsent(ports.files(), settings.dataDirectories());
             join(false);
         } else {
             int nodeId = settings.requireBootstrapOptions();
@@ -203,7 +210,7 @@ public final class Node implements AutoCloseable {
     }
 
     private synchronized void run(Runnable event) {
-        if (closed || failure != null || (formation == null && membership == null)) {
+        if (closed || failure != null || decommissioned || (formation == null && membership == null)) {
             return;
         }
         try {
@@ -275,7 +282,9 @@ public final class Node implements AutoCloseable {
         RollbackDetector detector = current.detector();
         Optional<Eviction> eviction = detector.eviction();
         Broker broker = current.broker();
-        if (eviction.isPresent()) {
+        if (detector.isDecommissioned()) {
+            leave(broker != null);
+        } else if (eviction.isPresent()) {
             quarantine(current, eviction.get());
         } else if (broker != null) {
             detector.maintain();
@@ -292,6 +301,21 @@ public final class Node implements AutoCloseable {
         } else {
             waitingFor = detector.status();
         }
+    }
+
+    /** Stopping is the expected end of a running broker's decommission, but an error for a broker that is started afterwards. */
+    private void leave(boolean wasRunning) throws ConfigException {
+        decommissioned = true;
+        try {
+            DecommissionMarker.write(ports.files(), settings.dataDirectories().getFirst());
+        } catch (IOException e) {
+            LOG.warn("Failed to write {}; the peers will still reject this data directory", DecommissionMarker.FILE, e);
+        }
+        if (!wasRunning) {
+            throw DecommissionMarker.rejection(settings.dataDirectories());
+        }
+        LOG.info("This broker has been decommissioned and stops. Its data directories can be deleted");
+        ports.platform().runDetached("balsa-decommission", () -> end.accept("the broker was decommissioned"));
     }
 
     private void brokerFailed(Membership failed, String reason) {

@@ -2,6 +2,7 @@ package dev.balsa.broker.server;
 
 import dev.balsa.broker.cluster.bootstrap.Prober;
 import dev.balsa.broker.cluster.leadership.LeadershipTable;
+import dev.balsa.broker.cluster.reassignment.MoveThrottle;
 import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataDelta;
 import dev.balsa.broker.metadata.MetadataImage;
@@ -34,7 +35,7 @@ final class Replication {
         addresses = new ClusterAddresses(
                 context.storage().controllers(), metadata, context.settings().controllerAddresses(), prober);
         transport = context.resources().add("peer transport", openTransport(admission));
-        host = context.resources().add("Raft host", openHost());
+        host = context.resources().add("Raft host", openHost(metadata));
         enableFormats(metadata.image());
     }
 
@@ -67,7 +68,7 @@ final class Replication {
                 new Random(context.ports().seeds().getAsLong()));
     }
 
-    private MultiRaftHost openHost() {
+    private MultiRaftHost openHost(MetadataSource metadata) {
         long seed = context.ports().seeds().getAsLong();
         HostPorts ports = new HostPorts(
                 context.storage().logs(),
@@ -75,7 +76,8 @@ final class Replication {
                 context.clock(),
                 group -> new SplittableRandom(seed ^ group.value()),
                 context.threads().coldReads(),
-                context.fatal()::accept);
+                context.fatal()::accept,
+                new MoveThrottle(metadata, context.clock()));
         HostSettings settings = context.settings().host(Runtime.getRuntime().availableProcessors());
         return context.ports().platform().host(settings, ports, context.network());
     }

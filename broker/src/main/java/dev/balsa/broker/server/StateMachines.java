@@ -73,7 +73,7 @@ final class StateMachines {
         leaderships = replication.leaderships;
         producers = new StoredProducers(
                 storage.state(), storage.snapshots(), context.threads().state(), context.fatal());
-        reassignments = new ReassignmentReporter(metadata);
+        reassignments = new ReassignmentReporter(metadata, settings.leaderBalancingDelay());
         replicas = new Replicas(replication.host, partitionPorts());
         topics = new KnownTopics(storage.loaded());
         coordinators = new Coordinators(replication.host, coordinatorPorts());
@@ -91,6 +91,7 @@ final class StateMachines {
     /** Reports completed reassignments and retries pending replica changes. Control thread only. */
     void tick(ControllerLink link, boolean metadataCaughtUp) {
         reassignments.report(link);
+        controller.advanceMoves(context.clock().nanos());
         caughtUp = metadataCaughtUp;
         lifecycle.retry();
     }

@@ -299,8 +299,8 @@ public final class StateMachineRuntime<S, C extends Request<?>, R> implements Gr
         }
         if (pipeline != null) {
             pipeline.tick(nowNanos);
-            reassignment.tick(nowNanos);
         }
+        reassignment.tick(nowNanos);
         checkpointer.tick(nowNanos);
         retention.tick(nowNanos);
     }

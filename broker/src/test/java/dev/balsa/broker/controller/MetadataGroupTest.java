@@ -12,6 +12,8 @@ import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.metadata.ClusterMembership;
+import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataPublisher;
 import dev.balsa.broker.statemachine.Checkpoint;
@@ -36,6 +38,8 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -119,6 +123,37 @@ class MetadataGroupTest {
         commitAll();
         assertEquals(2, reply.get().metadataVersion());
         assertTrue(publisher.image().brokers().containsKey(1));
+    }
+
+    @Test
+    void newControllerContinuesWithTheGoalsOnceItKnowsWhichBrokersAreAlive() {
+        commitAll();
+        var _ = submit(new RegisterBroker(
+                new BrokerRegistration(1, new UUID(1, 1), "h:1", "p:1", "", false, FeatureRange.SUPPORTED)));
+        commitAll();
+        QuorumSurvey survey = new QuorumSurvey(Set.of(1), QuorumSurvey.NONE.controllers(), List.of());
+        var _ = submit(new ControllerCommand.ChangeMembership(
+                new MembershipRequest.Rebalance(OptionalLong.of(1 << 20)), survey, false));
+        commitAll();
+        group.lead(2);
+        commitAll();
+
+        advanceMoves();
+        assertTrue(publisher.image().membership().rebalancing(), "the grace period lasts");
+        nowNanos += 4 * SECOND;
+        advanceMoves();
+        assertTrue(publisher.image().membership().rebalancing(), "the broker is down");
+        liveness.onHeartbeat(1);
+        advanceMoves();
+        advanceMoves();
+        assertEquals(ClusterMembership.INITIAL, publisher.image().membership());
+    }
+
+    private void advanceMoves() {
+        nowNanos += SECOND;
+        controller.advanceMoves(nowNanos);
+        group.run();
+        commitAll();
     }
 
     @Test

@@ -13,6 +13,7 @@ import dev.balsa.raft.ReplicaId;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -27,7 +28,7 @@ public final class RandomMetadataRecords {
 
     /** The records of one entry; never empty. */
     public List<MetadataRecord> next(MetadataImage image) {
-        return switch (random.nextInt(8)) {
+        return switch (random.nextInt(9)) {
             case 0 -> List.of(broker());
             case 1 -> List.of(new ProducerIdsAllocated(image.nextProducerId(), 1 + random.nextInt(1_000), 1));
             case 2 ->
@@ -38,8 +39,25 @@ public final class RandomMetadataRecords {
             case 4 -> image.partitions().isEmpty() ? topic(image) : List.of(reassignment(anyPartition(image)));
             case 5 -> image.partitions().isEmpty() ? topic(image) : List.of(replicas(anyPartition(image)));
             case 6 -> image.topics().isEmpty() ? topic(image) : List.of(configured(anyTopic(image)));
+            case 7 -> image.topics().isEmpty() ? topic(image) : membership(anyTopic(image));
             default -> topic(image);
         };
+    }
+
+    private List<MetadataRecord> membership(TopicImage topic) {
+        ClusterMembership goals = ClusterMembership.INITIAL
+                .withControllers(shuffled(List.of(0, 1, 2, 3), random))
+                .withDecommissioned(new ReplicaId(9, new UUID(9, random.nextInt(3))))
+                .withState(random.nextInt(6), BrokerState.DRAINED)
+                .withState(random.nextInt(6), BrokerState.DECOMMISSIONING)
+                .withRebalancing(random.nextBoolean())
+                .withResizing(Map.of(topic.id(), 1 + random.nextInt(7)))
+                .withFixedSize(topic.id())
+                .withThrottle(random.nextLong(1L << 40));
+        return List.of(
+                new MetadataRecord.MembershipChanged(goals),
+                new MetadataRecord.ReplicationFactorChanged(topic.id(), 1 + random.nextInt(7)),
+                new MetadataRecord.BrokerUnregistered(3 + random.nextInt(3)));
     }
 
     private MetadataRecord broker() {

@@ -121,6 +121,33 @@ class ReassignmentTest {
     }
 
     @Test
+    void replicaThatWasRemovedWhileItsBrokerWasDownIsDeleted() throws Exception {
+        try (LocalBrokers brokers = new LocalBrokers(directory, 3, 1)) {
+            for (int id = 1; id <= 3; id++) {
+                brokers.start(id);
+            }
+            BrokerCalls.awaitReady(brokers);
+            BrokerCalls.create(brokers, 1, TOPIC, 1, 3);
+            Awaitility.await()
+                    .atMost(Duration.ofSeconds(30))
+                    .until(() -> BrokerCalls.cluster(brokers, 1).getHealthy());
+            brokers.kill(3);
+            reassign(brokers, 1, 2);
+            awaitReplicas(brokers, 1, 2);
+            // A new leader does not know the former members.
+            brokers.stop(2);
+            brokers.start(2);
+
+            brokers.start(3);
+
+            Awaitility.await()
+                    .atMost(Duration.ofSeconds(30))
+                    .until(() -> Files.notExists(
+                            brokers.directory(3).resolve("topics").resolve(TOPIC + "-0")));
+        }
+    }
+
+    @Test
     void transfersLeadership() throws Exception {
         try (LocalBrokers brokers = new LocalBrokers(directory, 3, 3)) {
             for (int id = 1; id <= 3; id++) {

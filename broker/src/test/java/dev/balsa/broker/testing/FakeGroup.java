@@ -193,8 +193,8 @@ public final class FakeGroup implements RaftGroup {
     /** Simulates a peer that is installing a snapshot and needs all entries after this index. */
     public void pin(long index, long ticksSinceContact) {
         pinnedIndex = index;
-        peers = List.of(
-                new PeerStatus(replica(2), PeerStatus.MemberType.VOTER, index, ticksSinceContact, false, true, false));
+        peers = List.of(new PeerStatus(
+                replica(2), PeerStatus.MemberType.VOTER, index, ticksSinceContact, false, true, false, true));
     }
 
     /** Sets whether proposal callbacks are delayed. */

@@ -28,7 +28,7 @@ public final class ProcessCluster implements AutoCloseable {
     private static final long COMMAND_TIMEOUT_SECONDS = 120;
 
     private final Path home;
-    private final int brokers;
+    private volatile int brokers;
     private final PortBlock ports;
     private final List<String> configs;
     private final Thread shutdownHook;
@@ -75,6 +75,11 @@ public final class ProcessCluster implements AutoCloseable {
         }
         configs.forEach(config -> arguments.addAll(List.of("--config", config)));
         return balsa(arguments.toArray(String[]::new)).expectSuccess();
+    }
+
+    /** Makes the next {@link #up} add brokers. */
+    public void growTo(int count) {
+        brokers = count;
     }
 
     public Path directory() {

@@ -35,6 +35,7 @@ final class ClusterSimulator {
      * @param threads seeds to run in parallel
      * @param operatorFaults whether to add operator faults and crashes during bootstrap
      * @param transactions whether to run the transactional workload
+     * @param membership whether to change brokers, controllers and placement
      * @param isReplay whether a single seed is replayed
      * @param onlyFaults ids of the faults to keep in a replay; null for all
      * @param history output file for the history of a replay; null for none
@@ -47,6 +48,7 @@ final class ClusterSimulator {
             int threads,
             boolean operatorFaults,
             boolean transactions,
+            boolean membership,
             boolean isReplay,
             @Nullable SortedSet<Integer> onlyFaults,
             @Nullable Path history,
@@ -60,6 +62,7 @@ final class ClusterSimulator {
         BrokerLogging.install();
         VirtualOptions options = (request.operatorFaults() ? VirtualOptions.OPERATOR_FAULTS : VirtualOptions.DEFAULT)
                 .withBrokers(request.nodes())
+                .withMembership(request.membership())
                 .withTransactions(request.transactions());
         return request.isReplay() ? replay(request, options, terminal) : runSeeds(request, options, terminal);
     }

@@ -16,7 +16,7 @@ final class LoadOption {
             names = "--load",
             paramLabel = "NAME,...",
             split = ",",
-            description = "Workloads to run, see balsa chaos list (default: all).")
+            description = "Workloads to run, see balsa chaos list (default: all but membership).")
     private List<String> names = new ArrayList<>();
 
     /** @throws CommandFailure if a workload name is unknown */
@@ -30,7 +30,7 @@ final class LoadOption {
                     .orElseThrow(() -> new CommandFailure(
                             ExitCode.USAGE,
                             "there is no load " + name,
-                            "one or more of " + text(LoadKind.all()) + ", separated by commas")));
+                            "one or more of " + text(EnumSet.allOf(LoadKind.class)) + ", separated by commas")));
         }
         return kinds;
     }

@@ -102,6 +102,12 @@ final class SimulateCommand implements Callable<Integer> {
     private boolean operatorFaults;
 
     @Option(
+            names = "--membership",
+            description =
+                    "With --cluster: also drain, decommission and add brokers, replace controllers and rebalance.")
+    private boolean membership;
+
+    @Option(
             names = "--load",
             paramLabel = "transactions",
             description = "With --cluster: run transactions and move replicas, instead of the default workload.")
@@ -132,6 +138,9 @@ final class SimulateCommand implements Callable<Integer> {
         require(
                 load == null || load.equals(LoadKind.TRANSACTIONS.text()),
                 "--load must be transactions, or omitted for the default workload");
+        require(
+                !membership || (wholeClusters && !operatorFaults && load == null),
+                "--membership needs --cluster, without --operator-faults or --load");
         require(history == null || (wholeClusters && replayed != null), "--history needs --cluster and --replay");
         SimulationOptions options = SimulationOptions.DEFAULT.withVoters(nodes);
         return faults == null ? options : options.withOnlyFaults(ids(faults));
@@ -184,6 +193,7 @@ final class SimulateCommand implements Callable<Integer> {
                 threads == 0 ? Runtime.getRuntime().availableProcessors() : threads,
                 operatorFaults,
                 load != null,
+                membership,
                 replaySeed != null,
                 faults == null ? null : ids(faults),
                 history,

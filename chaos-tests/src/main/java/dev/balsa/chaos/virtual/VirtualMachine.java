@@ -2,6 +2,8 @@ package dev.balsa.chaos.virtual;
 
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ConfigReader;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.server.Broker;
 import dev.balsa.broker.server.BrokerPorts;
 import dev.balsa.broker.server.BrokerSettings;
 import dev.balsa.broker.server.Node;
@@ -66,6 +68,7 @@ final class VirtualMachine {
     private Misconfiguration mistake = Misconfiguration.NONE;
     private @Nullable Backup backup;
     private boolean mayBeRolledBack;
+    private boolean changesMembership;
     private int disruptions;
     private long operationsAtStart = -1;
     private long startupOperations;
@@ -95,6 +98,17 @@ final class VirtualMachine {
     /** Sets the addresses for the following starts. */
     void configure(Misconfiguration mistake) {
         this.mistake = mistake;
+    }
+
+    /** Balances leaders within a simulated run, and rejoins with an empty disk after a decommission. */
+    void enableMembershipChanges() {
+        changesMembership = true;
+    }
+
+    /** Returns the broker's metadata; empty while there is no broker. */
+    MetadataImage image() {
+        Broker broker = process == null || node == null ? null : node.broker();
+        return broker == null ? MetadataImage.EMPTY : broker.image();
     }
 
     /** Returns the replicas of the process; empty while it is stopped or paused. */
@@ -182,6 +196,8 @@ final class VirtualMachine {
                         "4",
                         "raft.loops",
                         "1",
+                        "leader.rebalance.delay.ms",
+                        changesMembership ? "2000" : "20000",
                         "offsets.topic.num.partitions",
                         "2",
                         "transaction.state.log.num.partitions",
@@ -219,7 +235,10 @@ final class VirtualMachine {
         if (reason != null && process == self) {
             end(self);
             disk = disk.afterKill();
-            if (mistake == Misconfiguration.NONE) {
+            if (changesMembership && reason.contains("was decommissioned")) {
+                wipe();
+                start();
+            } else if (mistake == Misconfiguration.NONE) {
                 exitListener.onExit(this, reason);
             }
         }

@@ -27,6 +27,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Simulates one seed: cluster formation, a workload under faults, a healed phase that must make progress, and a final
@@ -45,6 +46,7 @@ public final class VirtualRun {
     private static final long LAST_CALLS_MS = RawClient.MAX_TIMEOUT_MS + 1_000;
 
     private static final long FINAL_READ_MS = 30_000;
+    private static final long SETTLE_MS = 60_000;
     /** Operator faults take many seconds each, and a lighter load keeps such a seed cheap. */
     private static final int OPERATOR_SLOWDOWN = 10;
 
@@ -73,6 +75,7 @@ public final class VirtualRun {
     private final VirtualClientProcess adminProcess;
     private final VirtualAdmin admin;
     private final VirtualInjector injector;
+    private final @Nullable VirtualMembership membership;
 
     private VirtualRun(long seed, VirtualOptions options) {
         this.seed = seed;
@@ -82,7 +85,7 @@ public final class VirtualRun {
         network = new VirtualNetwork(world);
         int brokers = options.brokers() > 0
                 ? options.brokers()
-                : (world.random("size").chance(0.8) ? 3 : 5);
+                : (world.random("size").chance(0.8) && !options.membership() ? 3 : 5);
         plan = plan(seed, options);
         history = new VirtualHistory(world, header(brokers, options));
         for (int id = 1; id <= brokers; id++) {
@@ -93,13 +96,14 @@ public final class VirtualRun {
                 network,
                 WorkloadContext.of(history, TOPIC, PARTITIONS, GROUP),
                 machines.stream().map(VirtualMachine::id).toList(),
-                options.operatorFaults() > 0 ? OPERATOR_SLOWDOWN : 1);
+                options.operatorFaults() > 0 || options.membership() ? OPERATOR_SLOWDOWN : 1);
         workload = new VirtualWorkload(context);
         adminProcess = context.newProcess();
         admin = new VirtualAdmin(adminProcess, context.workload(), machines);
         watcherProcess = context.newProcess();
         watcher = new LeaderWatcher(watcherProcess, context.workload(), transactionalIds(options));
         injector = new VirtualInjector(world, network, history, machines, watcher, workload, admin);
+        membership = options.membership() ? new VirtualMembership(context, machines) : null;
     }
 
     static long us(long ms) {
@@ -112,10 +116,12 @@ public final class VirtualRun {
         if (given != null) {
             return given;
         }
+        // A membership change needs a few seconds with a controller.
+        int stretch = options.membership() ? 3 : 1;
         PlanOptions ordinary = new PlanOptions(
-                options.faultsMs(),
+                stretch * options.faultsMs(),
                 GAP_MIN_MS,
-                GAP_MAX_MS,
+                stretch * GAP_MAX_MS,
                 PERIOD_MS,
                 0,
                 0,
@@ -143,7 +149,7 @@ public final class VirtualRun {
                 options.replayCommand(seed),
                 "1970-01-01T00:00:00Z",
                 false,
-                options.operatorFaults() > 0
+                options.operatorFaults() > 0 || options.membership()
                         ? new HistoryHeader.MinimumActivity(MIN_OPERATOR_OPERATIONS, 1)
                         : HistoryHeader.MinimumActivity.DEFAULT,
                 HistoryHeader.Limits.DEFAULT);
@@ -218,11 +224,23 @@ public final class VirtualRun {
         } else {
             workload.start();
         }
+        if (membership != null) {
+            membership.start();
+        }
         advance(QUIET_MS);
         phase(Phase.FAULTS);
         injector.schedule(plan);
         advanceUntil(injector::isFinished);
         phase(Phase.HEALED);
+        if (membership != null) {
+            membership.finish();
+            await("the membership changes are complete", SETTLE_MS, membership::isSettled);
+            awaitHealthy();
+            await(
+                    "every partition is led by its preferred leader, and removed replicas are deleted",
+                    SETTLE_MS,
+                    membership::isTidy);
+        }
         awaitHealthy();
         advance(HEALED_MS);
         adminProcess.stop();

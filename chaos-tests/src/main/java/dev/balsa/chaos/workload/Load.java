@@ -110,6 +110,8 @@ public final class Load implements AutoCloseable {
                 }
             }
             case ADMIN -> other(kind, QUERIES_PER_SECOND, raw(process -> new TopicChurn(process, context)));
+            case MEMBERSHIP ->
+                other(kind, MOVES_PER_SECOND, raw(process -> new MembershipChurn(process, context, false)));
             case MOVES -> other(kind, MOVES_PER_SECOND, process -> new Reassigner(process, context, admin()));
             case TRANSACTIONS -> transactions(sendsPerSecond);
         }

@@ -16,6 +16,7 @@ public enum LoadKind {
     MEMBERS("group members over raw gRPC, which crash without leaving the group"),
     REGISTER("topic configs, checked as linearizable registers"),
     ADMIN("topics created, expanded, altered and deleted, and described after each step"),
+    MEMBERSHIP("drains, controller changes, throttled rebalances and changes of the replication factor; not a default"),
     MOVES("leadership transfers and partition reassignments under load"),
     TRANSACTIONS(
             "transactions that commit, abort, time out and are fenced, with late requests, and read_committed consumers");
@@ -46,9 +47,9 @@ public enum LoadKind {
         return kinds.contains(TRANSACTIONS) ? new TransactionLoad(group).ids() : List.of();
     }
 
-    /** Returns all workloads. */
+    /** Returns the default workloads: all that leave the cluster's brokers, controllers and other topics as they are. */
     public static Set<LoadKind> all() {
-        return EnumSet.allOf(LoadKind.class);
+        return EnumSet.complementOf(EnumSet.of(MEMBERSHIP));
     }
 
     public static Optional<LoadKind> ofText(String text) {

@@ -9,6 +9,7 @@ import dev.balsa.proto.v1.ClusterServiceGrpc;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.GroupServiceGrpc;
 import dev.balsa.proto.v1.MaintenanceServiceGrpc;
+import dev.balsa.proto.v1.MembershipServiceGrpc;
 import dev.balsa.proto.v1.MetadataServiceGrpc;
 import dev.balsa.proto.v1.OffsetServiceGrpc;
 import dev.balsa.proto.v1.PartitionServiceGrpc;
@@ -55,6 +56,7 @@ class RequestFuzzTest {
             GroupServiceGrpc.getServiceDescriptor(),
             HealthGrpc.getServiceDescriptor(),
             MaintenanceServiceGrpc.getServiceDescriptor(),
+            MembershipServiceGrpc.getServiceDescriptor(),
             MetadataServiceGrpc.getServiceDescriptor(),
             OffsetServiceGrpc.getServiceDescriptor(),
             PartitionServiceGrpc.getServiceDescriptor(),

@@ -1,14 +1,16 @@
 package dev.balsa.cli.cluster;
 
+import dev.balsa.cli.membership.RebalanceCommand;
 import picocli.CommandLine.Command;
 
 @Command(
         name = "cluster",
-        description = "Inspects, upgrades and recovers the cluster.",
+        description = "Inspects, rebalances, upgrades and recovers the cluster.",
         subcommands = {
             StatusCommand.class,
             HealthCommand.class,
             DisksCommand.class,
+            RebalanceCommand.class,
             FeaturesCommand.class,
             RecoverCommand.class
         })

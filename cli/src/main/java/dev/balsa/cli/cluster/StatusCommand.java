@@ -10,6 +10,7 @@ import dev.balsa.client.admin.BrokerDescription;
 import dev.balsa.client.admin.ClusterDescription;
 import java.io.IOException;
 import java.util.LinkedHashMap;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -52,7 +53,10 @@ final class StatusCommand implements Callable<Integer> {
         for (BrokerDescription broker : cluster.brokers()) {
             table.row(
                     broker.id(),
-                    broker.alive() ? "alive" : "dead",
+                    (broker.alive() ? "alive" : "dead")
+                            + (broker.state().equals("ACTIVE")
+                                    ? ""
+                                    : ", " + broker.state().toLowerCase(Locale.ROOT)),
                     broker.endpoint(),
                     broker.peerEndpoint(),
                     broker.controllerVoter() ? "controller" : "broker",
@@ -105,6 +109,8 @@ final class StatusCommand implements Callable<Integer> {
         document.put("id", broker.id());
         document.put("alive", broker.alive());
         document.put("endpoint", broker.endpoint());
+        document.put("state", broker.state());
+        document.put("rack", broker.rack());
         document.put("peer_endpoint", broker.peerEndpoint());
         document.put("incarnation", broker.incarnation());
         document.put("controller_voter", broker.controllerVoter());

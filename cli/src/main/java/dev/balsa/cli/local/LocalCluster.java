@@ -1,5 +1,6 @@
 package dev.balsa.cli.local;
 
+import dev.balsa.broker.server.DecommissionMarker;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.log.directory.Provisioning;
@@ -128,6 +129,13 @@ final class LocalCluster {
             DurableFile.write(config, options + "\n" + votersOption(layout) + "\n");
         }
         return true;
+    }
+
+    /** Returns the ids of the brokers that have not been decommissioned. */
+    List<Integer> members() {
+        return layout.brokerIds().stream()
+                .filter(id -> !Files.exists(data(layout, id).resolve(DecommissionMarker.FILE)))
+                .toList();
     }
 
     private boolean isLost(int brokerId) throws IOException {

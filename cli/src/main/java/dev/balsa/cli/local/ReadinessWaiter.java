@@ -37,16 +37,16 @@ final class ReadinessWaiter {
 
     void await(Duration timeout) throws IOException {
         long deadlineNanos = System.nanoTime() + timeout.toNanos();
-        for (int id : cluster.layout().brokerIds()) {
+        for (int id : cluster.members()) {
             await(id, deadlineNanos);
-            terminal.progress(
-                    "broker " + id + " is ready on " + cluster.layout().endpoint(id));
+            terminal.progress("broker " + id
+                    + (isMember(id) ? " is ready on " + cluster.layout().endpoint(id) : " was decommissioned"));
         }
     }
 
     private void await(int brokerId, long deadlineNanos) throws IOException {
         // Probe with a plain socket first: on a small machine, loading gRPC here delays the brokers' startup.
-        while (!isListening(brokerId)) {
+        while (!isListening(brokerId) && isMember(brokerId)) {
             checkProgress(brokerId, deadlineNanos);
             LockSupport.parkNanos(POLL_NANOS);
         }
@@ -54,7 +54,7 @@ final class ReadinessWaiter {
                 .disableRetry()
                 .build();
         try {
-            while (!isReady(channel)) {
+            while (!isReady(channel) && isMember(brokerId)) {
                 checkProgress(brokerId, deadlineNanos);
                 LockSupport.parkNanos(POLL_NANOS);
                 channel.resetConnectBackoff();
@@ -67,7 +67,7 @@ final class ReadinessWaiter {
     /** Watches all brokers while waiting for one, since that one cannot become ready without a quorum. */
     private void checkProgress(int brokerId, long deadlineNanos) throws IOException {
         for (int id : cluster.layout().brokerIds()) {
-            if (cluster.running(id).isPresent()) {
+            if (cluster.running(id).isPresent() || !isMember(id)) {
                 continue;
             }
             if (launcher.hasStarted(id)) {
@@ -86,6 +86,11 @@ final class ReadinessWaiter {
                     "wait and run balsa up again, or read "
                             + cluster.process(brokerId).log());
         }
+    }
+
+    /** A broker that was decommissioned while it was down learns of that when it starts. */
+    private boolean isMember(int brokerId) {
+        return cluster.members().contains(brokerId);
     }
 
     private boolean isListening(int brokerId) {

@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -69,7 +70,7 @@ public final class UpCommand implements Callable<Integer> {
         LocalCluster cluster = LocalCluster.openOrCreate(chosen, new LocalCluster.Spec(brokers, port, configs));
         ClusterLayout layout = cluster.layout();
         BrokerLauncher launcher = new BrokerLauncher(cluster, terminal);
-        for (int id : layout.brokerIds()) {
+        for (int id : cluster.members()) {
             if (cluster.running(id).isEmpty()) {
                 launcher.start(id);
             }
@@ -77,15 +78,16 @@ public final class UpCommand implements Callable<Integer> {
         Profile profile = Profile.load(System.getenv());
         profile.save(layout.bootstrap(), chosen);
         new ReadinessWaiter(cluster, terminal, launcher).await(TIMEOUT);
-        report(layout, launcher, cluster.httpUrls());
+        report(layout, cluster.members(), launcher, cluster.httpUrls());
         return ExitCode.OK;
     }
 
-    private void report(ClusterLayout layout, BrokerLauncher launcher, List<String> httpUrls) {
+    private void report(ClusterLayout layout, List<Integer> members, BrokerLauncher launcher, List<String> httpUrls) {
+        String bootstrap = members.stream().map(layout::endpoint).collect(Collectors.joining(","));
         terminal.line(
                 launcher.isEmpty()
-                        ? layout.brokers() + " brokers are already running: " + layout.bootstrap()
-                        : layout.brokers() + " brokers are ready: " + layout.bootstrap());
+                        ? members.size() + " brokers are already running: " + bootstrap
+                        : members.size() + " brokers are ready: " + bootstrap);
         if (!httpUrls.isEmpty()) {
             terminal.line("HTTP (/metrics, /healthz, /readyz): " + String.join(" ", httpUrls));
         }
@@ -93,8 +95,8 @@ public final class UpCommand implements Callable<Integer> {
         terminal.line("");
         terminal.line("Try next:");
         String balsa = System.getProperty("balsa.called", "balsa");
-        terminal.line("  " + balsa + " topic create logs --partitions 6 --replication-factor "
-                + Math.min(3, layout.brokers()));
+        terminal.line(
+                "  " + balsa + " topic create logs --partitions 6 --replication-factor " + Math.min(3, members.size()));
         terminal.line("  echo hello | " + balsa + " produce logs");
         terminal.line("  " + balsa + " consume logs --from earliest --until-end");
         terminal.line("  " + balsa + " cluster status");

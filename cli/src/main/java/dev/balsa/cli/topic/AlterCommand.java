@@ -5,11 +5,14 @@ import dev.balsa.cli.Connection;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.OutputFormat;
 import dev.balsa.cli.Terminal;
+import dev.balsa.cli.membership.Moves;
 import dev.balsa.client.admin.BalsaAdmin;
+import dev.balsa.client.admin.TopicDescription;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -17,12 +20,13 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "alter",
-        description = "Atomically sets topic options or resets them to their defaults.",
+        description = "Atomically sets or resets topic options, or changes the replication factor.",
         footer = {
             "",
             "Examples:",
             "  balsa topic alter logs --config retention.ms=86400000 --config segment.bytes=64MiB",
-            "  balsa topic alter logs --delete-config retention.ms"
+            "  balsa topic alter logs --delete-config retention.ms",
+            "  balsa topic alter logs --replication-factor 5 --throttle 50MiB"
         })
 final class AlterCommand implements Callable<Integer> {
     @Mixin
@@ -50,14 +54,64 @@ final class AlterCommand implements Callable<Integer> {
             description = "An option to reset to its default; may be repeated.")
     private List<String> deleted = List.of();
 
+    @Option(
+            names = {"-r", "--replication-factor"},
+            paramLabel = "N",
+            description =
+                    "Add or remove replicas of all partitions while they stay online. Also works for internal topics.")
+    private @Nullable Integer replicationFactor;
+
+    @Mixin
+    private Moves moves = new Moves();
+
     @Override
     public Integer call() throws IOException {
+        if (replicationFactor != null) {
+            return resize(replicationFactor);
+        }
+        if (moves.isRequested()) {
+            throw new CommandFailure(
+                    ExitCode.USAGE,
+                    "--dry-run and --throttle apply to --replication-factor only",
+                    "the same command without them");
+        }
         if (configs.isEmpty() && deleted.isEmpty()) {
             throw new CommandFailure(
-                    ExitCode.USAGE, "no changes specified", "--config KEY=VALUE or --delete-config KEY");
+                    ExitCode.USAGE,
+                    "no changes specified",
+                    "--config KEY=VALUE, --delete-config KEY or --replication-factor N");
         }
         try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
             TopicView.show(admin.alterTopic(topic, configs, deleted), terminal, format);
+        }
+        return ExitCode.OK;
+    }
+
+    private int resize(int factor) throws IOException {
+        if (!configs.isEmpty() || !deleted.isEmpty()) {
+            throw new CommandFailure(
+                    ExitCode.USAGE, "options and the replication factor cannot change together", "two commands");
+        }
+        if (factor == 1 || factor == 2) {
+            terminal.progress("warning: with replication factor " + factor + ", the loss of one broker stops writes");
+        }
+        try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
+            if (moves.run(
+                    admin,
+                    terminal,
+                    format,
+                    options -> admin.membership().changeReplicationFactor(topic, factor, options),
+                    status -> !status.replicationFactors().containsKey(topic))) {
+                TopicDescription changed = admin.describeTopic(topic);
+                if (changed.partitions().stream()
+                        .anyMatch(partition -> partition.replicas().size() != factor)) {
+                    throw new CommandFailure(
+                            ExitCode.CONFLICT,
+                            "the change was cancelled or replaced by another",
+                            "balsa topic describe " + topic);
+                }
+                TopicView.show(changed, terminal, format);
+            }
         }
         return ExitCode.OK;
     }

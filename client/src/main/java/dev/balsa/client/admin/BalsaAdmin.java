@@ -362,6 +362,11 @@ public final class BalsaAdmin implements AutoCloseable {
         return new TransactionAdmin(calls);
     }
 
+    /** Growing, shrinking and balancing the cluster; usable until this client is closed. */
+    public MembershipAdmin membership() {
+        return new MembershipAdmin(calls);
+    }
+
     /** Upgrades and disaster recovery; usable until this client is closed. */
     public MaintenanceAdmin maintenance() {
         return new MaintenanceAdmin(calls);

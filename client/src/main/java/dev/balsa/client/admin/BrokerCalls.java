@@ -255,6 +255,7 @@ final class BrokerCalls implements AutoCloseable {
                     REASON_TOO_FEW_BROKERS,
                     REASON_INVALID_CONFIG,
                     REASON_UNKNOWN_BROKER,
+                    REASON_QUORUM_AT_RISK,
                     REASON_OFFSET_OUT_OF_RANGE,
                     REASON_RECORD_TOO_LARGE,
                     REASON_INVALID_RECORD,

@@ -12,6 +12,8 @@ package dev.balsa.client.admin;
  * @param disk last reported state: OPEN, CONGESTED, READ_ONLY (full) or FAILED; empty if unknown
  * @param damagedRanges corrupt ranges awaiting repair
  * @param repairedRanges ranges repaired from peers since startup
+ * @param rack its {@code broker.rack}; empty if unset
+ * @param state ACTIVE, DRAINED or DECOMMISSIONING
  */
 public record BrokerDescription(
         int id,
@@ -25,4 +27,6 @@ public record BrokerDescription(
         int replicas,
         String disk,
         int damagedRanges,
-        long repairedRanges) {}
+        long repairedRanges,
+        String rack,
+        String state) {}

@@ -71,7 +71,9 @@ final class ResponseMapper {
                         broker.getReplicas(),
                         broker.getDisk(),
                         broker.getDamagedRanges(),
-                        broker.getRepairedRanges()))
+                        broker.getRepairedRanges(),
+                        broker.getRack(),
+                        broker.getState().isEmpty() ? "ACTIVE" : broker.getState()))
                 .toList();
         return new ClusterDescription(
                 response.getClusterId(),
@@ -134,7 +136,7 @@ final class ResponseMapper {
                 replica.getHighWatermark());
     }
 
-    private static TopicPartition partition(dev.balsa.proto.v1.TopicPartition partition) {
+    static TopicPartition partition(dev.balsa.proto.v1.TopicPartition partition) {
         return new TopicPartition(partition.getTopic(), partition.getPartition());
     }
 

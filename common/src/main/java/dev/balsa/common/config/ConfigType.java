@@ -125,7 +125,12 @@ public record ConfigType<T>(String range, Function<Object, T> parser) {
         }
     }
 
-    private static long parseBytes(String text) {
+    /**
+     * Parses a number of bytes, optionally followed by KiB, MiB or GiB.
+     *
+     * @throws IllegalArgumentException if the text is malformed or negative
+     */
+    public static long parseBytes(String text) {
         int shift = 0;
         if (text.endsWith("KiB")) {
             shift = 10;

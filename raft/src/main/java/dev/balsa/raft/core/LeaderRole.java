@@ -383,7 +383,8 @@ final class LeaderRole implements RoleState {
                 state.tick() - peer.contactTick(),
                 membership.isCaughtUp(peer),
                 peer.state() == PeerProgress.State.SNAPSHOT,
-                peer.state() == PeerProgress.State.REPLICATE);
+                peer.state() == PeerProgress.State.REPLICATE,
+                !peer.disk().shouldNotLead());
     }
 
     // ---- reads and transfer -------------------------------------------------------------------------------------

@@ -11,6 +11,7 @@ import dev.balsa.raft.ReplicaId;
  * @param isCaughtUp it has the entries committed at the last heartbeat, as required to promote a learner
  * @param isInstallingSnapshot the leader is sending it a snapshot
  * @param isReplicating its log is known to match the leader's, so the leader neither probes it nor sends it a snapshot
+ * @param mayLead its disk is neither full, corrupt nor slow
  */
 public record PeerStatus(
         ReplicaId replica,
@@ -19,7 +20,8 @@ public record PeerStatus(
         long ticksSinceContact,
         boolean isCaughtUp,
         boolean isInstallingSnapshot,
-        boolean isReplicating) {
+        boolean isReplicating,
+        boolean mayLead) {
     public enum MemberType {
         VOTER,
         LEARNER,

@@ -215,6 +215,10 @@ final class GroupLoop {
         outbox.add(message);
     }
 
+    CatchUpThrottle throttle() {
+        return ports.throttle();
+    }
+
     BlockingIo blockingIo() {
         return blockingIo;
     }

@@ -18,4 +18,17 @@ public record HostPorts(
         MonotonicClock clock,
         Function<GroupId, RandomGenerator> random,
         Executor blockingIo,
-        HostFailureListener failures) {}
+        HostFailureListener failures,
+        CatchUpThrottle throttle) {
+
+    /** Ports of a host that throttles nothing. */
+    public HostPorts(
+            LogStore store,
+            PeerTransport transport,
+            MonotonicClock clock,
+            Function<GroupId, RandomGenerator> random,
+            Executor blockingIo,
+            HostFailureListener failures) {
+        this(store, transport, clock, random, blockingIo, failures, CatchUpThrottle.NONE);
+    }
+}

@@ -16,6 +16,7 @@ import dev.balsa.raft.core.Role;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
+import dev.balsa.raft.message.RaftMessage;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.List;
@@ -75,11 +76,11 @@ final class HostedGroup implements RaftGroup {
         this.self = log.descriptor().self();
         this.ticks = new GroupTicks(this, loop.ticks(), loop.deadlines(), core, settings.electionTicksMin());
         this.events = new ListenerEventQueue(core, effects);
-        this.peerReads = new PeerReads(this, loop.blockingIo());
+        this.peerReads = new PeerReads(this, loop.blockingIo(), loop.throttle());
         this.delivery = new CommitDelivery(
                 this, core, loop.blockingIo(), loop.settings().deliveryBytes(), entries, applied);
         this.installer = new SnapshotInstaller(this, loop.blockingIo(), delivery);
-        this.snapshotReads = new SnapshotReads(this, loop.blockingIo());
+        this.snapshotReads = new SnapshotReads(this, loop.blockingIo(), loop.throttle());
         this.diskMonitor = new DiskStateMonitor(this);
         this.monitor = new ReplicaMonitor(log, core, loop::countElections);
         this.appliedAtStart = applied.index();
@@ -145,6 +146,17 @@ final class HostedGroup implements RaftGroup {
     @Override
     public void changeMembership(Configuration configuration, ChangeCallback done) {
         request(new Input.ChangeMembership(calls.add(done), configuration));
+    }
+
+    @Override
+    public void requestReplication(List<ReplicaId> replicas) {
+        RaftMessage hello = hello();
+        replicas.forEach(replica -> loop.post(new GroupMessage(id, self, replica, hello)));
+    }
+
+    private RaftMessage hello() {
+        RaftStatus status = status();
+        return new RaftMessage.ObserverHello(status.term(), status.lastIndex(), status.lastTerm());
     }
 
     private void request(Input input) {
@@ -256,6 +268,20 @@ final class HostedGroup implements RaftGroup {
         return core.role() == Role.LEADER;
     }
 
+    boolean isThrottled(ReplicaId peer) {
+        return loop.throttle().appliesTo(id, peer)
+                && core.status().configuration().learners().contains(peer);
+    }
+
+    void addObserver(ReplicaId replica) {
+        // A hello from a known peer would count as contact, and could hide the loss of the quorum.
+        if (isLeader()
+                && !replica.equals(self)
+                && peers().stream().noneMatch(peer -> peer.replica().equals(replica))) {
+            step(new Input.Received(replica, hello()));
+        }
+    }
+
     boolean isRunning() {
         return !isHalted && !isStopping;
     }
@@ -314,6 +340,7 @@ final class HostedGroup implements RaftGroup {
                 installer.onLogResetStarted(persist.seq(), snapshot);
             }
             loop.write(this, persist);
+            peerReads.onAppended(persist.entries());
         }
         effects.sends().forEach(this::post);
         effects.reads().forEach(peerReads::submit);

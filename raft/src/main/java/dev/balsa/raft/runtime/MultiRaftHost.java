@@ -1,6 +1,7 @@
 package dev.balsa.raft.runtime;
 
 import dev.balsa.raft.GroupId;
+import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.EntryFactory;
 import dev.balsa.raft.core.Input;
 import dev.balsa.raft.core.RaftCore;
@@ -179,6 +180,17 @@ public final class MultiRaftHost implements RaftHost {
                 .toArray(CompletableFuture<?>[]::new));
     }
 
+    /**
+     * Makes the local leader of a group replicate to a replica that it does not know. An observer normally asks by itself, but cannot if all the voters
+     * that it remembers have left, or if it missed its own removal.
+     */
+    public void addObserver(GroupId id, ReplicaId replica) {
+        HostedGroup group = groups.get(id);
+        if (group != null) {
+            group.execute(() -> group.addObserver(replica));
+        }
+    }
+
     /** The number of messages dropped since startup because their recipient is not hosted here. */
     public long droppedMessages() {
         return loops.stream().mapToLong(GroupLoop::droppedMessages).sum();
@@ -247,6 +259,13 @@ public final class MultiRaftHost implements RaftHost {
                 ports.failures().onHostFailed(cause);
             }
         };
-        return new HostPorts(ports.store(), ports.transport(), ports.clock(), ports.random(), ports.blockingIo(), once);
+        return new HostPorts(
+                ports.store(),
+                ports.transport(),
+                ports.clock(),
+                ports.random(),
+                ports.blockingIo(),
+                once,
+                ports.throttle());
     }
 }

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -15,20 +16,32 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads segments for a group's lagging peers, one read at a time per peer. A rejected or failed read completes empty on
- * the next tick rather than immediately, so that the core's retries cannot spin.
+ * the next tick rather than immediately, so that the core's retries cannot spin. A throttled read waits for its budget.
  */
 final class PeerReads {
     /** Enough attempts to outlast a transient fault, such as running out of file descriptors. */
     private static final int FAILURES_TO_HALT = 3;
 
+    /** Small reads keep the bursts short that compete with client traffic. */
+    private static final int THROTTLED_READ_BYTES = 256 << 10;
+
+    /** A learner that needs no read for this long has caught up or stalled. */
+    private static final int CATCH_UP_IDLE_TICKS = 10;
+
     private final HostedGroup group;
     private final BlockingIo reads;
+    private final CatchUpThrottle throttle;
     private final Set<ReplicaId> busy = new HashSet<>();
     private final Map<ReplicaId, Effects.Read> next = new HashMap<>();
     private final List<Effects.Read> deferred = new ArrayList<>();
+    private final Map<ReplicaId, Effects.Read> throttled = new LinkedHashMap<>();
+    /** The throttled learners, and the ticks since each one last needed a read. */
+    private final Map<ReplicaId, Integer> catchingUp = new HashMap<>();
+
     private int consecutiveFailures;
 
-    PeerReads(HostedGroup group, BlockingIo reads) {
+    PeerReads(HostedGroup group, BlockingIo reads, CatchUpThrottle throttle) {
+        this.throttle = throttle;
         this.group = group;
         this.reads = reads;
     }
@@ -43,10 +56,30 @@ final class PeerReads {
     }
 
     boolean isIdle() {
-        return deferred.isEmpty();
+        return deferred.isEmpty() && catchingUp.isEmpty();
+    }
+
+    /** Adds new entries to the budget of the throttled learners. Otherwise they would never catch up with writes above the throttle. */
+    void onAppended(List<Entry> entries) {
+        if (!catchingUp.isEmpty()) {
+            throttle.release(catchingUp.size() * sizeBytes(entries));
+        }
+    }
+
+    private static long sizeBytes(List<Entry> entries) {
+        return entries.stream().mapToLong(Entry::sizeBytes).sum();
     }
 
     void tick() {
+        if (!catchingUp.isEmpty()) {
+            catchingUp.replaceAll((_, ticks) -> ticks + 1);
+            catchingUp.values().removeIf(ticks -> ticks > CATCH_UP_IDLE_TICKS);
+        }
+        if (!throttled.isEmpty()) {
+            List<Effects.Read> waiting = group.isLeader() ? List.copyOf(throttled.values()) : List.of();
+            throttled.clear();
+            waiting.forEach(this::submit);
+        }
         if (deferred.isEmpty()) {
             return;
         }
@@ -56,15 +89,27 @@ final class PeerReads {
     }
 
     private void start(Effects.Read read) {
-        boolean started = reads.submitRead(
-                group.log(),
-                read.fromIndex(),
-                read.maxBytes(),
-                (entries, failure) -> onReadCompleted(read, entries, failure));
+        throttled.remove(read.forPeer());
+        boolean isThrottled = group.isThrottled(read.forPeer());
+        if (isThrottled) {
+            catchingUp.put(read.forPeer(), 0);
+        }
+        int maxBytes = isThrottled ? Math.min(read.maxBytes(), THROTTLED_READ_BYTES) : read.maxBytes();
+        if (isThrottled && !throttle.tryAcquire(maxBytes)) {
+            throttled.put(read.forPeer(), read);
+            return;
+        }
+        boolean started = reads.submitRead(group.log(), read.fromIndex(), maxBytes, (entries, failure) -> {
+            if (isThrottled) {
+                throttle.release(maxBytes - sizeBytes(entries));
+            }
+            onReadCompleted(read, entries, failure);
+        });
         if (started) {
             busy.add(read.forPeer());
             group.onReadStarted();
         } else {
+            throttle.release(isThrottled ? maxBytes : 0);
             deferred.add(read);
         }
     }

@@ -60,6 +60,9 @@ public interface RaftGroup {
      */
     void changeMembership(Configuration configuration, ChangeCallback done);
 
+    /** Asks whichever of these replicas leads to replicate to this one, so that it learns of membership changes that it missed. */
+    default void requestReplication(List<ReplicaId> replicas) {}
+
     /** The replication status of each peer. Empty unless this replica is the leader. */
     List<PeerStatus> peers();
 

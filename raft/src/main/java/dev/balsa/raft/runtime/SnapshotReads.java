@@ -44,10 +44,12 @@ final class SnapshotReads {
 
     private final HostedGroup group;
     private final BlockingIo executor;
+    private final CatchUpThrottle throttle;
     private final Map<ReplicaId, OpenSnapshot> openSnapshots = new LinkedHashMap<>();
     private final List<Effects.ReadSnapshot> deferred = new ArrayList<>();
 
-    SnapshotReads(HostedGroup group, BlockingIo executor) {
+    SnapshotReads(HostedGroup group, BlockingIo executor, CatchUpThrottle throttle) {
+        this.throttle = throttle;
         this.group = group;
         this.executor = executor;
     }
@@ -89,9 +91,17 @@ final class SnapshotReads {
 
     private void start(OpenSnapshot open, Effects.ReadSnapshot read) {
         open.idleTicks = 0;
+        int acquiredBytes = group.isThrottled(read.forPeer()) ? read.maxBytes() : 0;
+        if (acquiredBytes > 0 && !throttle.tryAcquire(acquiredBytes)) {
+            deferred.add(read);
+            return;
+        }
         AtomicReference<byte[]> bytes = new AtomicReference<>(new byte[0]);
         boolean isStarted = executor.submit(() -> bytes.set(open.reader.read(read.maxBytes())), failure -> {
             open.isReading = false;
+            if (acquiredBytes > 0) {
+                throttle.release(acquiredBytes - bytes.get().length);
+            }
             group.onReadCompleted();
             boolean isLast = failure != null || open.isCancelled || open.reader.isAtEnd();
             SnapshotChunk chunk = failure != null || open.isCancelled
@@ -110,6 +120,7 @@ final class SnapshotReads {
             open.isReading = true;
             group.onReadStarted();
         } else {
+            throttle.release(acquiredBytes);
             deferred.add(read);
         }
     }
@@ -125,7 +136,9 @@ final class SnapshotReads {
     void tick(boolean isLeader) {
         List<Effects.ReadSnapshot> retries = List.copyOf(deferred);
         deferred.clear();
-        retries.forEach(this::submit);
+        if (isLeader) {
+            retries.forEach(this::submit);
+        }
         for (Map.Entry<ReplicaId, OpenSnapshot> entry : List.copyOf(openSnapshots.entrySet())) {
             if (!isLeader || ++entry.getValue().idleTicks > MAX_IDLE_TICKS) {
                 close(entry.getKey());

@@ -2,6 +2,7 @@ package dev.balsa.raft.runtime;
 
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.core.ChangeRejectReason;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.core.Role;
 import dev.balsa.raft.membership.Configuration;
@@ -14,6 +15,7 @@ import java.util.Queue;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -74,6 +76,7 @@ final class TestCluster {
     final List<Broker> brokers = new ArrayList<>();
     final StringBuilder trace = new StringBuilder();
     Predicate<Frame> lost = frame -> false;
+    CatchUpThrottle throttle = CatchUpThrottle.NONE;
     long nowNanos = 1_000 * MS;
 
     TestCluster(long seed, int brokerCount, HostSettings settings, RaftSettings raftSettings) {
@@ -113,7 +116,8 @@ final class TestCluster {
                 () -> nowNanos,
                 group -> new Random(seed * 31 + broker.id * 1_000_003L + group.value() * 101 + broker.starts),
                 broker.blockingIo::add,
-                broker.failures::add);
+                broker.failures::add,
+                throttle);
         MultiRaftHost host = MultiRaftHost.stepped(settings, ports);
         broker.host = host;
         for (GroupLog log : broker.store.groups()) {
@@ -200,6 +204,25 @@ final class TestCluster {
                 List.of(texts).stream().map(TestEntries.Text::new).toList();
         RaftGroup handle = broker.listener(group).group;
         handle.execute(() -> handle.propose(token, proposals));
+    }
+
+    /** Commits a membership change. */
+    void changeMembership(Broker leader, GroupId group, Configuration configuration) {
+        AtomicBoolean isCommitted = new AtomicBoolean();
+        RaftGroup handle = leader.listener(group).group;
+        handle.execute(() -> handle.changeMembership(configuration, new ChangeCallback() {
+            @Override
+            public void onCommitted(long index) {
+                isCommitted.set(true);
+            }
+
+            @Override
+            public void onRejected(ChangeRejectReason reason) {}
+
+            @Override
+            public void onUnknownOutcome() {}
+        }));
+        runUntil("the change commits", 1_000, isCommitted::get);
     }
 
     private void runUntilIdle(Broker broker) {

@@ -1,5 +1,6 @@
 package dev.balsa.broker.cluster.bootstrap;
 
+import dev.balsa.broker.config.ControllerVoter;
 import dev.balsa.log.directory.DataDirectory;
 import dev.balsa.proto.internal.v1.NodeState;
 import java.util.ArrayList;
@@ -12,6 +13,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -155,6 +157,10 @@ public final class ClusterFormation implements Discovery {
                     if (revealsDuplicate(peer)) {
                         objections.add("node.id=" + self.getNodeId() + " is in use according to " + name
                                 + " (give each node its own id)");
+                    } else if (peer.getControllersCount() > 0) {
+                        objections.add(name + " belongs to cluster " + peer.getClusterId()
+                                + ", whose controllers are now " + new TreeMap<>(peer.getControllersMap())
+                                + " (put them in controller.quorum.voters)");
                     } else if (!peer.getVotersMap().equals(voters)) {
                         objections.add(name + " has controller.quorum.voters " + new TreeMap<>(peer.getVotersMap())
                                 + ", this node " + voters + " (make them equal)");
@@ -171,7 +177,8 @@ public final class ClusterFormation implements Discovery {
                         && !peer.getIncarnation().equals(self.getIncarnation()));
     }
 
-    /** One mistyped address must not lead into another cluster, so a single peer has to name the same controllers. */
+    /** One mistyped address must not lead into another cluster, so a single peer has to name the same controllers: as its
+     * configuration, as the current ones, or as the initial ones that have since changed. */
     private boolean mayJoin(NodeState peer) {
         if (!isMember(peer)) {
             return false;
@@ -179,14 +186,29 @@ public final class ClusterFormation implements Discovery {
         if (requiredClusterId.isPresent()) {
             return requiredClusterId.get().equals(peer.getClusterId());
         }
-        Map<Integer, String> theirs = new TreeMap<>(peer.getVotersMap());
-        // A replacement machine may have a new address.
-        theirs.computeIfPresent(self.getNodeId(), voters::getOrDefault);
+
         long agreeing = responses.values().stream()
                 .filter(other -> voters.containsKey(other.getNodeId())
                         && other.getClusterId().equals(peer.getClusterId()))
                 .count();
-        return theirs.equals(voters) || agreeing > voters.size() / 2;
+        return matchesVoters(peer.getVotersMap())
+                || matchesVoters(peer.getControllersMap())
+                || (peer.getControllersCount() > 0 && matchesVoters(initialControllers(peer)))
+                || agreeing > voters.size() / 2;
+    }
+
+    private boolean matchesVoters(Map<Integer, String> controllers) {
+        Map<Integer, String> theirs = new TreeMap<>(controllers);
+        // A replacement machine may have a new address.
+        theirs.computeIfPresent(self.getNodeId(), voters::getOrDefault);
+        return theirs.equals(voters);
+    }
+
+    private static Map<Integer, String> initialControllers(NodeState peer) {
+        return ControllerVoter.parseAll(peer.getInitialControllersList()).stream()
+                .collect(Collectors.toMap(
+                        ControllerVoter::brokerId,
+                        controller -> controller.endpoint().toString()));
     }
 
     private static boolean isMember(NodeState peer) {

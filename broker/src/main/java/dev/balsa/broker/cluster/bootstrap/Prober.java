@@ -62,6 +62,7 @@ public final class Prober implements AutoCloseable {
     private final Executor thread;
     private final Map<Integer, Peer> peers = new TreeMap<>();
     private final Map<Integer, String> reached = new ConcurrentHashMap<>();
+    private final Map<Integer, Integer> reconnects = new ConcurrentHashMap<>();
     private final Set<Integer> misdirected = ConcurrentHashMap.newKeySet();
     private long nowMs;
     private boolean brokerRunning;
@@ -75,6 +76,11 @@ public final class Prober implements AutoCloseable {
     /** Returns the host:port of each peer whose last probe succeeded. Any thread. */
     public Map<Integer, String> reached() {
         return Map.copyOf(reached);
+    }
+
+    /** Returns how often a node has become reachable. Any thread. */
+    public int reconnects(int nodeId) {
+        return reconnects.getOrDefault(nodeId, 0);
     }
 
     /** Returns whether another node or cluster last responded at this node's address. Any thread. */
@@ -202,7 +208,9 @@ public final class Prober implements AutoCloseable {
             return;
         }
         misdirected.remove(id);
-        reached.put(id, peer.endpoint);
+        if (reached.put(id, peer.endpoint) == null) {
+            reconnects.merge(id, 1, Integer::sum);
+        }
         peer.problem = "";
         try {
             discovery.onResponse(request, response);

@@ -1,5 +1,6 @@
 package dev.balsa.broker.cluster.bootstrap;
 
+import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.peer.transport.PeerAdmission;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.log.io.DiskFull;
@@ -43,11 +44,17 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
         /** Returns the voters of every Raft group that has a log on this node. */
         Collection<List<ReplicaId>> voterSets();
 
+        /** Returns the latest metadata that this node has. */
+        MetadataImage image();
+
         /** Opens or closes the Raft connections with a peer. */
         void admissionChanged(int nodeId, boolean admitted);
     }
 
     private record Contact(String incarnation, long heardMs) {}
+
+    /** @param incarnation empty if a third node reported the address */
+    private record Announcement(String endpoint, String incarnation) {}
 
     private final NodeState self;
     private final HistoryStore store;
@@ -58,13 +65,14 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
     private final Map<Integer, Long> failingSinceMs = new TreeMap<>();
     private final Map<Integer, DirectoryHistory> admitted = new ConcurrentSkipListMap<>();
     private final Map<Integer, Contact> contacts = new TreeMap<>();
-    private final Map<Integer, String> announced = new TreeMap<>();
+    private final Map<Integer, Announcement> announced = new TreeMap<>();
     private final Map<Integer, Long> gossipDueMs = new TreeMap<>();
     private final Set<Integer> checked = new TreeSet<>();
     private final Set<Integer> reportingDuplicate = new TreeSet<>();
     private final Set<String> loggedRollbacks = new TreeSet<>();
     private long flushDueMs;
     private boolean running;
+    private boolean reportedDecommissioned;
     private @Nullable Eviction eviction;
 
     /** @param checkTimeoutMs how long to retry unreachable peers before starting without them */
@@ -76,7 +84,23 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
         prober.setBrokerRunning(false);
         this.retryMs = Math.min(LAST_RETRIES_MS, checkTimeoutMs);
         this.checkUntilMs = prober.nowMs() + checkTimeoutMs - retryMs;
-        store.peers().forEach(peer -> announced.put(peer.getNodeId(), peer.getEndpoint()));
+        store.peers()
+                .forEach(peer ->
+                        announced.put(peer.getNodeId(), new Announcement(peer.getEndpoint(), peer.getIncarnation())));
+    }
+
+    /** Returns whether this node's data directory was decommissioned, according to its own metadata or to a peer. */
+    public boolean isDecommissioned() {
+        return reportedDecommissioned || isDecommissioned(self.getNodeId(), self.getIncarnation());
+    }
+
+    private boolean isDecommissioned(int nodeId, String incarnation) {
+        MetadataImage image = host.image();
+        return incarnation.isEmpty()
+                ? image.isDecommissioned(nodeId)
+                : image.membership().decommissioned().stream()
+                        .anyMatch(gone -> gone.brokerId() == nodeId
+                                && gone.incarnation().toString().equals(incarnation));
     }
 
     /** Returns the decision to quarantine this node's data, if there is one. */
@@ -109,9 +133,10 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
         targets().keySet().forEach(prober::probeNow);
     }
 
-    /** Persists the positions of peers when due, and disconnects fenced peers. */
+    /** Persists the positions of peers when due, and disconnects fenced and decommissioned peers. */
     public void maintain() throws IOException {
-        revokeIf(peer -> store.fenced().containsKey(peer.getIncarnation()));
+        revokeIf(peer -> store.fenced().containsKey(peer.getIncarnation())
+                || isDecommissioned(peer.getNodeId(), peer.getIncarnation()));
         if (prober.nowMs() >= flushDueMs) {
             flushDueMs = prober.nowMs() + FLUSH_INTERVAL_MS;
             flush();
@@ -122,10 +147,13 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
     public NavigableMap<Integer, List<String>> targets() {
         NavigableMap<Integer, List<String>> targets = new TreeMap<>();
         host.addresses().forEach((id, address) -> targets.put(id, List.of(address.toString())));
-        announced.forEach((id, endpoint) -> targets.merge(
+        announced
+                .entrySet()
+                .removeIf(one -> isDecommissioned(one.getKey(), one.getValue().incarnation()));
+        announced.forEach((id, announcement) -> targets.merge(
                 id,
-                List.of(endpoint),
-                (known, heard) -> known.equals(heard) ? known : List.of(known.getFirst(), endpoint)));
+                List.of(announcement.endpoint()),
+                (known, heard) -> known.equals(heard) ? known : List.of(known.getFirst(), heard.getFirst())));
         targets.remove(self.getNodeId());
         return targets;
     }
@@ -143,6 +171,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
     public void onResponse(NodeState request, NodeState response) throws IOException {
         int id = response.getNodeId();
         checked.add(id);
+        reportedDecommissioned |= response.getDecommissioned();
         if (response.getIdInUse()) {
             reportingDuplicate.add(id);
         } else {
@@ -172,6 +201,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
         receive(request, false);
         return state(request.getNodeId(), request.getComplete())
                 .setIdInUse(isDuplicate(request))
+                .setDecommissioned(isDecommissioned(request.getNodeId(), request.getIncarnation()))
                 .build();
     }
 
@@ -205,6 +235,11 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
                 .setReceiverId(receiverId)
                 .setHistory(store.own())
                 .putAllFenced(store.fenced());
+        MetadataImage image = host.image();
+        for (int id : image.membership().controllers()) {
+            Optional.ofNullable(image.broker(id))
+                    .ifPresent(controller -> state.putControllers(id, controller.peerEndpoint()));
+        }
         // A diverged witness must not evict the restored node as well: their groups would lose two voters at once.
         if (eviction == null) {
             state.setRunning(running).setComplete(complete);
@@ -219,6 +254,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
     private void receive(NodeState peer, boolean informed) throws IOException {
         if (!peer.getClusterId().equals(self.getClusterId())
                 || store.fenced().containsKey(peer.getIncarnation())
+                || isDecommissioned(peer.getNodeId(), peer.getIncarnation())
                 || isDuplicate(peer)) {
             return;
         }
@@ -226,7 +262,9 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
         if (peer.containsFenced(self.getIncarnation())) {
             evict(Eviction.Cause.FENCED, "the cluster was recovered without this data directory");
         }
-        announced.put(peer.getNodeId(), peer.getEndpoint());
+        announced.put(peer.getNodeId(), new Announcement(peer.getEndpoint(), peer.getIncarnation()));
+        // The controllers may have changed while this node was away, or since its configuration was written.
+        peer.getControllersMap().forEach((id, endpoint) -> announced.putIfAbsent(id, new Announcement(endpoint, "")));
         Lineage lineage = lineage(peer.getHistory());
         if (lineage instanceof Lineage.Forked fork) {
             onRollbackOf(peer.getHistory(), fork);

@@ -1,8 +1,10 @@
 package dev.balsa.broker.cluster.health;
 
+import dev.balsa.broker.controller.QuorumSurvey;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataImage;
 import java.util.List;
+import java.util.stream.Collectors;
 
 /**
  * The result of a health check.
@@ -61,5 +63,16 @@ public record ClusterHealth(
     /** If true, every partition with three or more replicas survives the loss of any one broker. */
     public boolean isHealthy() {
         return problems.isEmpty();
+    }
+
+    /** Returns the facts that decide whether a membership change is safe. */
+    public QuorumSurvey quorums() {
+        return new QuorumSurvey(
+                brokers.stream()
+                        .filter(Broker::alive)
+                        .map(broker -> broker.registration().id())
+                        .collect(Collectors.toSet()),
+                controller.quorum(),
+                partitions.stream().map(PartitionHealth::quorum).toList());
     }
 }

@@ -1,8 +1,10 @@
 package dev.balsa.broker.cluster.health;
 
+import dev.balsa.broker.controller.QuorumSurvey;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.raft.ReplicaId;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,5 +58,18 @@ public record PartitionHealth(
 
     public boolean isUnderReplicated() {
         return replicas.stream().anyMatch(replica -> replica.state() != State.IN_SYNC);
+    }
+
+    QuorumSurvey.Quorum quorum() {
+        return new QuorumSurvey.Quorum(
+                id,
+                replicas.stream()
+                        .filter(Replica::voter)
+                        .map(replica -> replica.id().brokerId())
+                        .toList(),
+                replicas.stream()
+                        .filter(replica -> replica.state() == State.IN_SYNC)
+                        .map(replica -> replica.id().brokerId())
+                        .collect(Collectors.toSet()));
     }
 }

@@ -6,9 +6,10 @@ import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.raft.ReplicaId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
- * The target assignment of the metadata group: the initial controllers with their current incarnations. A controller
+ * The target assignment of the metadata group: the intended controllers with their current incarnations. A controller
  * whose disk was replaced rejoins as a new replica and becomes a voter again.
  */
 public final class ControllerVoters implements TargetAssignment {
@@ -24,11 +25,23 @@ public final class ControllerVoters implements TargetAssignment {
     public Target target() {
         MetadataImage image = metadata.image();
         List<ReplicaId> voters = new ArrayList<>();
-        for (ReplicaId controller : initial) {
-            BrokerRegistration broker = image.broker(controller.brokerId());
-            voters.add(broker == null ? controller : broker.replicaId());
+        for (int id : image.membership()
+                .controllersOr(initial.stream().map(ReplicaId::brokerId).toList())) {
+            BrokerRegistration broker = image.broker(id);
+            if (broker == null) {
+                initial.stream()
+                        .filter(controller -> controller.brokerId() == id)
+                        .forEach(voters::add);
+            } else {
+                voters.add(broker.replicaId());
+            }
         }
         return new Target(0, voters);
+    }
+
+    @Override
+    public LeaderPreference leaderPreference() {
+        return LeaderPreference.of(metadata.image(), Optional.empty());
     }
 
     @Override

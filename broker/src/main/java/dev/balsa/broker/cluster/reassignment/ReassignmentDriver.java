@@ -10,12 +10,14 @@ import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.runtime.ChangeCallback;
 import dev.balsa.raft.runtime.RaftGroup;
 import dev.balsa.raft.runtime.TransferCallback;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Moves a group's configuration towards its target assignment while this replica leads. Each step is computed from the
+ * Moves a group's configuration and leadership towards its target assignment while this replica leads. Each step is computed from the
  * current configuration, so no progress has to survive a leader change or crash. Event loop only.
  */
 public final class ReassignmentDriver {
@@ -26,6 +28,7 @@ public final class ReassignmentDriver {
 
     private final RaftGroup group;
     private final TargetAssignment assignment;
+    private final LeaderBalancer balancer;
     private long checkedNanos;
     private boolean checkedOnce;
     private boolean stepInFlight;
@@ -35,6 +38,7 @@ public final class ReassignmentDriver {
     public ReassignmentDriver(RaftGroup group, TargetAssignment assignment) {
         this.group = group;
         this.assignment = assignment;
+        this.balancer = new LeaderBalancer(group.id());
     }
 
     public void tick(long nowNanos) {
@@ -45,6 +49,9 @@ public final class ReassignmentDriver {
         checkedNanos = nowNanos;
         intervalNanos = CHECK_NANOS;
         RaftStatus status = group.status();
+        if (status.leader() == null && status.configuration().isMember(status.self())) {
+            checkForRemoval(status.self());
+        }
         if (status.role() != Role.LEADER || !status.committedInTerm()) {
             return;
         }
@@ -56,10 +63,30 @@ public final class ReassignmentDriver {
             case ReassignmentPlanner.Step.Done() -> {
                 intervalNanos = IDLE_CHECK_NANOS;
                 assignment.onReached(target);
+                balanceLeadership(status, target);
             }
-            case ReassignmentPlanner.Step.Wait() -> {}
+            case ReassignmentPlanner.Step.Wait() -> balanceLeadership(status, target);
             case ReassignmentPlanner.Step.Change(Configuration configuration) -> change(configuration);
-            case ReassignmentPlanner.Step.TransferLeadership() -> transferLeadership();
+            case ReassignmentPlanner.Step.TransferLeadership() ->
+                transferLeadership(
+                        LeaderBalancer.bestAvailable(target.replicas(), assignment.leaderPreference(), group.peers()));
+        }
+    }
+
+    /** A replica that was removed while it was unreachable is deleted only once a leader has sent it that change. */
+    private void checkForRemoval(ReplicaId self) {
+        List<ReplicaId> target = assignment.target().replicas();
+        if (!target.isEmpty() && !target.contains(self)) {
+            intervalNanos = IDLE_CHECK_NANOS;
+            group.requestReplication(target);
+        }
+    }
+
+    private void balanceLeadership(RaftStatus status, TargetAssignment.Target target) {
+        ReplicaId successor = balancer.successor(
+                status, target.replicas(), assignment.leaderPreference(), group::peers, checkedNanos);
+        if (successor != null) {
+            transferLeadership(successor);
         }
     }
 
@@ -94,18 +121,21 @@ public final class ReassignmentDriver {
         });
     }
 
-    private void transferLeadership() {
+    /** @param successor null for the most up-to-date voter */
+    private void transferLeadership(@Nullable ReplicaId successor) {
         stepInFlight = true;
-        group.transfer(null, new TransferCallback() {
+        group.transfer(successor, new TransferCallback() {
             @Override
             public void onTransferred(int term) {
                 stepInFlight = false;
-                LOG.info("{}: transferred leadership before leaving the group; new term is {}", group.id(), term);
+                balancer.onTransferred();
+                LOG.info("{}: transferred leadership; new term is {}", group.id(), term);
             }
 
             @Override
             public void onFailed(TransferFailure reason) {
                 stepInFlight = false;
+                balancer.onTransferFailed(checkedNanos);
                 LOG.warn("{}: leadership transfer failed: {}; retrying", group.id(), reason);
             }
         });

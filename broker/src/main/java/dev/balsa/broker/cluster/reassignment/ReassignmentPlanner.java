@@ -3,7 +3,9 @@ package dev.balsa.broker.cluster.reassignment;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.membership.Configuration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
@@ -66,12 +68,14 @@ final class ReassignmentPlanner {
                 return new Step.Change(new Configuration(current.voters(), without(current.learners(), learner)));
             }
         }
-        for (ReplicaId voter : current.voters()) {
-            if (!target.contains(voter) && !voter.equals(self)) {
-                return keepsQuorumWithout(voter, current, self, isCaughtUp)
-                        ? new Step.Change(new Configuration(without(current.voters(), voter), current.learners()))
-                        : new Step.Wait();
-            }
+        // Lagging voters leave first: the healthy ones may be needed for the majority until then.
+        Optional<ReplicaId> leaving = current.voters().stream()
+                .filter(voter -> !target.contains(voter) && !voter.equals(self))
+                .min(Comparator.comparing(isCaughtUp::test));
+        if (leaving.isPresent()) {
+            return keepsQuorumWithout(leaving.get(), current, self, isCaughtUp)
+                    ? new Step.Change(new Configuration(without(current.voters(), leaving.get()), current.learners()))
+                    : new Step.Wait();
         }
         return target.contains(self) ? new Step.Done() : new Step.TransferLeadership();
     }

@@ -7,8 +7,10 @@ import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -18,10 +20,13 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public final class ReassignmentReporter {
     private final MetadataSource metadata;
+    private final Optional<Duration> balancingDelay;
     private final Map<GroupId, TargetAssignment.Target> unsent = new ConcurrentHashMap<>();
     private final Set<GroupId> inFlight = ConcurrentHashMap.newKeySet();
 
-    public ReassignmentReporter(MetadataSource metadata) {
+    /** @param balancingDelay see {@link LeaderPreference#delay} */
+    public ReassignmentReporter(MetadataSource metadata, Optional<Duration> balancingDelay) {
+        this.balancingDelay = balancingDelay;
         this.metadata = metadata;
     }
 
@@ -36,6 +41,11 @@ public final class ReassignmentReporter {
                         ? Target.NONE
                         : new Target(
                                 assignment.partition().assignmentEpoch(), image.targetReplicas(assignment.partition()));
+            }
+
+            @Override
+            public LeaderPreference leaderPreference() {
+                return LeaderPreference.of(metadata.image(), balancingDelay);
             }
 
             @Override

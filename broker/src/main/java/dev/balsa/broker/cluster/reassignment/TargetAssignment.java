@@ -19,6 +19,10 @@ public interface TargetAssignment {
 
     Target target();
 
+    default LeaderPreference leaderPreference() {
+        return LeaderPreference.NONE;
+    }
+
     /** Called repeatedly while the group's voters match the target. */
     void onReached(Target target);
 }

@@ -40,7 +40,7 @@ class ReplicationProbeTest {
                 true,
                 configuration);
         PeerStatus peer = new PeerStatus(
-                FOLLOWER, PeerStatus.MemberType.VOTER, matchIndex, ticksSinceContact, false, false, replicating);
+                FOLLOWER, PeerStatus.MemberType.VOTER, matchIndex, ticksSinceContact, false, false, replicating, true);
         return probe.sample(status, List.of(peer)).getLast().caughtUp();
     }
 

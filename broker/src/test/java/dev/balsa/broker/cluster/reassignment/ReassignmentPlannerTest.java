@@ -84,6 +84,13 @@ class ReassignmentPlannerTest {
     }
 
     @Test
+    void removesADeadVoterBeforeAHealthyOne() {
+        assertEquals(
+                new ReassignmentPlanner.Step.Change(voters(ONE, TWO)),
+                ReassignmentPlanner.next(voters(ONE, TWO, THREE), List.of(TWO), TWO, ONE::equals));
+    }
+
+    @Test
     void leaderTransfersLeadershipBeforeItsRemoval() {
         assertInstanceOf(
                 ReassignmentPlanner.Step.TransferLeadership.class,

@@ -1,0 +1,122 @@
+package dev.balsa.broker.controller;
+
+import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.metadata.ClusterMembership;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.PartitionAssignment;
+import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.metadata.PartitionImage;
+import dev.balsa.broker.metadata.TopicImage;
+import dev.balsa.raft.GroupId;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.IntPredicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Starts planned moves a few at a time, and retires the goals that have been reached. Keeps no state, so a new controller simply continues. */
+final class MoveScheduler {
+
+    /** Bounds the extra disk space, and the work that a cancellation discards. */
+    static final int MAX_CONCURRENT_MOVES = 32;
+
+    /** Changes of the preferred leader copy nothing, so only the size of a log entry limits them. */
+    private static final int MAX_RECORDS = 1_000;
+
+    private MoveScheduler() {}
+
+    /** @param metadataMembers ids of the brokers in the configuration of the metadata group */
+    static List<MetadataRecord> advance(MetadataImage image, LiveBrokers live, Set<Integer> metadataMembers) {
+        if (live.isInGracePeriod()) {
+            // Dead brokers still count as alive.
+            return List.of();
+        }
+        List<PartitionAssignment> moving = moving(image).toList();
+        int free = MAX_CONCURRENT_MOVES
+                - (int) moving.stream()
+                        .filter(one -> canProgress(one.partition(), live))
+                        .count();
+        Map<GroupId, List<Integer>> plan = free > 0 ? MovePlanner.plan(image, live::isAlive, free) : Map.of();
+        if (!plan.isEmpty()) {
+            return plan.entrySet().stream()
+                    .limit(MAX_RECORDS)
+                    .<MetadataRecord>map(move -> new MetadataRecord.ReassignmentStarted(move.getKey(), move.getValue()))
+                    .toList();
+        }
+        List<MetadataRecord> records = new ArrayList<>();
+        ClusterMembership goals = image.membership();
+        for (BrokerRegistration broker : image.brokers().values()) {
+            if (goals.isDecommissioning(broker.id())
+                    && !metadataMembers.contains(broker.id())
+                    && !holdsReplicas(image, broker.id())) {
+                goals = goals.withDecommissioned(broker.replicaId());
+                records.add(new MetadataRecord.BrokerUnregistered(broker.id()));
+            }
+        }
+        Map<UUID, Integer> resizing = new TreeMap<>(goals.resizing());
+        resizing.entrySet().removeIf(topic -> hasSize(image.topic(topic.getKey()), topic.getValue()));
+        goals = goals.withResizing(resizing);
+        if (moving.isEmpty() && MovePlanner.hosts(image).stream().allMatch(live::isAlive)) {
+            goals = goals.withRebalancing(false);
+        }
+        if (moving.isEmpty() && !goals.movesReplicas()) {
+            goals = goals.withThrottle(0);
+        }
+        if (!goals.equals(image.membership())) {
+            records.add(new MetadataRecord.MembershipChanged(goals));
+        }
+        return records;
+    }
+
+    /** Returns the moves in progress, then the planned ones, each with its final target. */
+    static List<PartitionMove> remaining(MetadataImage image, IntPredicate alive) {
+        Map<GroupId, List<Integer>> targets = new LinkedHashMap<>();
+        moving(image)
+                .forEach(one ->
+                        targets.put(one.partition().group(), one.partition().target()));
+        targets.putAll(MovePlanner.plan(image, alive, Integer.MAX_VALUE));
+        List<PartitionMove> moves = new ArrayList<>();
+        targets.forEach((group, target) -> {
+            PartitionAssignment assignment = Objects.requireNonNull(image.partition(group));
+            PartitionImage partition = assignment.partition();
+            moves.add(new PartitionMove(
+                    new PartitionId(assignment.topic(), partition.partition()),
+                    partition.currentBrokers(),
+                    target,
+                    partition.isReassigning()));
+        });
+        return moves;
+    }
+
+    static Stream<PartitionAssignment> moving(MetadataImage image) {
+        return image.partitions().values().stream()
+                .filter(one -> one.partition().isReassigning());
+    }
+
+    /** A move that waits for a dead broker must not hold up the others. */
+    private static boolean canProgress(PartitionImage partition, LiveBrokers live) {
+        List<Integer> current = partition.currentBrokers();
+        return partition.target().stream().allMatch(id -> current.contains(id) || live.isAlive(id))
+                && current.stream().filter(live::isAlive).count() > current.size() / 2;
+    }
+
+    private static boolean holdsReplicas(MetadataImage image, int brokerId) {
+        return image.partitions().values().stream()
+                .flatMap(one -> image.placedReplicas(one.partition()).stream())
+                .anyMatch(replica -> replica.brokerId() == brokerId);
+    }
+
+    private static boolean hasSize(@Nullable TopicImage topic, int factor) {
+        return topic == null
+                || topic.partitions().stream()
+                        .allMatch(partition -> !partition.isReassigning()
+                                && partition.replicas().size() == factor);
+    }
+}

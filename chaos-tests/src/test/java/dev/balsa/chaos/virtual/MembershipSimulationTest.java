@@ -1,0 +1,19 @@
+package dev.balsa.chaos.virtual;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Membership changes under faults in the whole-cluster simulator. */
+@Tag("long")
+class MembershipSimulationTest {
+
+    @Test
+    void losesNothingAndComesToRest() {
+
+        VirtualResult result =
+                VirtualRun.run(1, VirtualOptions.DEFAULT.withFaultsMs(10_000).withMembership(true));
+        assertTrue(result.passed(), result::toString);
+    }
+}

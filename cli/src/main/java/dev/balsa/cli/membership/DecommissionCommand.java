@@ -1,0 +1,85 @@
+package dev.balsa.cli.membership;
+
+import dev.balsa.cli.CommandFailure;
+import dev.balsa.cli.Connection;
+import dev.balsa.cli.ExitCode;
+import dev.balsa.cli.OutputFormat;
+import dev.balsa.cli.Terminal;
+import dev.balsa.client.admin.BalsaAdmin;
+import dev.balsa.client.admin.BrokerDescription;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.locks.LockSupport;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "decommission",
+        description = {
+            "Moves all replicas off a running or dead broker, then removes it from the cluster.",
+            "A running broker exits afterwards. Its data directory can never rejoin."
+        },
+        footer = {
+            "",
+            "Examples:",
+            "  balsa broker decommission 4 --dry-run",
+            "  balsa broker decommission 4 --throttle 50MiB"
+        })
+final class DecommissionCommand implements Callable<Integer> {
+
+    @Mixin
+    private Terminal terminal = new Terminal();
+
+    @Mixin
+    private Connection connection = new Connection();
+
+    @Mixin
+    private OutputFormat format = new OutputFormat();
+
+    @Mixin
+    private Moves moves = new Moves();
+
+    @Parameters(paramLabel = "BROKER", description = "Broker id.")
+    private int broker;
+
+    @Override
+    public Integer call() throws IOException {
+        try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
+            if (moves.run(
+                    admin,
+                    terminal,
+                    format,
+                    options -> admin.membership().decommission(broker, options),
+                    status -> !status.decommissioning().contains(broker))) {
+                awaitRemoval(admin);
+                if (format.isJson()) {
+                    MembershipView.showStatus(admin.membership().describe(false), terminal, format);
+                } else {
+                    terminal.line("broker " + broker + " is decommissioned");
+                }
+            }
+        }
+        return ExitCode.OK;
+    }
+
+    /** The broker that responds may learn of the removal a moment after the controller. */
+    private void awaitRemoval(BalsaAdmin admin) {
+        while (true) {
+            Optional<BrokerDescription> listed = admin.describeCluster().brokers().stream()
+                    .filter(one -> one.id() == broker)
+                    .findAny();
+            if (listed.isEmpty()) {
+                return;
+            }
+            if (!listed.get().state().equals("DECOMMISSIONING")) {
+                throw new CommandFailure(
+                        ExitCode.CONFLICT,
+                        "the decommission of broker " + broker + " was cancelled",
+                        "the same command again");
+            }
+            LockSupport.parkNanos(Waiting.POLL_NANOS);
+        }
+    }
+}
