@@ -20,6 +20,7 @@
     <module>log-store</module>
     <module>client</module>
     <module>broker</module>
+    <module>console</module>
     <module>cli</module>
     <module>arch-tests</module>
     <module>chaos-tests</module>
@@ -69,6 +70,7 @@
     <re2j.version>1.8</re2j.version>
     <slf4j.version>2.0.20</slf4j.version>
     <snappy.version>1.1.10.12</snappy.version>
+    <uplot.version>1.6.30</uplot.version>
     <zstd.version>1.5.7-28</zstd.version>
   </properties>
 
@@ -139,6 +141,11 @@
       </dependency>
       <dependency>
         <groupId>dev.balsa</groupId>
+        <artifactId>balsa-console</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.balsa</groupId>
         <artifactId>balsa-cli</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -173,6 +180,11 @@
         <groupId>io.prometheus</groupId>
         <artifactId>prometheus-metrics-instrumentation-jvm</artifactId>
         <version>${prometheus.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.webjars.npm</groupId>
+        <artifactId>uplot</artifactId>
+        <version>${uplot.version}</version>
       </dependency>
       <dependency>
         <groupId>org.pcollections</groupId>

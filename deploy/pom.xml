@@ -21,6 +21,10 @@
     </dependency>
     <dependency>
       <groupId>dev.balsa</groupId>
+      <artifactId>balsa-console</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.balsa</groupId>
       <artifactId>balsa-chaos-tests</artifactId>
     </dependency>
   </dependencies>

@@ -4,6 +4,7 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.properties.HasName;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -88,18 +89,20 @@ class BrokerLayersTest {
                 .check(Product.CLASSES);
     }
 
-    /** Fault injection must not run when disabled, so it is reachable only through the class that checks the option. */
+    /**
+     * Fault injection must not run when disabled, so it is reachable only through the classes that check the option.
+     * Front ends only describe faults.
+     */
     @Test
-    void onlyWiringAndFaultServiceDependOnFaults() {
+    void onlyWiringAndFaultApiInjectFaults() {
         noClasses()
                 .that()
                 .resideOutsideOfPackage("dev.balsa.broker.fault..")
                 .and()
-                .haveNameNotMatching(
-                        "dev\\.balsa\\.broker\\.(server\\.FaultInjection|grpc\\.FaultService|grpc\\.FaultMessages)(\\$.*)?")
+                .haveNameNotMatching("dev\\.balsa\\.broker\\.(server\\.FaultInjection|api\\.FaultApi)(\\$.*)?")
                 .should()
-                .dependOnClassesThat()
-                .resideInAPackage("dev.balsa.broker.fault..")
+                .dependOnClassesThat(JavaClass.Predicates.resideInAPackage("dev.balsa.broker.fault..")
+                        .and(HasName.Predicates.nameMatching("(?!.*[.]Fault([$].*)?$).*")))
                 .check(Product.CLASSES);
     }
 
@@ -167,6 +170,27 @@ class BrokerLayersTest {
                 .resideInAPackage(GRPC)
                 .should()
                 .dependOnClassesThat(components)
+                .check(Product.CLASSES);
+    }
+
+    @Test
+    void consoleUsesOnlyTheApplicationLayerAndValues() {
+        DescribedPredicate<JavaClass> components = JavaClass.Predicates.resideInAPackage("dev.balsa..")
+                .and(JavaClass.Predicates.resideOutsideOfPackages(
+                        Product.CONSOLE,
+                        Product.COMMON,
+                        API,
+                        HTTP,
+                        "dev.balsa.broker.error",
+                        "dev.balsa.broker.config"))
+                .and(HasName.Predicates.nameMatching("(?!.*[.]Fault$).*"))
+                .and(DescribedPredicate.describe("are components", BrokerLayersTest::isComponent));
+        noClasses()
+                .that()
+                .resideInAPackage(Product.CONSOLE)
+                .should()
+                .dependOnClassesThat(components.or(JavaClass.Predicates.resideInAnyPackage(
+                        "io.grpc..", "com.google.protobuf..", GRPC, PEER, COMPOSITION_ROOT)))
                 .check(Product.CLASSES);
     }
 

@@ -108,6 +108,17 @@ class ModuleDependencyTest {
                 .check(Product.CLASSES);
     }
 
+    @Test
+    void nothingDependsOnTheConsole() {
+        noClasses()
+                .that()
+                .resideOutsideOfPackage(Product.CONSOLE)
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage(Product.CONSOLE)
+                .check(Product.CLASSES);
+    }
+
     /** Ports and their values are interfaces, records and enums; plain classes are implementation. */
     private static DescribedPredicate<JavaClass> internalToRaft() {
         return DescribedPredicate.describe("are internal to raft", type -> {

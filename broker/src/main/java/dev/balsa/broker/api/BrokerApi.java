@@ -12,4 +12,7 @@ public record BrokerApi(
         AdminApi admin,
         ClusterApi cluster,
         MembershipApi membership,
+        ActivityApi activity,
+        FaultApi faults,
+        Relay relay,
         MaintenanceApi maintenance) {}

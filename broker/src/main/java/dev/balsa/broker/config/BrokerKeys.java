@@ -52,8 +52,14 @@ public final class BrokerKeys {
             "http.listener",
             ConfigType.optional(ConfigType.endpoint()),
             "",
-            "Address to listen on for HTTP: /metrics, /healthz and /readyz. If empty, no metrics are collected. balsa up"
-                    + " sets it to the client port plus 200.");
+            "Address to listen on for HTTP: the web console, /metrics, /healthz and /readyz. If empty, no metrics are"
+                    + " collected. balsa up sets it to the client port plus 200.");
+    public static final ConfigKey<List<String>> HTTP_ALLOWED_HOSTS = new ConfigKey<>(
+            "http.allowed.hosts",
+            ConfigType.list(ConfigType.text(253)),
+            "",
+            "Host names, without ports, under which browsers may open the web console. IP addresses, localhost and the"
+                    + " hosts of this node's listeners are always allowed.");
     public static final ConfigKey<Integer> METRICS_MAX_TOPICS = new ConfigKey<>(
             "metrics.max.topics",
             ConfigType.number(0, 20_000),
@@ -254,6 +260,7 @@ public final class BrokerKeys {
             PEER_LISTENER,
             ADVERTISED_PEER_LISTENER,
             HTTP_LISTENER,
+            HTTP_ALLOWED_HOSTS,
             METRICS_MAX_TOPICS,
             METRICS_MAX_GROUPS,
             QUORUM_VOTERS,

@@ -4,6 +4,7 @@ import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.api.ClientMemory;
 import dev.balsa.broker.api.MemoryAccount;
 import dev.balsa.broker.api.RequestContext;
+import java.time.Duration;
 import org.eclipse.jetty.server.Request;
 
 /** Connects HTTP handlers to a running broker's application layer. Thread-safe. */
@@ -23,7 +24,7 @@ public final class BrokerAccess {
     }
 
     /** Creates the context for one API call. It is cancelled and its memory released when the request ends. */
-    public RequestContext context(Request request) {
-        return new HttpCall(request, new MemoryAccount(memory, shares));
+    public RequestContext context(Request request, Duration timeout) {
+        return new HttpCall(request, timeout, new MemoryAccount(memory, shares));
     }
 }

@@ -2,16 +2,19 @@ package dev.balsa.broker.http;
 
 import dev.balsa.broker.api.MemoryAccount;
 import dev.balsa.broker.api.RequestContext;
+import java.time.Duration;
 import org.eclipse.jetty.server.Request;
 
 /** Presents one HTTP request to the application layer. */
 final class HttpCall implements RequestContext {
     private final MemoryAccount memory;
     private final String clientHost;
+    private final long deadlineNanos;
     private volatile Runnable cancelHandler = () -> {};
     private volatile boolean cancelled;
 
-    HttpCall(Request request, MemoryAccount memory) {
+    HttpCall(Request request, Duration timeout, MemoryAccount memory) {
+        deadlineNanos = System.nanoTime() + timeout.toNanos();
         this.memory = memory;
         clientHost = Request.getRemoteAddr(request);
         request.addFailureListener(_ -> cancel());
@@ -43,7 +46,7 @@ final class HttpCall implements RequestContext {
 
     @Override
     public long remainingNanos() {
-        return Long.MAX_VALUE;
+        return deadlineNanos - System.nanoTime();
     }
 
     @Override

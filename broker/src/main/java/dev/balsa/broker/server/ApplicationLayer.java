@@ -1,7 +1,9 @@
 package dev.balsa.broker.server;
 
+import dev.balsa.broker.api.ActivityApi;
 import dev.balsa.broker.api.AdminApi;
 import dev.balsa.broker.api.BrokerApi;
+import dev.balsa.broker.api.BrokerStats;
 import dev.balsa.broker.api.CheckedProducerIds;
 import dev.balsa.broker.api.ClientMemory;
 import dev.balsa.broker.api.ClusterApi;
@@ -27,10 +29,12 @@ import dev.balsa.broker.api.WriteValidation;
 import dev.balsa.broker.coordinator.group.GroupTopic;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.peer.PeerClient;
+import dev.balsa.broker.peer.RelayClient;
 import dev.balsa.broker.transaction.TransactionRegistrar;
 import dev.balsa.raft.runtime.MonotonicClock;
-import dev.balsa.raft.runtime.RaftHost;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
 
 /** Assembles the application layer on top of the state machines and the control plane. */
 record ApplicationLayer(
@@ -42,10 +46,11 @@ record ApplicationLayer(
     static ApplicationLayer of(
             BrokerContext context,
             MetadataSource metadata,
-            RaftHost host,
+            Replication replication,
             StateMachines machines,
             ControlPlane control,
-            RequestObserver observer) {
+            RequestObserver observer,
+            Supplier<Optional<BrokerStats>> stats) {
         BrokerSettings settings = context.settings();
         BrokerStorage storage = context.storage();
         BrokerThreads threads = context.threads();
@@ -94,11 +99,14 @@ record ApplicationLayer(
                         settings.partition().maxBatchBytes()),
                 new ClusterApi(
                         control.health,
-                        host,
+                        replication.host,
                         machines.replicas,
                         List.of(machines.coordinators, machines.transactions),
                         storage.logs()),
                 new MembershipApi(controller, control.health, threads.control(), threads.calls()),
+                new ActivityApi(replication.elections, metadata, stats),
+                context.faults().api(brokerId),
+                new RelayClient(context.identity().clusterId(), control.relayChannels),
                 new MaintenanceApi(controller, control.recovery, leaders));
         return new ApplicationLayer(api, memory, positions, transactions, observer);
     }

@@ -13,6 +13,7 @@ import dev.balsa.common.net.Endpoint;
 import dev.balsa.raft.ReplicaId;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -65,10 +66,11 @@ public final class Broker implements AutoCloseable {
             ApplicationLayer layer = ApplicationLayer.of(
                     context,
                     metadata,
-                    replication.host,
+                    replication,
                     machines,
                     control,
-                    requests == null ? RequestObserver.NONE : requests);
+                    requests == null ? RequestObserver.NONE : requests,
+                    () -> Optional.ofNullable(monitoring()).map(BrokerMonitoring::stats));
             listeners = new Listeners(context, node, replication, control, layer);
             monitoring = requests == null
                     ? null

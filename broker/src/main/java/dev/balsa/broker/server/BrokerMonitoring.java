@@ -1,5 +1,6 @@
 package dev.balsa.broker.server;
 
+import dev.balsa.broker.api.BrokerStats;
 import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.http.BrokerAccess;
@@ -9,6 +10,7 @@ import dev.balsa.broker.metrics.ClusterMetrics;
 import dev.balsa.broker.metrics.GroupMetrics;
 import dev.balsa.broker.metrics.MetricSource;
 import dev.balsa.broker.metrics.RequestMetrics;
+import dev.balsa.broker.metrics.StatsSummary;
 import dev.balsa.broker.metrics.StorageMetrics;
 import dev.balsa.broker.metrics.TransactionMetrics;
 import dev.balsa.broker.metrics.Watchdog;
@@ -16,6 +18,7 @@ import dev.balsa.broker.metrics.Watchdog.Component;
 import dev.balsa.broker.metrics.Watchdog.Probe;
 import dev.balsa.broker.peer.transport.EventLoops;
 import dev.balsa.log.JournaledLogStore;
+import dev.balsa.raft.runtime.MonotonicClock;
 import dev.balsa.raft.runtime.MultiRaftHost;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -39,6 +42,8 @@ final class BrokerMonitoring {
     final BrokerAccess access;
     final List<MetricSource> sources;
     final Watchdog watchdog;
+    private final MonotonicClock clock;
+    private final long startNanos;
 
     BrokerMonitoring(
             BrokerContext context,
@@ -49,6 +54,8 @@ final class BrokerMonitoring {
             ApplicationLayer layer,
             Listeners listeners,
             RequestMetrics requests) {
+        clock = context.clock();
+        startNanos = clock.nanos();
         BrokerConfig config = context.settings().config();
         BrokerPlatform platform = context.ports().platform();
         ExecutorService disks = platform.workers("balsa-disk-space-", 1, 0);
@@ -89,6 +96,10 @@ final class BrokerMonitoring {
                         context.threads().calls(),
                         context.clock(),
                         config.get(BrokerKeys.METRICS_MAX_GROUPS)));
+    }
+
+    BrokerStats stats() {
+        return StatsSummary.collect(sources, TimeUnit.NANOSECONDS.toMillis(clock.nanos() - startNanos));
     }
 
     private static List<Probe> eventLoopProbes(BrokerContext context, MultiRaftHost host) {

@@ -38,6 +38,7 @@ import java.util.function.Supplier;
 final class ControlPlane {
     final KnownLeaders leaders;
     final BrokerChannels peerChannels;
+    final BrokerChannels relayChannels;
     final ForwardingChannels forwarding;
     final ControllerClient controller;
     final DiskMonitor disk;
@@ -64,6 +65,7 @@ final class ControlPlane {
         IntUnaryOperator reconnects = node.prober()::reconnects;
         leaders = new KnownLeaders(metadata, replication.leaderships, this::isDead);
         peerChannels = context.openChannels("peer requests", addresses::endpoint, reconnects);
+        relayChannels = context.openChannels("console requests", addresses::endpoint, reconnects);
         IntFunction<String> forwardTo =
                 id -> servesClientsOnPeerListener(metadata, id) ? addresses.endpoint(id) : leaders.endpoint(id);
         forwarding = new ForwardingChannels(

@@ -1,6 +1,7 @@
 package dev.balsa.broker.server;
 
-import dev.balsa.broker.api.BrokerIdentity;
+import dev.balsa.broker.api.BrokerApi;
+import dev.balsa.broker.api.FaultApi;
 import dev.balsa.broker.fault.ActiveFaults;
 import dev.balsa.broker.fault.FaultyFiles;
 import dev.balsa.broker.fault.FaultyTransport;
@@ -8,6 +9,7 @@ import dev.balsa.broker.fault.PauseInterceptor;
 import dev.balsa.broker.grpc.FaultService;
 import dev.balsa.broker.grpc.limits.RequestDecoder;
 import dev.balsa.proto.fault.v1alpha1.FaultServiceGrpc;
+import dev.balsa.proto.internal.v1.RelayServiceGrpc;
 import dev.balsa.raft.runtime.PeerListener;
 import dev.balsa.raft.runtime.PeerTransport;
 import io.grpc.ServerBuilder;
@@ -76,18 +78,25 @@ final class FaultInjection {
         return faulty == null ? host : faulty.wrap(host);
     }
 
-    /** Makes the peer server subject to pause faults. */
+    FaultApi api(int brokerId) {
+        return new FaultApi(brokerId, faults);
+    }
+
+    /** Makes the peer server subject to pause faults, except for console requests, which can end the pause. */
     ServerBuilder<?> peers(ServerBuilder<?> builder) {
-        return faults == null
-                ? builder
-                : builder.intercept(new PauseInterceptor(faults, FaultServiceGrpc.SERVICE_NAME));
+        return pausable(builder, RelayServiceGrpc.SERVICE_NAME);
+    }
+
+    private ServerBuilder<?> pausable(ServerBuilder<?> builder, String exemptService) {
+        return faults == null ? builder : builder.intercept(new PauseInterceptor(faults, exemptService));
     }
 
     /**
      * Makes the client server subject to pause faults and adds the fault service, which rejects calls when disabled.
      */
-    ServerBuilder<?> clients(ServerBuilder<?> builder, BrokerIdentity identity) {
-        return peers(builder).addService(RequestDecoder.bind(new FaultService(identity, faults).bindService()));
+    ServerBuilder<?> clients(ServerBuilder<?> builder, BrokerApi api) {
+        return pausable(builder, FaultServiceGrpc.SERVICE_NAME)
+                .addService(RequestDecoder.bind(new FaultService(api.identity(), api.faults()).bindService()));
     }
 
     /**

@@ -9,6 +9,7 @@ import dev.balsa.broker.grpc.RequestTracers;
 import dev.balsa.broker.grpc.limits.ClientConnections;
 import dev.balsa.broker.grpc.limits.RequestDecoder;
 import dev.balsa.broker.peer.PositionService;
+import dev.balsa.broker.peer.RelayService;
 import dev.balsa.broker.peer.transport.TransportSettings;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.raft.runtime.MultiRaftHost;
@@ -81,6 +82,7 @@ final class Listeners {
         builder.addService(replication.transport.start(context.faults().wrap(replication.host)))
                 .addService(node.handOverPeerListener())
                 .addService(new MaintenanceService(layer.api().maintenance(), null))
+                .addService(new RelayService(layer.api(), layer.memory()))
                 .addService(new PositionService(layer.positions()))
                 .addService(layer.transactions().peerService());
         control.peerServices.forEach(builder::addService);
@@ -104,7 +106,7 @@ final class Listeners {
         services.add(readiness.service().bindService());
         services.add(ProtoReflectionServiceV1.newInstance().bindService());
         services.forEach(service -> builder.addService(RequestDecoder.bind(service)));
-        return GrpcServers.bind(context.faults().clients(builder, api.identity()), "listener", endpoint);
+        return GrpcServers.bind(context.faults().clients(builder, api), "listener", endpoint);
     }
 
     private void drain(MultiRaftHost host) throws InterruptedException {

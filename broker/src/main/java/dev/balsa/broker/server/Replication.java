@@ -1,6 +1,7 @@
 package dev.balsa.broker.server;
 
 import dev.balsa.broker.cluster.bootstrap.Prober;
+import dev.balsa.broker.cluster.leadership.ElectionHistory;
 import dev.balsa.broker.cluster.leadership.LeadershipTable;
 import dev.balsa.broker.cluster.reassignment.MoveThrottle;
 import dev.balsa.broker.metadata.FeatureLevel;
@@ -22,8 +23,11 @@ import java.util.SplittableRandom;
 /** Owns the Raft host, the peer transport, and this broker's view of peer addresses and group leaders. */
 final class Replication {
     private static final int MAX_KNOWN_GROUPS = 100_000;
+    /** One election for each partition of the largest cluster. */
+    private static final int MAX_ELECTIONS = 20_000;
 
     final LeadershipTable leaderships;
+    final ElectionHistory elections;
     final ClusterAddresses addresses;
     final GrpcPeerTransport transport;
     final MultiRaftHost host;
@@ -32,6 +36,8 @@ final class Replication {
     Replication(BrokerContext context, MetadataSource metadata, Prober prober, PeerAdmission admission) {
         this.context = context;
         leaderships = new LeadershipTable(context.brokerId(), MAX_KNOWN_GROUPS);
+        elections = new ElectionHistory(leaderships, context.wallClock(), MAX_ELECTIONS);
+        leaderships.addListener(elections::onChange);
         addresses = new ClusterAddresses(
                 context.storage().controllers(), metadata, context.settings().controllerAddresses(), prober);
         transport = context.resources().add("peer transport", openTransport(admission));
@@ -41,8 +47,10 @@ final class Replication {
 
     void onMetadataChange(MetadataDelta delta) {
         enableFormats(delta.image());
-        delta.deleted()
-                .forEach(deleted -> leaderships.remove(deleted.partition().group()));
+        delta.deleted().forEach(deleted -> {
+            leaderships.remove(deleted.partition().group());
+            elections.remove(deleted.partition().group());
+        });
         if (delta.brokersChanged()) {
             context.threads().control().execute(transport::onAddressesChanged);
         }

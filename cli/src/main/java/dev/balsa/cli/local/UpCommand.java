@@ -89,7 +89,7 @@ public final class UpCommand implements Callable<Integer> {
                         ? members.size() + " brokers are already running: " + bootstrap
                         : members.size() + " brokers are ready: " + bootstrap);
         if (!httpUrls.isEmpty()) {
-            terminal.line("HTTP (/metrics, /healthz, /readyz): " + String.join(" ", httpUrls));
+            terminal.line("Web console (also /metrics, /healthz, /readyz): " + String.join(" ", httpUrls));
         }
         terminal.line("data and logs: " + layout.directory());
         terminal.line("");

@@ -1,0 +1,80 @@
+package dev.balsa.broker.api;
+
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.fault.ActiveFaults;
+import dev.balsa.broker.fault.Fault;
+import dev.balsa.broker.fault.Lease;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Injects faults into this broker. Requests fail with {@code FAULT_INJECTION_OFF} unless that is enabled. */
+public final class FaultApi {
+    /** @param hits the messages, fsyncs and writes that it has affected */
+    public record Active(long id, Fault fault, long remainingMs, long hits) {}
+
+    /**
+     * @param faults ordered by id
+     * @param injectedTotal since the broker started
+     */
+    public record Listing(List<Active> faults, long injectedTotal) {}
+
+    private final int brokerId;
+    private final @Nullable ActiveFaults faults;
+
+    /** @param faults null if fault injection is off */
+    public FaultApi(int brokerId, @Nullable ActiveFaults faults) {
+        this.brokerId = brokerId;
+        this.faults = faults;
+    }
+
+    public boolean isEnabled() {
+        return faults != null;
+    }
+
+    /**
+     * @param fault called only if fault injection is on; throws {@link IllegalArgumentException} for invalid parameters
+     * @param leaseMs the time until the fault heals, 1 ms to 1 h
+     * @throws FailureException {@code INVALID_REQUEST}, or {@code THROTTLED} if too many faults are active
+     */
+    public Active inject(RequestContext context, Supplier<Fault> fault, long leaseMs) throws FailureException {
+        ActiveFaults enabled = enabled();
+        try {
+            return active(enabled, enabled.inject(fault.get(), leaseMs));
+        } catch (IllegalArgumentException e) {
+            throw Failures.invalid(String.valueOf(e.getMessage())).toException();
+        } catch (IllegalStateException e) {
+            throw Failure.of(ErrorReason.THROTTLED, String.valueOf(e.getMessage()))
+                    .toException();
+        }
+    }
+
+    public Listing list(RequestContext context) throws FailureException {
+        ActiveFaults enabled = enabled();
+        return new Listing(
+                enabled.active().stream().map(lease -> active(enabled, lease)).toList(), enabled.injectedTotal());
+    }
+
+    /** Heals the faults with these ids, or all if the set is empty, and returns the ids of those that were active. */
+    public List<Long> heal(RequestContext context, Set<Long> ids) throws FailureException {
+        return enabled().heal(ids).stream().map(Lease::id).toList();
+    }
+
+    private ActiveFaults enabled() throws FailureException {
+        if (faults == null) {
+            throw Failure.of(
+                            ErrorReason.FAULT_INJECTION_OFF,
+                            "fault injection is off at broker " + brokerId
+                                    + "; on a test cluster, set fault.injection.enable=true and restart it")
+                    .toException();
+        }
+        return faults;
+    }
+
+    private static Active active(ActiveFaults enabled, Lease lease) {
+        return new Active(lease.id(), lease.fault(), enabled.remainingMs(lease), lease.hits());
+    }
+}

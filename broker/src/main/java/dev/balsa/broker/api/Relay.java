@@ -1,0 +1,19 @@
+package dev.balsa.broker.api;
+
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Carries a web console request over the peer network to the {@link Handler} of another broker, which serves it as the
+ * same principal. The console can thus forward any request without a peer message for each. Thread-safe and
+ * non-blocking.
+ */
+public interface Relay {
+    /** Returns the handler's response or its failure. Cancelling the future cancels the request. */
+    CompletableFuture<byte[]> send(RequestContext context, int brokerId, byte[] request, long timeoutNanos);
+
+    /** The receiving side, found with {@link java.util.ServiceLoader}. It needs no HTTP listener on its broker. */
+    interface Handler {
+        /** Must not block, and must not relay the request again. */
+        CompletableFuture<byte[]> handle(BrokerApi api, RequestContext context, byte[] request);
+    }
+}

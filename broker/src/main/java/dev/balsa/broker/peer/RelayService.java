@@ -1,0 +1,88 @@
+package dev.balsa.broker.peer;
+
+import com.google.protobuf.UnsafeByteOperations;
+import dev.balsa.broker.api.BrokerApi;
+import dev.balsa.broker.api.ClientMemory;
+import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.api.MemoryAccount;
+import dev.balsa.broker.api.Relay;
+import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.protocol.UnaryCalls;
+import dev.balsa.proto.internal.v1.RelayRequest;
+import dev.balsa.proto.internal.v1.RelayResponse;
+import dev.balsa.proto.internal.v1.RelayServiceGrpc;
+import io.grpc.Context;
+import io.grpc.stub.StreamObserver;
+import java.util.ServiceLoader;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Passes the requests that other brokers relay to the installed {@link Relay.Handler}. */
+public final class RelayService extends RelayServiceGrpc.RelayServiceImplBase {
+    private final BrokerApi api;
+    private final ClientMemory memory;
+    /** All relayed requests together may use as much memory as one client connection. */
+    private final ClientMemory.Shares shares = new ClientMemory.Shares();
+
+    private Relay.@Nullable Handler handler;
+
+    public RelayService(BrokerApi api, ClientMemory memory) {
+        this.api = api;
+        this.memory = memory;
+    }
+
+    @Override
+    public void relay(RelayRequest request, StreamObserver<RelayResponse> observer) {
+        var call = new RelayedCall(
+                request.getPrincipal(), request.getClientHost(), Context.current(), new MemoryAccount(memory, shares));
+        CompletableFuture<byte[]> response = Futures.attempt(() -> {
+            api.identity().checkCluster(request.getClusterId());
+            return handler().handle(api, call, request.getPayload().toByteArray());
+        });
+        UnaryCalls.respond(
+                observer,
+                response.whenComplete((_, _) -> call.memory().close())
+                        .thenApply(payload -> RelayResponse.newBuilder()
+                                .setPayload(UnsafeByteOperations.unsafeWrap(payload))
+                                .build()));
+    }
+
+    /** Loaded on first use, to keep it out of the broker's start. */
+    private synchronized Relay.Handler handler() throws FailureException {
+        if (handler == null) {
+            handler = ServiceLoader.load(Relay.Handler.class)
+                    .findFirst()
+                    .orElseThrow(() -> Failure.of(
+                                    ErrorReason.UNSUPPORTED_VERSION,
+                                    "the console is not installed; add the balsa-console jar to this broker's lib directory")
+                            .toException());
+        }
+        return handler;
+    }
+
+    private record RelayedCall(String principal, String clientHost, Context call, MemoryAccount memory)
+            implements RequestContext {
+        @Override
+        public String listener() {
+            return "peer";
+        }
+
+        @Override
+        public long remainingNanos() {
+            return UnaryCalls.remainingNanos(call.getDeadline());
+        }
+
+        @Override
+        public boolean isCancelled() {
+            return call.isCancelled();
+        }
+
+        @Override
+        public void onCancel(Runnable handler) {
+            call.addListener(_ -> handler.run(), Runnable::run);
+        }
+    }
+}

@@ -1,0 +1,123 @@
+package dev.balsa.console;
+
+import dev.balsa.broker.api.GroupApi;
+import dev.balsa.broker.api.GroupLag;
+import dev.balsa.broker.api.PartitionPositions;
+import dev.balsa.broker.api.Result;
+import dev.balsa.broker.coordinator.group.state.CommittedOffset;
+import dev.balsa.broker.coordinator.group.state.Group;
+import dev.balsa.broker.coordinator.group.state.Member;
+import dev.balsa.broker.coordinator.group.state.MemberProfile;
+import dev.balsa.broker.coordinator.group.state.Rebalance;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.PartitionId;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Consumer groups: members, rebalance history and lag. */
+final class GroupRoutes {
+    private static final int MAX_LISTED = 1_000;
+
+    /**
+     * @param truncated whether more groups match the filter
+     * @param unreachablePartitions the partitions of the group topic whose groups are missing
+     */
+    record Groups(List<GroupApi.Listing> groups, boolean truncated, int unreachablePartitions) {}
+
+    /** @param history newest first */
+    record GroupBody(
+            GroupApi.State state,
+            long epoch,
+            String assignor,
+            int coordinator,
+            List<MemberBody> members,
+            List<Rebalance> history) {}
+
+    record MemberBody(
+            MemberProfile profile, boolean away, int assigned, int revoking, int awaited, long sinceHeartbeatMs) {}
+
+    record LagBody(long lagRecords, long lagMs, int uncountedPartitions, List<PartitionLag> partitions) {}
+
+    /** @param error why the end offset and lag are missing */
+    record PartitionLag(
+            PartitionId id,
+            @Nullable String owner,
+            @Nullable Long committed,
+            @Nullable Long end,
+            @Nullable Long lag,
+            @Nullable String error) {}
+
+    private GroupRoutes() {}
+
+    static Groups list(Call call) throws FailureException {
+        List<GroupApi.Listing> groups = new ArrayList<>();
+        Set<Integer> unreachable = new HashSet<>();
+        String token = "";
+        do {
+            var query = new GroupApi.ListQuery(EnumSet.allOf(GroupApi.State.class), 0, token);
+            GroupApi.Page page = call.await(call.api().groups().list(call.context(), query, false));
+            page.groups().stream()
+                    .filter(group -> call.query().matchesFilter(group.group()))
+                    .forEach(groups::add);
+            unreachable.addAll(page.unreachablePartitions());
+            token = page.nextPageToken();
+        } while (!token.isEmpty() && groups.size() <= MAX_LISTED);
+        return new Groups(groups.stream().limit(MAX_LISTED).toList(), groups.size() > MAX_LISTED, unreachable.size());
+    }
+
+    static GroupBody describe(Call call) throws FailureException {
+        GroupApi.Description description = call.await(
+                call.api().groups().describe(call.context(), call.query().text("group")));
+        Group group = description.group();
+        return new GroupBody(
+                GroupApi.State.of(group),
+                group.epoch(),
+                group.assignor(),
+                description.coordinator().leaderId(),
+                description.members().stream()
+                        .map(member -> new MemberBody(
+                                member.profile(),
+                                member.away(),
+                                member.assigned().size(),
+                                member.revoking().size(),
+                                member.awaited().size(),
+                                description.sinceHeartbeatMs().getOrDefault(member.id(), -1L)))
+                        .toList(),
+                group.history());
+    }
+
+    static LagBody lag(Call call) throws FailureException {
+        GroupLag lag =
+                call.await(call.api().offsets().lag(call.context(), call.query().text("group"), List.of()));
+        return new LagBody(
+                lag.lagRecords(),
+                lag.lagMs(),
+                lag.uncountedPartitions(),
+                lag.partitions().stream().map(GroupRoutes::partition).toList());
+    }
+
+    private static PartitionLag partition(GroupLag.Partition partition) {
+        PartitionId id = partition.offset().partition();
+        Member member = partition.owner();
+        String owner = member == null ? null : member.id();
+        CommittedOffset offset = partition.offset().committed();
+        Long committed = offset == null ? null : offset.offset();
+        return switch (partition.position()) {
+            case Result.Ok<PartitionPositions.Position>(var log) ->
+                new PartitionLag(
+                        id,
+                        owner,
+                        committed,
+                        log.highWatermark(),
+                        offset == null ? null : partition.lagRecords(),
+                        null);
+            case Result.Failed<PartitionPositions.Position>(Failure failure) ->
+                new PartitionLag(id, owner, committed, null, null, failure.message());
+        };
+    }
+}
