@@ -74,8 +74,7 @@ public final class ConfigReader {
             String key = names.get(variable.getKey());
             if (key != null) {
                 set(key, variable.getValue(), ConfigSource.ENVIRONMENT, variable.getKey() + ": ");
-            } else if (variable.getKey().startsWith(EnvironmentNames.PREFIX)
-                    && !EnvironmentNames.LOGGING.contains(variable.getKey())) {
+            } else if (EnvironmentNames.mayBeOption(variable.getKey())) {
                 Suggestion.closest(variable.getKey(), names.keySet())
                         .ifPresent(suggestion -> warnings.add(
                                 variable.getKey() + " matches no option; did you mean " + suggestion + "?"));

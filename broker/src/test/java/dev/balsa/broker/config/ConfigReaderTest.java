@@ -114,6 +114,21 @@ class ConfigReaderTest {
                 List.of("BALSA_JOURNAL_FILE matches no option; did you mean BALSA_JOURNAL_FILES?"), reader.warnings());
     }
 
+    /** Kubernetes describes each service of the namespace in variables that begin with its name. */
+    @ParameterizedTest
+    @ValueSource(strings = {"BALSA", "BALSA_HTTP", "BALSA_BROKER", "BALSA_METRICS", "BALSA_LISTENER"})
+    void ignoresKubernetesServiceVariables(String service) throws ConfigException {
+        ConfigReader reader = new ConfigReader()
+                .environment(Map.of(
+                        service + "_PORT", "tcp://10.0.0.1:9092",
+                        service + "_PORT_9092_TCP_ADDR", "10.0.0.1",
+                        service + "_SERVICE_HOST", "10.0.0.1",
+                        service + "_SERVICE_PORT_CLIENT", "9092"));
+        BrokerConfig config = reader.read();
+        assertEquals(List.of(), reader.warnings());
+        BrokerKeys.ALL.forEach(key -> assertEquals(ConfigSource.DEFAULT, config.source(key)));
+    }
+
     @ParameterizedTest
     @CsvSource({"64MiB,67108864", "1048576,1048576", "1024 KiB,1048576", "1GiB,1073741824"})
     void sizesTakeUnits(String text, int bytes) throws ConfigException {
