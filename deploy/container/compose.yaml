@@ -1,0 +1,71 @@
+# Three brokers on one machine, for development. See docs/guides/containers.md.
+#
+#   docker compose up -d                         # clients run in this network and bootstrap from broker-1:9092
+#   BALSA_HOST=localhost docker compose up -d    # clients run on the host and bootstrap from localhost:9092
+name: balsa
+
+x-broker: &broker
+  image: ${BALSA_IMAGE:-balsa}
+  # The image is built locally; a public image of the same name is not Balsa.
+  pull_policy: never
+  restart: unless-stopped
+  stop_grace_period: 60s
+  mem_limit: ${BALSA_MEMORY:-2g}
+  read_only: true
+  # The JVM loads native libraries from /tmp.
+  tmpfs: ["/tmp:exec,mode=1777"]
+  cap_drop: [ALL]
+  security_opt: [no-new-privileges]
+  healthcheck:
+    test:
+      - CMD
+      - bash
+      - -c
+      - exec 3<>/dev/tcp/127.0.0.1/9292 && printf 'GET /readyz HTTP/1.0\r\n\r\n' >&3 && head -n 1 <&3 | grep -q ' 200 '
+    interval: 5s
+    timeout: 5s
+    start_period: 2m
+
+x-environment: &environment
+  BALSA_CONTROLLER_QUORUM_VOTERS: 1@broker-1:9192,2@broker-2:9192,3@broker-3:9192
+  BALSA_PEER_LISTENER: 0.0.0.0:9192
+  BALSA_BOOTSTRAP: broker-1:9092,broker-2:9093,broker-3:9094
+
+services:
+  broker-1:
+    <<: *broker
+    environment:
+      <<: *environment
+      BALSA_NODE_ID: "1"
+      BALSA_LISTENER: 0.0.0.0:9092
+      BALSA_ADVERTISED_LISTENER: ${BALSA_HOST:-broker-1}:9092
+      BALSA_ADVERTISED_PEER_LISTENER: broker-1:9192
+    ports: ["127.0.0.1:9092:9092", "127.0.0.1:9292:9292"]
+    volumes: ["broker-1:/var/lib/balsa"]
+
+  broker-2:
+    <<: *broker
+    environment:
+      <<: *environment
+      BALSA_NODE_ID: "2"
+      BALSA_LISTENER: 0.0.0.0:9093
+      BALSA_ADVERTISED_LISTENER: ${BALSA_HOST:-broker-2}:9093
+      BALSA_ADVERTISED_PEER_LISTENER: broker-2:9192
+    ports: ["127.0.0.1:9093:9093", "127.0.0.1:9293:9292"]
+    volumes: ["broker-2:/var/lib/balsa"]
+
+  broker-3:
+    <<: *broker
+    environment:
+      <<: *environment
+      BALSA_NODE_ID: "3"
+      BALSA_LISTENER: 0.0.0.0:9094
+      BALSA_ADVERTISED_LISTENER: ${BALSA_HOST:-broker-3}:9094
+      BALSA_ADVERTISED_PEER_LISTENER: broker-3:9192
+    ports: ["127.0.0.1:9094:9094", "127.0.0.1:9294:9292"]
+    volumes: ["broker-3:/var/lib/balsa"]
+
+volumes:
+  broker-1:
+  broker-2:
+  broker-3:

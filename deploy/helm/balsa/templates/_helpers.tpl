@@ -1,0 +1,97 @@
+{{/* Contains "balsa", as the alert rules expect of the job. 52 characters is the limit for a StatefulSet. */}}
+{{- define "balsa.name" -}}
+{{- if contains "balsa" (trunc 52 .Release.Name) -}}
+{{- .Release.Name | trunc 52 | trimSuffix "-" -}}
+{{- else -}}
+{{- .Release.Name | trunc 46 | trimSuffix "-" -}}-balsa
+{{- end -}}
+{{- end -}}
+
+{{/* The DNS domain of the pods. */}}
+{{- define "balsa.domain" -}}
+{{ include "balsa.name" . }}-headless.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+{{- end -}}
+
+{{- define "balsa.bootstrap" -}}
+{{ include "balsa.name" . }}.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}:9092
+{{- end -}}
+
+{{- define "balsa.selector" -}}
+app.kubernetes.io/name: balsa
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end -}}
+
+{{- define "balsa.labels" -}}
+{{ include "balsa.selector" . }}
+app.kubernetes.io/managed-by: {{ .Release.Service }}
+helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
+{{- end -}}
+
+{{/* The controller ids in ascending order, separated by spaces. It does not depend on replicas, so scaling restarts no pod. */}}
+{{- define "balsa.controllers" -}}
+{{- $wanted := list -}}
+{{- range .Values.controllers -}}
+  {{- if gt (int .) (int $.Values.replicas) -}}
+    {{- fail (printf "controller %d needs replicas of at least %d; raise replicas, or choose other controllers (in a running cluster, first with 'balsa controller add|remove')" (int .) (int .)) -}}
+  {{- end -}}
+  {{- $wanted = append $wanted (int .) -}}
+{{- end -}}
+{{- if eq (mod (len $wanted) 2) 0 -}}
+  {{- fail "an even number of controllers tolerates no more failures than one fewer; list 1, 3, 5 or 7 controllers" -}}
+{{- end -}}
+{{- $sorted := list -}}
+{{- range untilStep 1 (int (add1 .Values.replicas)) 1 -}}
+  {{- if has . $wanted }}{{ $sorted = append $sorted . }}{{ end -}}
+{{- end -}}
+{{- join " " $sorted -}}
+{{- end -}}
+
+{{/* The content of server.properties. Options that differ by pod are environment variables. */}}
+{{- define "balsa.properties" -}}
+{{- $voters := list -}}
+{{- range splitList " " (include "balsa.controllers" .) -}}
+  {{- $voters = append $voters (printf "%s@%s-%s.%s:9192" . (include "balsa.name" $) . (include "balsa.domain" $)) -}}
+{{- end -}}
+controller.quorum.voters={{ join "," $voters }}
+log.dir=/var/lib/balsa/data
+listener=0.0.0.0:9092
+peer.listener=0.0.0.0:9192
+http.listener=0.0.0.0:9292
+{{- $reserved := splitList " " "node.id process.roles controller.quorum.voters log.dir log.dirs listener peer.listener http.listener advertised.listener advertised.peer.listener" }}
+{{- range $key, $value := .Values.config }}
+{{- if has $key $reserved }}{{ fail (printf "the chart sets %s itself; remove it from config" $key) }}{{ end }}
+{{- /* Helm reads a number in a values file as a float, and would print 1048576 as 1.048576e+06. */}}
+{{ $key }}={{ if kindIs "float64" $value }}{{ int64 $value }}{{ else }}{{ $value }}{{ end }}
+{{- end }}
+{{- end -}}
+
+{{/* What brokers and the upgrade check share. */}}
+{{- define "balsa.pod" -}}
+automountServiceAccountToken: false
+# Service links would add BALSA_* variables, the prefix of the broker's options.
+enableServiceLinks: false
+securityContext:
+  {{- toYaml .Values.podSecurityContext | nindent 2 }}
+{{- with .Values.image.pullSecrets }}
+imagePullSecrets:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- with .Values.nodeSelector }}
+nodeSelector:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- with .Values.tolerations }}
+tolerations:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- end -}}
+
+{{- define "balsa.container" -}}
+image: "{{ required "build and push the image, then set image.repository" .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities:
+    drop: [ALL]
+{{- end -}}

@@ -1,0 +1,65 @@
+image:
+  # Required: where you pushed the image.
+  repository: ""
+  # Defaults to the chart's appVersion.
+  tag: ""
+  pullPolicy: IfNotPresent
+  pullSecrets: []
+
+# The number of brokers. Their ids and pod ordinals start at 1. Decommission brokers before you lower it.
+replicas: 3
+
+# The ids of the brokers that are also controllers. After the installation, change the quorum with
+# `balsa controller add|remove` first, and this list afterwards.
+controllers: [1, 2, 3]
+
+# Broker options, such as num.partitions: 6. The chart sets the node id, listeners, voters and data directory.
+config: {}
+
+# Further environment variables, such as BALSA_LOG_FORMAT or BALSA_JAVA_OPTS, in the format of a container's env.
+env: []
+
+# The heap and direct memory follow the memory limit. A CPU limit would delay heartbeats and cause elections.
+resources:
+  requests:
+    cpu: "1"
+    memory: 2Gi
+  limits:
+    memory: 2Gi
+
+# Kubernetes does not allow changes to these after the installation.
+storage:
+  size: 20Gi
+  # Defaults to the cluster's default class.
+  className: ""
+
+# required: one broker per Kubernetes node. preferred: brokers may share a node, and fail together.
+antiAffinity: required
+
+# How long a terminating pod waits until all partitions keep a quorum without it. 0 disables the wait.
+safeToStopSeconds: 300
+
+podDisruptionBudget:
+  enabled: true
+
+# Needs the Prometheus operator.
+podMonitor:
+  enabled: false
+  labels: {}
+
+clusterDomain: cluster.local
+podAnnotations: {}
+podLabels: {}
+priorityClassName: ""
+nodeSelector: {}
+tolerations: []
+
+# On OpenShift, set the three ids to null.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 10001
+  runAsGroup: 10001
+  fsGroup: 10001
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile:
+    type: RuntimeDefault
