@@ -28,7 +28,7 @@ class KillAllTest {
     @Test
     void killingAllBrokersLosesNothing() throws Exception {
         try (ProcessCluster cluster =
-                ProcessCluster.in(Path.of("target/chaos/kill-all").toAbsolutePath(), 3, Settings.SMALL_JOURNAL)) {
+                ProcessCluster.in(Path.of("target/chaos/kill-all").toAbsolutePath(), 3, Settings.STABLE_LEADERS)) {
             cluster.up();
             cluster.balsa("topic", "create", TOPIC, "--partitions", "" + PARTITIONS, "--replication-factor", "3")
                     .expectSuccess();

@@ -30,7 +30,7 @@ class LeaderKillTest {
     @Test
     void killingLeadersCausesNoLossOrDuplicates() throws Exception {
         try (ProcessCluster cluster =
-                ProcessCluster.in(Path.of("target/chaos/leader-kill").toAbsolutePath(), 3, Settings.SMALL_JOURNAL)) {
+                ProcessCluster.in(Path.of("target/chaos/leader-kill").toAbsolutePath(), 3, Settings.STABLE_LEADERS)) {
             cluster.up();
             cluster.balsa("topic", "create", TOPIC, "--partitions", "" + PARTITIONS, "--replication-factor", "3")
                     .expectSuccess();

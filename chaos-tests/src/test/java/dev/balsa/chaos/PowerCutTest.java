@@ -34,7 +34,7 @@ class PowerCutTest {
     private static final long VOLUME_BYTES = 768L << 20;
     private static final long RECORDS_BETWEEN = 10_000;
     private static final List<String> OPTIONS = Stream.concat(
-                    Settings.SMALL_JOURNAL.stream(), Stream.of(BrokerDisk.BUFFERED_JOURNAL_OPTION))
+                    Settings.STABLE_LEADERS.stream(), Stream.of(BrokerDisk.BUFFERED_JOURNAL_OPTION))
             .toList();
     private static final Path HOME = Path.of("target/chaos/power-cut").toAbsolutePath();
 

@@ -36,7 +36,7 @@ class ReplicaMoveTest {
     @Test
     void reassignmentCausesNoLossOrDuplicates() throws Exception {
         try (ProcessCluster cluster =
-                ProcessCluster.in(Path.of("target/chaos/replica-move").toAbsolutePath(), 4, Settings.SMALL_JOURNAL)) {
+                ProcessCluster.in(Path.of("target/chaos/replica-move").toAbsolutePath(), 4, Settings.STABLE_LEADERS)) {
             cluster.up();
             cluster.balsa("topic", "create", TOPIC, "--partitions", "" + PARTITIONS, "--replication-factor", "3")
                     .expectSuccess();

@@ -52,6 +52,7 @@ final class LocalCluster implements AutoCloseable {
         options.put("journal.file.bytes", "4MiB");
         options.put("journal.files", "4");
         options.put("shutdown.timeout.ms", "200");
+        options.put("auto.leader.rebalance.enable", "false");
         options.put("offsets.topic.num.partitions", "1");
         options.put("transaction.state.log.num.partitions", "1");
         options.putAll(overrides);

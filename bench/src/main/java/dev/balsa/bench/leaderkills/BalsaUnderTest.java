@@ -28,7 +28,7 @@ final class BalsaUnderTest implements ClusterUnderTest {
     private final BalsaProducer<byte[], byte[]> producer;
 
     BalsaUnderTest(Path directory) throws IOException {
-        this.processes = ProcessCluster.in(directory, BROKERS, List.of());
+        this.processes = ProcessCluster.in(directory, BROKERS, List.of(ProcessCluster.NO_LEADER_BALANCING));
         this.admin = new BalsaAdmin(Map.of("bootstrap.servers", processes.bootstrap()));
         this.producer = new BalsaProducer<>(
                 Map.of("bootstrap.servers", processes.bootstrap(), "acks", "all"),

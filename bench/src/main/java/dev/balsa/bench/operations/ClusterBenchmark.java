@@ -77,7 +77,7 @@ public final class ClusterBenchmark {
             measureStart(round);
         }
         // An automatic transfer would count as a gap caused by the next fault.
-        try (ProcessCluster cluster = ProcessCluster.in(home, 3, List.of("auto.leader.rebalance.enable=false"))) {
+        try (ProcessCluster cluster = ProcessCluster.in(home, 3, List.of(ProcessCluster.NO_LEADER_BALANCING))) {
             cluster.up();
             Await.pause(IDLE);
             for (int id = 1; id <= cluster.brokers(); id++) {

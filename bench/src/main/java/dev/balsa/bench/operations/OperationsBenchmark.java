@@ -73,7 +73,8 @@ final class OperationsBenchmark {
 
     /** Runs all measurements and returns the table rows. */
     List<String> rows() throws Exception {
-        try (ProcessCluster cluster = ProcessCluster.in(home, BROKERS, List.of("fault.injection.enable=true"))) {
+        try (ProcessCluster cluster = ProcessCluster.in(
+                home, BROKERS, List.of("fault.injection.enable=true", ProcessCluster.NO_LEADER_BALANCING))) {
             cluster.up();
             try (BalsaAdmin admin = new BalsaAdmin(options(cluster))) {
                 admin.createTopic(new NewTopic(TOPIC, PARTITIONS, BROKERS));

@@ -145,7 +145,8 @@ final class MembershipControl {
                     .filter(host -> brokers.contains(host) || survey.alive().contains(host))
                     .count();
             Integer resized = goals.resizing().get(assignment.topicId());
-            if (resized == null ? brokers.contains(id) && usable < brokers.size() : usable < resized) {
+            boolean mustMove = brokers.contains(id) || brokers.stream().anyMatch(goals::isDecommissioning);
+            if (resized == null ? mustMove && usable < brokers.size() : usable < resized) {
                 homeless.add(name);
             }
         }

@@ -55,8 +55,8 @@ public final class MetadataGroup implements Controller {
     private long advancedNanos;
     private @Nullable PlanInputs planned;
 
-    /** The version also changes with the leader and with the configuration of the metadata group. */
-    private record PlanInputs(long version, List<Integer> alive) {}
+    /** The version also changes with the leader. */
+    private record PlanInputs(long version, List<Integer> alive, Configuration configuration) {}
 
     /** The store in {@code ports} must be loaded. */
     public MetadataGroup(RaftGroup group, MetadataPorts ports) {
@@ -107,17 +107,18 @@ public final class MetadataGroup implements Controller {
             return;
         }
         advancedNanos = nowNanos;
+        Configuration configuration = status().configuration();
         // Planning visits every partition on the event loop, so it is not repeated while a long move changes nothing.
         PlanInputs inputs = new PlanInputs(
                 image.version(),
                 image.brokers().keySet().stream()
                         .filter(ports.liveness()::isAlive)
-                        .toList());
+                        .toList(),
+                configuration);
         if (inputs.equals(planned) && advancing.state() == Future.State.SUCCESS) {
             return;
         }
         planned = inputs;
-        Configuration configuration = status().configuration();
         Set<Integer> members = Stream.concat(configuration.voters().stream(), configuration.learners().stream())
                 .map(ReplicaId::brokerId)
                 .collect(Collectors.toSet());

@@ -32,10 +32,13 @@ public record QuorumSurvey(Set<Integer> alive, Quorum controllers, List<Quorum> 
         }
     }
 
-    /** Returns the groups that have a running voter on these brokers and no majority of in-sync voters on the others. */
+    /**
+     * Returns the groups that have a voter on these brokers and no majority of in-sync voters on the others. A broker that did not respond counts
+     * too: it may be slow, or cut off only from the broker that checked, and still be part of a quorum.
+     */
     public List<PartitionId> atRiskWithout(Collection<Integer> brokers) {
         return Stream.concat(Stream.of(controllers), partitions.stream())
-                .filter(quorum -> quorum.voters().stream().anyMatch(id -> brokers.contains(id) && alive.contains(id)))
+                .filter(quorum -> quorum.voters().stream().anyMatch(brokers::contains))
                 .filter(quorum -> !quorum.survivesWithout(brokers))
                 .map(Quorum::id)
                 .toList();

@@ -325,6 +325,26 @@ class MembershipControlTest {
     }
 
     @Test
+    void brokerThatDidNotRespondIsNotAssumedToHaveStopped() throws FailureException {
+        addBrokers("", "", "");
+        create("t", 1, 3);
+        alive.removeAll(Set.of(2, 3));
+        assertEquals(
+                List.of(new PartitionId(MetadataGroup.TOPIC, 0), new PartitionId("t", 0)),
+                survey().atRiskWithout(Set.of(2)));
+    }
+
+    @Test
+    void secondDecommissionMustLeaveRoomForTheFirst() throws FailureException {
+        addBrokers("", "", "", "", "");
+        create("t", 1, 4);
+        execute(new ControllerCommand.ReassignPartition("t", 0, List.of(1, 2, 3, 4), false));
+        settle(new Random(1));
+        request(new MembershipRequest.Decommission(4, KEEP));
+        assertRejected(new MembershipRequest.Decommission(5, KEEP), ErrorReason.TOO_FEW_BROKERS, "t-0");
+    }
+
+    @Test
     void replicationFactorChangesAndDropsDeadReplicasFirst() throws FailureException {
         addBrokers("", "", "", "", "");
         create("t", 50, 3);

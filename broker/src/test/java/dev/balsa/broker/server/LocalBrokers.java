@@ -113,6 +113,8 @@ final class LocalBrokers implements AutoCloseable {
                 "200"));
         options.put("node.id", Integer.toString(id));
         options.put("rollback.check.timeout.ms", "0");
+        // Tests choose their faults by who leads, which must not change by itself on a slow machine.
+        options.put("auto.leader.rebalance.enable", "false");
         options.put(
                 "controller.quorum.voters",
                 controllers.stream()

@@ -23,6 +23,9 @@ import java.util.stream.Stream;
  * killed on {@link #close} or JVM exit. If a run is killed, the next run in the same directory cleans up.
  */
 public final class ProcessCluster implements AutoCloseable {
+    /** The broker option for tests and benchmarks that aim faults at leaders, or attribute every leader change to a fault. */
+    public static final String NO_LEADER_BALANCING = "auto.leader.rebalance.enable=false";
+
     private static final String DISTRIBUTION = "balsa.distribution";
     private static final String AUTO_CREATE_TOPICS = "auto.create.topics.enable=";
     private static final long COMMAND_TIMEOUT_SECONDS = 120;

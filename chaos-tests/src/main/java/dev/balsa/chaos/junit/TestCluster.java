@@ -46,7 +46,8 @@ public final class TestCluster implements AutoCloseable {
     static TestCluster start(String name, int brokers, List<String> configs) throws IOException {
         Path home = Path.of(System.getProperty(DIRECTORY_PROPERTY, "target/balsa-clusters"), name)
                 .toAbsolutePath();
-        List<String> all = new ArrayList<>(configs);
+        List<String> all = new ArrayList<>(List.of(ProcessCluster.NO_LEADER_BALANCING));
+        all.addAll(configs);
         all.add("fault.injection.enable=true");
         TestCluster cluster = new TestCluster(ProcessCluster.in(home, brokers, all));
         try {

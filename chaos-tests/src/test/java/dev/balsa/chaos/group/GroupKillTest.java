@@ -44,7 +44,7 @@ class GroupKillTest {
     void groupGuaranteesHoldUnderFaults() throws Exception {
         boolean isIdle = MINUTES > 0 && isMachineIdle();
         Path histories = emptied(HOME.resolve("members"));
-        try (ProcessCluster cluster = ProcessCluster.in(HOME, 3, List.of())) {
+        try (ProcessCluster cluster = ProcessCluster.in(HOME, 3, List.of(ProcessCluster.NO_LEADER_BALANCING))) {
             cluster.up();
             cluster.balsa(
                             "topic",

@@ -11,7 +11,6 @@ class MembershipSimulationTest {
 
     @Test
     void losesNothingAndComesToRest() {
-
         VirtualResult result =
                 VirtualRun.run(1, VirtualOptions.DEFAULT.withFaultsMs(10_000).withMembership(true));
         assertTrue(result.passed(), result::toString);

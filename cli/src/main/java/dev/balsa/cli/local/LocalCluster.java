@@ -208,7 +208,7 @@ final class LocalCluster {
     /** Returns the addresses of the brokers' HTTP listeners, omitting disabled ones. */
     List<String> httpUrls() throws IOException {
         List<String> urls = new ArrayList<>();
-        for (int id : layout.brokerIds()) {
+        for (int id : members()) {
             String endpoint = httpListener(id);
             if (endpoint != null && !endpoint.isBlank()) {
                 urls.add("http://" + endpoint.strip());

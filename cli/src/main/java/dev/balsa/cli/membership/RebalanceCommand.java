@@ -7,6 +7,7 @@ import dev.balsa.cli.OutputFormat;
 import dev.balsa.cli.Table;
 import dev.balsa.cli.Terminal;
 import dev.balsa.client.admin.BalsaAdmin;
+import dev.balsa.client.admin.MembershipDescription;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -63,13 +64,20 @@ public final class RebalanceCommand implements Callable<Integer> {
             if (status) {
                 MembershipView.showStatus(admin.membership().describe(true), terminal, format);
             } else if (cancel) {
-                admin.membership().cancelMoves();
-                terminal.line("cancelled; the partitions that were moving return to their previous brokers");
+                showCancelled(admin.membership().cancelMoves());
             } else if (moves.run(admin, terminal, format, admin.membership()::rebalance, now -> !now.rebalancing())) {
                 showResult(admin);
             }
         }
         return ExitCode.OK;
+    }
+
+    private void showCancelled(MembershipDescription remaining) {
+        if (format.isJson()) {
+            MembershipView.showStatus(remaining, terminal, format);
+        } else {
+            terminal.line("cancelled; the partitions that were moving return to their previous brokers");
+        }
     }
 
     private void showResult(BalsaAdmin admin) {

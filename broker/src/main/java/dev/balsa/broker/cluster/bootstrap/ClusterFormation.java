@@ -177,8 +177,10 @@ public final class ClusterFormation implements Discovery {
                         && !peer.getIncarnation().equals(self.getIncarnation()));
     }
 
-    /** One mistyped address must not lead into another cluster, so a single peer has to name the same controllers: as its
-     * configuration, as the current ones, or as the initial ones that have since changed. */
+    /**
+     * One mistyped address must not lead into another cluster, so a single peer has to name the same controllers: as its
+     * configuration, as the current ones, or as the initial ones that have since changed.
+     */
     private boolean mayJoin(NodeState peer) {
         if (!isMember(peer)) {
             return false;

@@ -161,6 +161,7 @@ final class RecoveryPlanner {
         List<Integer> brokers = image.brokers().values().stream()
                 .filter(broker -> !broker.controllerOnly() && live.containsKey(broker.id()))
                 .map(BrokerRegistration::id)
+                .filter(id -> !image.membership().isDecommissioning(id))
                 .collect(Collectors.toCollection(ArrayList::new));
         if (brokers.isEmpty()) {
             return new RecoveryStep.Blocked("no running broker can host it; start one of brokers " + partition.brokers()
