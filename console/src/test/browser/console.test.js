@@ -45,10 +45,10 @@ const click = (name, role = 'button') => page.getByRole(role, { name, exact: tru
 const offsets = () => page.locator('tr.record td:first-child').allTextContents();
 const awaitFirstOffset = (offset) => page.locator(`tr.record:first-child td:first-child button:text-is("${offset}")`).waitFor();
 
-async function produce(record) {
+async function produce(record, topic = 'samples') {
   const headers = { 'Content-Type': 'application/json' };
   const body = JSON.stringify(record, (name, value) => (value?.type === 'Buffer' ? Buffer.from(value.data).toString('base64') : value));
-  const response = await fetch(`${origin(2)}/api/produce?topic=samples&partition=0`, { method: 'POST', headers, body });
+  const response = await fetch(`${origin(2)}/api/produce?topic=${topic}&partition=0`, { method: 'POST', headers, body });
   assert.equal(response.status, 200, await response.text());
 }
 
@@ -185,10 +185,29 @@ test('another site can neither write nor read', async (t) => {
   assert.equal(rebound.status(), 403);
 });
 
-test('a killed leader is seen live', async () => {
+test('a drained broker and a running reassignment are shown', async () => {
   await click('Overview', 'link');
   await see('The cluster is healthy');
   await screenshot('overview');
+  await balsa('broker drain 3');
+  await see('Drained', region('Broker 3'));
+
+  await balsa('topic create archive --partitions 1 --replication-factor 1');
+  for (let i = 0; i < 4; i++) await produce({ value: Buffer.alloc(900_000) }, 'archive');
+  await balsa('topic alter archive --replication-factor 2 --throttle 1KiB --no-wait');
+  await see('Replication factor 2 for archive', region('Reassignments'));
+  await see('archive-0', region('Reassignments'));
+  await see(/\d %$/, region('Reassignments'));
+  await screenshot('reassignment');
+
+  await balsa('topic delete archive --yes');
+  await balsa('broker undrain 3');
+  await region('Reassignments').waitFor({ state: 'detached' });
+  await page.getByText('Drained').waitFor({ state: 'detached' });
+});
+
+test('a killed leader is seen live', async () => {
+  await see('The cluster is healthy');
   const { topics } = await (await fetch(`${origin(1)}/api/cluster`)).json();
   const victim = topics.find(({ name }) => name === 'orders').partitions.find(({ leader }) => leader > 1).leader;
   const tiles = () => region(`Broker ${victim}`).locator('canvas').evaluate((canvas) => canvas.toDataURL());
@@ -199,7 +218,8 @@ test('a killed leader is seen live', async () => {
   await page.getByRole('button', { name: /^Kill/ }).click();
   await screenshot('faults');
   await click('Inject');
-  await see(`Injected into broker ${victim}`);
+  // A starved broker may die before it has sent its response, so the outcome may be either message.
+  await region('Inject a fault').locator('.notice').waitFor();
 
   await click('Overview', 'link');
   await see(`Broker ${victim} is dead or unreachable`, region('Health'));

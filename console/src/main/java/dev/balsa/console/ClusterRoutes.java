@@ -6,12 +6,19 @@ import dev.balsa.broker.cluster.health.ClusterHealth;
 import dev.balsa.broker.cluster.health.PartitionHealth;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.metadata.BrokerState;
+import dev.balsa.broker.metadata.ClusterMembership;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 
 /** Health, replica placement and topic options. These routes work without a controller. Unknown numbers are -1. */
 final class ClusterRoutes {
@@ -23,13 +30,29 @@ final class ClusterRoutes {
             List<ClusterHealth.Problem> problems,
             List<BrokerBody> brokers,
             PartitionBody controller,
-            List<TopicBody> topics) {}
+            List<TopicBody> topics,
+            MovesBody moves) {}
+
+    /**
+     * The operator's goals for placement, and the reassignments that are running.
+     *
+     * @param replicationFactors by topic name, the factors that partitions have yet to reach
+     * @param throttleBytesPerSecond per broker; 0 for no limit
+     */
+    record MovesBody(
+            boolean rebalancing,
+            Map<String, Integer> replicationFactors,
+            long throttleBytesPerSecond,
+            List<ReassignmentBody> running) {}
+
+    record ReassignmentBody(PartitionId id, List<Integer> from, List<Integer> to, int percentCopied) {}
 
     record BrokerBody(
             int id,
             String endpoint,
             String rack,
             boolean alive,
+            BrokerState state,
             boolean controllerVoter,
             boolean controllerOnly,
             long lastContactMs,
@@ -64,9 +87,12 @@ final class ClusterRoutes {
                 call.brokerId(),
                 call.api().faults().isEnabled(),
                 health.problems(),
-                health.brokers().stream().map(ClusterRoutes::broker).toList(),
+                health.brokers().stream()
+                        .map(broker -> broker(broker, health.image().membership()))
+                        .toList(),
                 partition(health.controller()),
-                List.copyOf(topics.values()));
+                List.copyOf(topics.values()),
+                moves(health));
     }
 
     static TopicOptions topic(Call call) throws FailureException {
@@ -84,13 +110,43 @@ final class ClusterRoutes {
                 .orElseThrow(() -> Query.invalid("it collects no metrics; set its http.listener"));
     }
 
-    private static BrokerBody broker(ClusterHealth.Broker broker) {
+    private static MovesBody moves(ClusterHealth health) {
+        MetadataImage image = health.image();
+        Map<String, Integer> factors = new TreeMap<>();
+        Map<PartitionId, PartitionImage> reassigning = new HashMap<>();
+        for (TopicImage topic : image.topics().values()) {
+            Integer factor = image.membership().resizing().get(topic.id());
+            if (factor != null) {
+                factors.put(topic.name(), factor);
+            }
+            topic.partitions().stream()
+                    .filter(PartitionImage::isReassigning)
+                    .forEach(partition ->
+                            reassigning.put(new PartitionId(topic.name(), partition.partition()), partition));
+        }
+        List<ReassignmentBody> running = new ArrayList<>();
+        for (PartitionHealth partition : health.partitions()) {
+            PartitionImage assignment = reassigning.get(partition.id());
+            if (assignment != null) {
+                running.add(new ReassignmentBody(
+                        partition.id(),
+                        assignment.currentBrokers(),
+                        assignment.target(),
+                        partition.percentCopied().orElse(-1)));
+            }
+        }
+        return new MovesBody(
+                image.membership().rebalancing(), factors, image.membership().throttleBytesPerSecond(), running);
+    }
+
+    private static BrokerBody broker(ClusterHealth.Broker broker, ClusterMembership membership) {
         BrokerRegistration registration = broker.registration();
         return new BrokerBody(
                 registration.id(),
                 registration.endpoint(),
                 registration.rack(),
                 broker.alive(),
+                membership.state(registration.id()),
                 broker.controllerVoter(),
                 registration.controllerOnly(),
                 broker.lastContactMs(),

@@ -192,12 +192,7 @@ public final class MembershipApi {
                         Optional.ofNullable(image.topic(id)).ifPresent(topic -> factors.put(topic.name(), factor)));
         Map<PartitionId, Integer> percentCopied = new HashMap<>();
         for (PartitionHealth partition : partitions) {
-            partition.replicas().stream()
-                    .filter(replica -> replica.state() == PartitionHealth.State.LEARNER && replica.matchIndex() >= 0)
-                    .mapToInt(replica -> (int)
-                            (100 * replica.matchIndex() / Math.max(1, replica.matchIndex() + replica.lagEntries())))
-                    .min()
-                    .ifPresent(percent -> percentCopied.put(partition.id(), percent));
+            partition.percentCopied().ifPresent(percent -> percentCopied.put(partition.id(), percent));
         }
         return new Status(
                 image.membership(),

@@ -168,9 +168,12 @@ public final class GrpcErrors {
                 Failure.of(
                         ErrorReason.LEADERSHIP_LOST,
                         "the connection to broker " + brokerId + " failed; the outcome is unknown");
-            // A starting broker serves only discovery on its peer listener.
+            // A starting broker serves only discovery on its peer listener, and an older one lacks newer services.
             case UNIMPLEMENTED ->
-                Failure.of(ErrorReason.NO_LEADER, "broker " + brokerId + " is still starting; try again shortly");
+                Failure.of(
+                        ErrorReason.NO_LEADER,
+                        "broker " + brokerId
+                                + " is still starting or runs an older version of Balsa; wait for it or upgrade it");
             default ->
                 Failure.of(
                         ErrorReason.INTERNAL,

@@ -4,6 +4,7 @@ import dev.balsa.broker.controller.QuorumSurvey;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.raft.ReplicaId;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -58,6 +59,15 @@ public record PartitionHealth(
 
     public boolean isUnderReplicated() {
         return replicas.stream().anyMatch(replica -> replica.state() != State.IN_SYNC);
+    }
+
+    /** Returns the share of the leader's Raft indexes that the slowest learner has reached, if that is known. */
+    public OptionalInt percentCopied() {
+        return replicas.stream()
+                .filter(replica -> replica.state() == State.LEARNER && replica.matchIndex() >= 0)
+                .mapToInt(replica ->
+                        (int) (100 * replica.matchIndex() / Math.max(1, replica.matchIndex() + replica.lagEntries())))
+                .min();
     }
 
     QuorumSurvey.Quorum quorum() {

@@ -2,8 +2,9 @@ import { get, poll } from '../api.js';
 import { h } from '../dom.js';
 import { byteRate, bytes, compact, count, duration, plural, words } from '../format.js';
 import { cluster, replicaLag, stats, traffic } from '../live.js';
-import { badge, card, empty, figures, heading, link, loaded, muted, prose } from '../widgets/basics.js';
+import { badge, card, empty, figures, heading, link, loaded, muted, prose, stateBadge } from '../widgets/basics.js';
 import { chart } from '../widgets/chart.js';
+import { reassignments } from '../widgets/reassignments.js';
 import { legend, replicaMap } from '../widgets/replica-map.js';
 import { timeline, timelineLegend } from '../widgets/timeline.js';
 
@@ -12,6 +13,7 @@ const MAX_SERIES = 5;
 export function overviewPage(_, signal) {
   const elections = poll(() => get('elections'), { signal });
   const map = replicaMap();
+  const moves = reassignments();
   return () => [
     heading('Overview', { detail: cluster.data && `Cluster ${cluster.data.clusterId}` }),
     loaded(cluster, (data) => [
@@ -20,6 +22,7 @@ export function overviewPage(_, signal) {
         h('div.brokers', null, data.brokers.map((broker) => brokerPanel(broker, data, map))),
         data.partitions.length === 0 && empty('No topics yet', 'Create one with `balsa topic create NAME`.'),
         map.tooltip(data.partitions)),
+      moves(data),
       h('div.columns', null, throughput(), consumerLag(), replicationLag()),
       card('Elections', [timelineLegend(), link('Details', 'elections')],
         loaded(elections, (history) => timeline(history, data.brokers, 15 * 60_000))),
@@ -60,6 +63,7 @@ function brokerPanel(broker, { controller, partitions }, map) {
     h('header', null,
       h('h3', null, `Broker ${broker.id}`),
       !broker.alive && badge('Unreachable', 'bad'),
+      broker.state !== 'ACTIVE' && stateBadge(broker.state),
       controller.leader === broker.id && badge('Controller', 'info'),
       h('span.leads', null, broker.controllerOnly ? 'hosts no partitions' : `leads ${count(broker.leaders)} of ${count(broker.replicas)}`)),
     partitions.length > 0 && !broker.controllerOnly && map.grid(broker, partitions),

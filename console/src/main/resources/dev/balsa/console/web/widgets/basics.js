@@ -10,6 +10,8 @@ const TONES = {
   PREPARE_COMMIT: 'warn',
   PREPARE_ABORT: 'warn',
   UNDER_REPLICATED: 'warn',
+  DRAINED: 'warn',
+  DECOMMISSIONING: 'warn',
   LEADERLESS: 'bad',
 };
 
