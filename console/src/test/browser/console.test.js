@@ -13,7 +13,10 @@ const MARKUP = '<b id="injected">bold</b>';
 const origin = (broker) => `http://127.0.0.1:${Number(PORT) + 199 + broker}`;
 const balsa = (command) => promisify(execFile)(BALSA, command.split(' '));
 
-const browser = await chromium.launch({ executablePath: CHROMIUM, args: ['--no-proxy-server', '--host-resolver-rules=MAP *.example 127.0.0.1'] });
+const browser = await chromium.launch({
+  executablePath: CHROMIUM,
+  args: ['--no-proxy-server', '--host-resolver-rules=MAP *.example 127.0.0.1'],
+});
 const page = await browser.newPage({ viewport: { width: 1440, height: 900 } });
 page.setDefaultTimeout(45_000);
 page.on('dialog', (dialog) => dialog.accept());
@@ -21,7 +24,10 @@ page.on('dialog', (dialog) => dialog.accept());
 // Policy violations are logged as errors. So are failed requests, which some tests cause.
 const errors = [];
 page.on('pageerror', (error) => errors.push(error.stack));
-page.on('console', (log) => log.type() === 'error' && !/^Failed to load resource/.test(log.text()) && errors.push(log.text()));
+page.on(
+  'console',
+  (log) => log.type() === 'error' && !/^Failed to load resource/.test(log.text()) && errors.push(log.text()),
+);
 afterEach(() => assert.deepEqual(errors.splice(0), []));
 
 const clients = [];
@@ -43,12 +49,19 @@ const region = (name) => page.getByRole('region', { name, exact: true });
 const see = (text, scope = page) => scope.getByText(text).first().waitFor();
 const click = (name, role = 'button') => page.getByRole(role, { name, exact: true }).click();
 const offsets = () => page.locator('tr.record td:first-child').allTextContents();
-const awaitFirstOffset = (offset) => page.locator(`tr.record:first-child td:first-child button:text-is("${offset}")`).waitFor();
+const awaitFirstOffset = (offset) =>
+  page.locator(`tr.record:first-child td:first-child button:text-is("${offset}")`).waitFor();
 
 async function produce(record, topic = 'samples') {
   const headers = { 'Content-Type': 'application/json' };
-  const body = JSON.stringify(record, (name, value) => (value?.type === 'Buffer' ? Buffer.from(value.data).toString('base64') : value));
-  const response = await fetch(`${origin(2)}/api/produce?topic=${topic}&partition=0`, { method: 'POST', headers, body });
+  const body = JSON.stringify(record, (name, value) =>
+    value?.type === 'Buffer' ? Buffer.from(value.data).toString('base64') : value,
+  );
+  const response = await fetch(`${origin(2)}/api/produce?topic=${topic}&partition=0`, {
+    method: 'POST',
+    headers,
+    body,
+  });
   assert.equal(response.status, 200, await response.text());
 }
 
@@ -97,7 +110,11 @@ test('traffic appears in the charts and tables', async () => {
 
 test('records are shown as data, whatever they hold', async () => {
   const large = Buffer.alloc(900_000, 'large ');
-  await produce({ key: Buffer.from(MARKUP), value: Buffer.from(MARKUP), headers: [{ key: MARKUP, value: Buffer.from(MARKUP) }] });
+  await produce({
+    key: Buffer.from(MARKUP),
+    value: Buffer.from(MARKUP),
+    headers: [{ key: MARKUP, value: Buffer.from(MARKUP) }],
+  });
   await produce({ value: Buffer.from([0, 1, 254, 255]) });
   await produce({ key: Buffer.from('deleted') });
   await produce({ value: large });
@@ -127,9 +144,11 @@ test('the browser produces, follows, pages and seeks', async () => {
 
   await page.getByLabel('Follow').check();
   await see('Following');
-  await Promise.all([0, 1, 2, 3].map(async () => {
-    for (let i = 0; i < 14; i++) await produce({ value: Buffer.from('more') });
-  }));
+  await Promise.all(
+    [0, 1, 2, 3].map(async () => {
+      for (let i = 0; i < 14; i++) await produce({ value: Buffer.from('more') });
+    }),
+  );
   await awaitFirstOffset(60);
   await click('Older');
   await awaitFirstOffset(10);
@@ -210,7 +229,10 @@ test('a killed leader is seen live', async () => {
   await see('The cluster is healthy');
   const { topics } = await (await fetch(`${origin(1)}/api/cluster`)).json();
   const victim = topics.find(({ name }) => name === 'orders').partitions.find(({ leader }) => leader > 1).leader;
-  const tiles = () => region(`Broker ${victim}`).locator('canvas').evaluate((canvas) => canvas.toDataURL());
+  const tiles = () =>
+    region(`Broker ${victim}`)
+      .locator('canvas')
+      .evaluate((canvas) => canvas.toDataURL());
   const before = await tiles();
 
   await click('Faults', 'link');
@@ -224,9 +246,14 @@ test('a killed leader is seen live', async () => {
   await click('Overview', 'link');
   await see(`Broker ${victim} is dead or unreachable`, region('Health'));
   await see('leads 0 of', region(`Broker ${victim}`));
-  await region('Health').locator('.figures > div', { hasText: /^Leaderless0/ }).waitFor();
+  await region('Health')
+    .locator('.figures > div', { hasText: /^Leaderless0/ })
+    .waitFor();
   assert.notEqual(await tiles(), before);
-  await region('Elections').locator('title', { hasText: `Broker ${victim} →` }).first().waitFor({ state: 'attached' });
+  await region('Elections')
+    .locator('title', { hasText: `Broker ${victim} →` })
+    .first()
+    .waitFor({ state: 'attached' });
   await screenshot('failover');
   await click('Elections', 'link');
   await see(`Broker ${victim} →`, region('Leader changes'));

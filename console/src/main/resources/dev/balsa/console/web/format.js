@@ -18,7 +18,12 @@ export const bytes = known((value) => {
 export const byteRate = known((value) => `${bytes(value)}/s`);
 
 export const duration = known((ms) => {
-  const units = [[86_400_000, 'd'], [3_600_000, 'h'], [60_000, 'min'], [1_000, 's']];
+  const units = [
+    [86_400_000, 'd'],
+    [3_600_000, 'h'],
+    [60_000, 'min'],
+    [1_000, 's'],
+  ];
   const [unitMs, name] = units.find(([size]) => ms >= size) ?? [1, 'ms'];
   return `${digits(ms / unitMs)} ${name}`;
 });

@@ -17,9 +17,18 @@ const SECTIONS = [
   { label: 'Topics', pages: { topics: topicsPage, topic: topicPage }, icon: 'M2 4h12M2 8h12M2 12h8' },
   { label: 'Partitions', pages: { partitions: partitionsPage }, icon: 'M2 3h12v10H2zM6 3v10M10 3v10' },
   { label: 'Groups', pages: { groups: groupsPage, group: groupPage }, icon: 'M1.5 8H6M14 3H9.5L6 8l3.5 5H14M6 8h8' },
-  { label: 'Transactions', pages: { transactions: transactionsPage, transaction: transactionPage }, icon: 'M2 5h11l-3-3M14 11H3l3 3' },
+  {
+    label: 'Transactions',
+    pages: { transactions: transactionsPage, transaction: transactionPage },
+    icon: 'M2 5h11l-3-3M14 11H3l3 3',
+  },
   { label: 'Elections', pages: { elections: electionsPage }, icon: 'M3.5 14V2.5h9L10.5 6l2 3.5h-9' },
-  { label: 'Faults', pages: { faults: faultsPage }, icon: 'M9 1.5L3 9h4.5L7 14.5 13 7H8.5z', isShown: () => cluster.data?.faultInjection },
+  {
+    label: 'Faults',
+    pages: { faults: faultsPage },
+    icon: 'M9 1.5L3 9h4.5L7 14.5 13 7H8.5z',
+    isShown: () => cluster.data?.faultInjection,
+  },
 ];
 
 let current;
@@ -40,9 +49,13 @@ function navigate() {
 
 function navigation() {
   const links = SECTIONS.filter(({ isShown = () => true }) => isShown()).map((section) =>
-    h('a', { href: href(Object.keys(section.pages)[0]), 'aria-current': section === current.section && 'page' },
+    h(
+      'a',
+      { href: href(Object.keys(section.pages)[0]), 'aria-current': section === current.section && 'page' },
       h('svg', { viewBox: '0 0 16 16', 'aria-hidden': 'true' }, h('path', { d: section.icon })),
-      section.label));
+      section.label,
+    ),
+  );
   return h('nav', { 'aria-label': 'Pages' }, links);
 }
 
@@ -54,16 +67,35 @@ function status() {
 function view() {
   const isStale = Boolean(cluster.error && cluster.data);
   return [
-    h('aside', null,
+    h(
+      'aside',
+      null,
       h('a.brand', { href: href('') }, h('img', { src: 'logo.svg', alt: '' }), 'Balsa'),
       navigation(),
-      h('footer', null,
+      h(
+        'footer',
+        null,
         h('div', { role: 'status' }, status()),
         cluster.data && h('p', null, `Served by broker ${cluster.data.servedBy}`),
-        segments('Theme', [['system', 'Auto'], ['light', 'Light'], ['dark', 'Dark']], theme(), setTheme))),
-    h('div.content', null,
-      isStale && notice('bad', `${capitalize(cluster.error.message)}. This page shows the state at ${clock(cluster.loadedAt)}.`),
-      h('main', { key: current.key, class: isStale && 'stale' }, current.view())),
+        segments(
+          'Theme',
+          [
+            ['system', 'Auto'],
+            ['light', 'Light'],
+            ['dark', 'Dark'],
+          ],
+          theme(),
+          setTheme,
+        ),
+      ),
+    ),
+    h(
+      'div.content',
+      null,
+      isStale &&
+        notice('bad', `${capitalize(cluster.error.message)}. This page shows the state at ${clock(cluster.loadedAt)}.`),
+      h('main', { key: current.key, class: isStale && 'stale' }, current.view()),
+    ),
   ];
 }
 

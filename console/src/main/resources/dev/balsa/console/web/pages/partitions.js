@@ -9,13 +9,22 @@ const name = ({ topic, number }) => `${topic}-${number}`;
 
 const replicas = (partition) =>
   partition.replicas.map((replica) =>
-    h('span.replica', { class: replicaKind(partition, replica), title: replicaText(partition, replica) }, replica.broker));
+    h(
+      'span.replica',
+      { class: replicaKind(partition, replica), title: replicaText(partition, replica) },
+      replica.broker,
+    ),
+  );
 
 export const partitionTable = () =>
   table([
     { label: 'Partition', class: 'name', cell: (row) => h('a', { href: partitionHref(row) }, name(row)) },
     { label: 'Status', cell: ({ status }) => stateBadge(status), sortBy: ({ status }) => status },
-    { label: 'Leader', cell: ({ leader }) => (leader < 0 ? UNKNOWN : `Broker ${leader}`), sortBy: ({ leader }) => leader },
+    {
+      label: 'Leader',
+      cell: ({ leader }) => (leader < 0 ? UNKNOWN : `Broker ${leader}`),
+      sortBy: ({ leader }) => leader,
+    },
     { label: 'Replicas', cell: replicas },
     numberColumn('Replica lag', (row) => Math.max(...row.replicas.map(({ lag }) => lag))),
     numberColumn('Term', ({ term }) => term),
@@ -34,14 +43,25 @@ export function partitionsPage(parameters) {
   return () => {
     const leaders = [['', 'Any leader'], ...(cluster.data?.brokers ?? []).map(({ id }) => [id, `Led by broker ${id}`])];
     return [
-      heading('Partitions', { detail: 'Replica lag is the number of committed Raft entries that the slowest replica lacks.' },
+      heading(
+        'Partitions',
+        { detail: 'Replica lag is the number of committed Raft entries that the slowest replica lacks.' },
         checkbox('Only problems', inputs, 'onlyProblems'),
         select('Leader', leaders, inputs.leader, (id) => (inputs.leader = id)),
-        search('Filter partitions', inputs)),
+        search('Filter partitions', inputs),
+      ),
       loaded(cluster, ({ partitions }) => {
         const rows = partitions.filter(isShown);
-        return card(plural(rows.length, 'partition'), legend(),
-          list(rows, partitions.length ? empty('No partition matches') : empty('No partitions yet', 'Create a topic with `balsa topic create NAME`.')));
+        return card(
+          plural(rows.length, 'partition'),
+          legend(),
+          list(
+            rows,
+            partitions.length
+              ? empty('No partition matches')
+              : empty('No partitions yet', 'Create a topic with `balsa topic create NAME`.'),
+          ),
+        );
       }),
     ];
   };

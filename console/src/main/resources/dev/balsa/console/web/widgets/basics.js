@@ -23,19 +23,26 @@ export const stateBadge = (state) => badge(words(state), TONES[state] ?? 'neutra
 export const muted = (...content) => h('span.muted', null, content);
 
 /** Shows the parts of a broker's message that are in backquotes as code. */
-export const prose = (text) => capitalize(text).split('`').map((part, i) => (i % 2 ? h('code', null, part) : part));
+export const prose = (text) =>
+  capitalize(text)
+    .split('`')
+    .map((part, i) => (i % 2 ? h('code', null, part) : part));
 
-export const notice = (tone, text) => h('p.notice', { class: tone, role: tone === 'bad' ? 'alert' : 'status' }, prose(text));
+export const notice = (tone, text) =>
+  h('p.notice', { class: tone, role: tone === 'bad' ? 'alert' : 'status' }, prose(text));
 
 export const empty = (title, hint) => h('div.empty', null, h('strong', null, title), hint && h('p', null, prose(hint)));
 
 export const spinner = (text = 'Loading') => h('div.empty', { role: 'status' }, h('span.spinner'), h('p', null, text));
 
 export const failure = (error, retry) =>
-  h('div.empty.failure', { role: 'alert' },
+  h(
+    'div.empty.failure',
+    { role: 'alert' },
     h('strong', null, error.reason?.startsWith('UNKNOWN_') ? 'Not found' : 'Could not load this'),
     h('p', null, prose(error.message)),
-    button('Try again', retry));
+    button('Try again', retry),
+  );
 
 /** Shows a polled resource, or its loading or error state. Data that could not be refreshed is marked as old. */
 export function loaded(resource, view) {
@@ -44,28 +51,43 @@ export function loaded(resource, view) {
   }
   // The page as a whole reports an unreachable broker.
   const isOld = resource.error && resource.error.reason !== 'UNREACHABLE';
-  return h('div.stack', null,
+  return h(
+    'div.stack',
+    null,
     isOld && notice('warn', `As of ${clock(resource.loadedAt)}. The last refresh failed: ${resource.error.message}`),
-    view(resource.data));
+    view(resource.data),
+  );
 }
 
 /** The outcome of an `action`. */
-export const outcome = ({ error, message }) => (error ? notice('bad', error.message) : message && notice('good', message));
+export const outcome = ({ error, message }) =>
+  error ? notice('bad', error.message) : message && notice('good', message);
 
 export const heading = (title, { parent, detail } = {}, ...controls) =>
-  h('header.heading', null,
+  h(
+    'header.heading',
+    null,
     h('div', null, h('h1', null, parent && h('span.parent', null, parent), title), detail && h('p', null, detail)),
-    h('div.controls', null, controls));
+    h('div.controls', null, controls),
+  );
 
 export const card = (title, controls, ...content) =>
-  h('section.card', { 'aria-label': title },
+  h(
+    'section.card',
+    { 'aria-label': title },
     h('header', null, h('h2', null, title), h('div.controls', null, controls)),
-    content);
+    content,
+  );
 
 /** @param items `[label, value, detail, tone]` */
 export const figures = (items) =>
-  h('dl.figures', null, items.map(([label, value, detail, tone]) =>
-    h('div', null, h('dt', null, label), h('dd', { class: tone }, value), detail && h('dd.detail', null, detail))));
+  h(
+    'dl.figures',
+    null,
+    items.map(([label, value, detail, tone]) =>
+      h('div', null, h('dt', null, label), h('dd', { class: tone }, value), detail && h('dd.detail', null, detail)),
+    ),
+  );
 
 const thenRedraw = (handler) => (event) => {
   handler(event);
@@ -77,12 +99,18 @@ export const button = (label, onClick, props) =>
 
 /** @param options `[value, label]` */
 export const segments = (label, options, selected, onSelect) =>
-  h('div.segments', { role: 'group', 'aria-label': label },
-    options.map(([value, text]) => button(text, () => onSelect(value), { 'aria-pressed': String(value === selected) })));
+  h(
+    'div.segments',
+    { role: 'group', 'aria-label': label },
+    options.map(([value, text]) => button(text, () => onSelect(value), { 'aria-pressed': String(value === selected) })),
+  );
 
 export const select = (label, options, selected, onSelect) =>
-  h('select', { 'aria-label': label, value: String(selected), onchange: thenRedraw((event) => onSelect(event.target.value)) },
-    options.map(([value, text]) => h('option', { value: String(value) }, text)));
+  h(
+    'select',
+    { 'aria-label': label, value: String(selected), onchange: thenRedraw((event) => onSelect(event.target.value)) },
+    options.map(([value, text]) => h('option', { value: String(value) }, text)),
+  );
 
 /** An input that is bound to `state[name]`. */
 export const input = (state, name, { tag = 'input', onChange, ...props } = {}) => {

@@ -18,19 +18,32 @@ const progress = ({ percentCopied }) =>
 
 /** Creates the view of the replicas that are being moved. It takes the cluster, and is empty while nothing moves. */
 export function reassignments() {
-  const list = table([
-    { label: 'Partition', class: 'name', cell: ({ id }) => link(partitionName(id), 'topic', { name: id.topic, partition: id.partition }) },
-    { label: 'From brokers', cell: ({ from }) => from.join(', ') },
-    { label: 'To brokers', cell: ({ to }) => to.join(', ') },
-    { label: 'Copied', cell: progress },
-  ], PAGE_SIZE);
+  const list = table(
+    [
+      {
+        label: 'Partition',
+        class: 'name',
+        cell: ({ id }) => link(partitionName(id), 'topic', { name: id.topic, partition: id.partition }),
+      },
+      { label: 'From brokers', cell: ({ from }) => from.join(', ') },
+      { label: 'To brokers', cell: ({ to }) => to.join(', ') },
+      { label: 'Copied', cell: progress },
+    ],
+    PAGE_SIZE,
+  );
 
   return (cluster) => {
     const { running, throttleBytesPerSecond } = cluster.moves;
     const facts = goals(cluster);
     if (facts.length === 0 && running.length === 0) return null;
     if (throttleBytesPerSecond > 0) facts.push(`at most ${byteRate(throttleBytesPerSecond)} per broker`);
-    return card('Reassignments', muted(facts.join(' · ')),
-      list(running, empty('No partition is moving', 'If this persists, check that the brokers and the controller are healthy.')));
+    return card(
+      'Reassignments',
+      muted(facts.join(' · ')),
+      list(
+        running,
+        empty('No partition is moving', 'If this persists, check that the brokers and the controller are healthy.'),
+      ),
+    );
   };
 }

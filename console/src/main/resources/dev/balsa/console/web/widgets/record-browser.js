@@ -2,7 +2,21 @@ import { get } from '../api.js';
 import { decode, preview } from '../bytes.js';
 import { h, redraw } from '../dom.js';
 import { bytes, count, dateTime, plural, UNKNOWN } from '../format.js';
-import { badge, button, card, checkbox, empty, failure, field, form, input, muted, notice, select, spinner } from './basics.js';
+import {
+  badge,
+  button,
+  card,
+  checkbox,
+  empty,
+  failure,
+  field,
+  form,
+  input,
+  muted,
+  notice,
+  select,
+  spinner,
+} from './basics.js';
 import { produceForm } from './produce-form.js';
 import { recordDetail } from './record-detail.js';
 
@@ -10,12 +24,27 @@ const PAGE_SIZE = 50;
 const FOLLOW_INTERVAL_MS = 1_000;
 /** Bounds the search for a page of records among aborted ones. */
 const MAX_REQUESTS = 100;
-const STARTS = [['newest', 'Newest'], ['oldest', 'Oldest'], ['offset', 'Offset'], ['time', 'Time']];
-const ISOLATION_LEVELS = [['read_uncommitted', 'read_uncommitted'], ['read_committed', 'read_committed']];
+const STARTS = [
+  ['newest', 'Newest'],
+  ['oldest', 'Oldest'],
+  ['offset', 'Offset'],
+  ['time', 'Time'],
+];
+const ISOLATION_LEVELS = [
+  ['read_uncommitted', 'read_uncommitted'],
+  ['read_committed', 'read_committed'],
+];
 
 /** Creates the view of one topic's records. It takes the number of partitions. */
 export function recordBrowser(topic, partition, signal) {
-  const inputs = { partition: String(partition), start: 'newest', offset: '0', time: '', isolation: 'read_uncommitted', follow: false };
+  const inputs = {
+    partition: String(partition),
+    start: 'newest',
+    offset: '0',
+    time: '',
+    isolation: 'read_uncommitted',
+    follow: false,
+  };
   /** What the list shows, which differs from the inputs while the user edits them. */
   let source;
   let page = null;
@@ -91,7 +120,10 @@ export function recordBrowser(topic, partition, signal) {
 
   function seek() {
     if (inputs.start !== 'newest') inputs.follow = false;
-    if (inputs.start === 'time') inputs.time ||= dateTime(Date.now() - 60_000).slice(0, 19).replace(' ', 'T');
+    if (inputs.start === 'time')
+      inputs.time ||= dateTime(Date.now() - 60_000)
+        .slice(0, 19)
+        .replace(' ', 'T');
     source = { topic, partition: inputs.partition, isolation: inputs.isolation };
     const starts = {
       newest: { last: PAGE_SIZE },
@@ -113,40 +145,62 @@ export function recordBrowser(topic, partition, signal) {
   }
 
   const choice = (label, name, options) =>
-    field(label, select(label, options, inputs[name], (value) => {
-      inputs[name] = value;
-      seek();
-    }));
+    field(
+      label,
+      select(label, options, inputs[name], (value) => {
+        inputs[name] = value;
+        seek();
+      }),
+    );
 
   const toolbar = (partitions) =>
-    form('toolbar', seek,
-      field(`Partition (0–${partitions - 1})`, input(inputs, 'partition', {
-        type: 'number', min: 0, max: partitions - 1, required: true,
-        onChange: () => /^\d+$/.test(inputs.partition) && inputs.partition < partitions && seek(),
-      })),
+    form(
+      'toolbar',
+      seek,
+      field(
+        `Partition (0–${partitions - 1})`,
+        input(inputs, 'partition', {
+          type: 'number',
+          min: 0,
+          max: partitions - 1,
+          required: true,
+          onChange: () => /^\d+$/.test(inputs.partition) && inputs.partition < partitions && seek(),
+        }),
+      ),
       choice('Isolation level', 'isolation', ISOLATION_LEVELS),
       choice('Start at', 'start', STARTS),
-      inputs.start === 'offset' && field('First offset', input(inputs, 'offset', { type: 'number', min: 0, required: true, class: 'wide' })),
-      inputs.start === 'time' && field('Local time', input(inputs, 'time', { type: 'datetime-local', step: 1, required: true })),
+      inputs.start === 'offset' &&
+        field('First offset', input(inputs, 'offset', { type: 'number', min: 0, required: true, class: 'wide' })),
+      inputs.start === 'time' &&
+        field('Local time', input(inputs, 'time', { type: 'datetime-local', step: 1, required: true })),
       h('button', null, inputs.start === 'newest' ? 'Refresh' : 'Seek'),
-      checkbox('Follow', inputs, 'follow', () => inputs.follow && seekToNewest()));
+      checkbox('Follow', inputs, 'follow', () => inputs.follow && seekToNewest()),
+    );
 
   function row(record) {
     const isSelected = selected?.offset === record.offset;
     const toggle = () => {
-      selected = isSelected ? null : { offset: record.offset, view: recordDetail({ ...source, offset: record.offset }) };
+      selected = isSelected
+        ? null
+        : { offset: record.offset, view: recordDetail({ ...source, offset: record.offset }) };
       redraw();
     };
     return [
-      h('tr.record', { onclick: toggle, class: isSelected && 'selected' },
+      h(
+        'tr.record',
+        { onclick: toggle, class: isSelected && 'selected' },
         h('td.number', null, h('button', { type: 'button', 'aria-expanded': String(isSelected) }, record.offset)),
         h('td.muted', null, dateTime(record.timestampMs)),
         h('td.data', null, record.key ? content(record.key) : muted(UNKNOWN)),
         h('td.data', null, record.value ? content(record.value) : badge('Tombstone', 'neutral')),
-        h('td.number', null,
+        h(
+          'td.number',
+          null,
           record.transactional && tag(record.offset >= page.lastStableOffset ? 'unstable' : 'transactional'),
-          record.headerCount > 0 && tag(plural(record.headerCount, 'header'))),
-        h('td.number.muted', null, bytes(record.value?.size))),
+          record.headerCount > 0 && tag(plural(record.headerCount, 'header')),
+        ),
+        h('td.number.muted', null, bytes(record.value?.size)),
+      ),
       isSelected && h('tr.selected', null, h('td', { colspan: 6 }, selected.view())),
     ];
   }
@@ -154,30 +208,64 @@ export function recordBrowser(topic, partition, signal) {
   function list() {
     if (!page) return error ? failure(error, seek) : spinner();
     const { records, fromOffset, nextOffset, endOffset, logStartOffset, lastStableOffset, highWatermark } = page;
-    return h('div', { class: isLoading && 'stale', 'aria-busy': String(isLoading) },
+    return h(
+      'div',
+      { class: isLoading && 'stale', 'aria-busy': String(isLoading) },
       error && notice('warn', `Retrying: ${error.message}`),
-      records.length === 0 ? noRecords(page) : h('div.scroll', null,
-        h('table.records', null,
-          h('thead', null, h('tr', null,
-            h('th.number', null, 'Offset'), h('th', null, 'Timestamp'), h('th', null, 'Key'), h('th', null, 'Value'),
-            h('th', { 'aria-label': 'Attributes' }), h('th.number', null, 'Size'))),
-          h('tbody', null, (page.isNewestFirst ? records.toReversed() : records).map(row)))),
-      h('div.pager', null,
-        h('span', null, `Log start ${count(logStartOffset)} · last stable offset ${count(lastStableOffset)} · high watermark ${count(highWatermark)}`),
-        button('Older', () => turn({ offset: Math.max(0, fromOffset - PAGE_SIZE) }, fromOffset), { disabled: fromOffset <= logStartOffset }),
-        button('Newer', () => turn({ offset: nextOffset }), { disabled: nextOffset >= endOffset })));
+      records.length === 0
+        ? noRecords(page)
+        : h(
+            'div.scroll',
+            null,
+            h(
+              'table.records',
+              null,
+              h(
+                'thead',
+                null,
+                h(
+                  'tr',
+                  null,
+                  h('th.number', null, 'Offset'),
+                  h('th', null, 'Timestamp'),
+                  h('th', null, 'Key'),
+                  h('th', null, 'Value'),
+                  h('th', { 'aria-label': 'Attributes' }),
+                  h('th.number', null, 'Size'),
+                ),
+              ),
+              h('tbody', null, (page.isNewestFirst ? records.toReversed() : records).map(row)),
+            ),
+          ),
+      h(
+        'div.pager',
+        null,
+        h(
+          'span',
+          null,
+          `Log start ${count(logStartOffset)} · last stable offset ${count(lastStableOffset)} · high watermark ${count(highWatermark)}`,
+        ),
+        button('Older', () => turn({ offset: Math.max(0, fromOffset - PAGE_SIZE) }, fromOffset), {
+          disabled: fromOffset <= logStartOffset,
+        }),
+        button('Newer', () => turn({ offset: nextOffset }), { disabled: nextOffset >= endOffset }),
+      ),
+    );
   }
 
   seek();
   return (partitions) => [
     producer?.(source.partition),
-    card('Records',
+    card(
+      'Records',
       [
         inputs.follow && (selected ? badge('Paused while a record is open', 'neutral') : badge('Following', 'good')),
-        !producer && button('Produce a record', () => (producer = produceForm(topic, seekToNewest, () => (producer = null)))),
+        !producer &&
+          button('Produce a record', () => (producer = produceForm(topic, seekToNewest, () => (producer = null)))),
       ],
       toolbar(partitions),
-      list()),
+      list(),
+    ),
   ];
 }
 
@@ -186,9 +274,13 @@ const tag = (text) => h('span.tag', null, text);
 const content = (data) => (data.size === 0 ? muted('empty') : [data.text === null && tag('hex'), preview(data)]);
 
 function noRecords({ fromOffset, nextOffset, endOffset, logStartOffset, highWatermark }) {
-  if (logStartOffset === highWatermark) return empty('This partition is empty', 'Produce a record, or choose another partition.');
+  if (logStartOffset === highWatermark)
+    return empty('This partition is empty', 'Produce a record, or choose another partition.');
   if (fromOffset < nextOffset) {
-    return empty('No records in this range', `Offsets ${count(fromOffset)} to ${count(nextOffset - 1)} hold no readable records.`);
+    return empty(
+      'No records in this range',
+      `Offsets ${count(fromOffset)} to ${count(nextOffset - 1)} hold no readable records.`,
+    );
   }
   return empty('No records from here on', endOffset < highWatermark && 'Later records wait for an open transaction.');
 }

@@ -25,20 +25,40 @@ export function recordDetail(address) {
 function recordView(record, address) {
   const name = `${address.topic}-${address.partition}-${address.offset}.bin`;
   const key = fieldView('Key', decode(record.key), 'None');
-  const value = fieldView('Value', decode(record.value), 'None: this record is a tombstone',
-    h('a', { href: url('record/value', address), download: name }, 'Download'));
+  const value = fieldView(
+    'Value',
+    decode(record.value),
+    'None: this record is a tombstone',
+    h('a', { href: url('record/value', address), download: name }, 'Download'),
+  );
   const headers = record.headers.map((header) =>
-    h('div', null, h('dt', null, preview(decode(header.key))), h('dd', null, header.value ? preview(decode(header.value)) : muted('null'))));
+    h(
+      'div',
+      null,
+      h('dt', null, preview(decode(header.key))),
+      h('dd', null, header.value ? preview(decode(header.value)) : muted('null')),
+    ),
+  );
   const omitted = record.headerCount - headers.length;
   return () =>
-    h('div.record-detail', null,
+    h(
+      'div.record-detail',
+      null,
       value(),
-      h('div.stack', null,
+      h(
+        'div.stack',
+        null,
         key(),
-        h('section', null,
+        h(
+          'section',
+          null,
           h('header', null, h('h3', null, 'Headers'), omitted > 0 && muted(`${count(omitted)} more are not shown`)),
-          headers.length ? h('dl.headers', null, headers) : muted('None')),
-        record.producer && muted(`${record.transactional ? 'Transactional' : 'Idempotent'} producer ${record.producer}`)));
+          headers.length ? h('dl.headers', null, headers) : muted('None'),
+        ),
+        record.producer &&
+          muted(`${record.transactional ? 'Transactional' : 'Idempotent'} producer ${record.producer}`),
+      ),
+    );
 }
 
 function fieldView(title, data, whenNull, download) {
@@ -53,10 +73,26 @@ function fieldView(title, data, whenNull, download) {
   };
   show(json ? 'JSON' : data.text === null ? 'Hex' : 'Text');
   return () =>
-    h('section', { 'aria-label': title },
-      h('header', null,
+    h(
+      'section',
+      { 'aria-label': title },
+      h(
+        'header',
+        null,
         h('h3', null, title),
         muted(data.isTruncated ? `first ${bytes(data.bytes.length)} of ${bytes(data.size)}` : bytes(data.size)),
-        h('div.controls', null, download, segments(`${title} format`, Object.keys(formats).map((name) => [name, name]), format, show))),
-      h('pre', { tabindex: 0, class: format === 'Hex' && 'dump' }, text));
+        h(
+          'div.controls',
+          null,
+          download,
+          segments(
+            `${title} format`,
+            Object.keys(formats).map((name) => [name, name]),
+            format,
+            show,
+          ),
+        ),
+      ),
+      h('pre', { tabindex: 0, class: format === 'Hex' && 'dump' }, text),
+    );
 }

@@ -7,14 +7,23 @@ import { href } from './basics.js';
 
 const MAX_PITCH = 22;
 const MIN_PITCH = 3;
-const LEGEND = { leader: 'Leader', follower: 'In sync', lagging: 'Lagging', learner: 'Learner', down: 'Unavailable', absent: 'No replica' };
+const LEGEND = {
+  leader: 'Leader',
+  follower: 'In sync',
+  lagging: 'Lagging',
+  learner: 'Learner',
+  down: 'Unavailable',
+  absent: 'No replica',
+};
 const KINDS = { IN_SYNC: 'follower', LAGGING: 'lagging', LEARNER: 'learner', NO_LEADER: 'lagging' };
 const painted = new WeakMap();
 
 /** Classifies a replica for its color. */
 export function replicaKind(partition, replica) {
   if (!replica) return 'absent';
-  return replica.broker === partition.leader && replica.state === 'IN_SYNC' ? 'leader' : (KINDS[replica.state] ?? 'down');
+  return replica.broker === partition.leader && replica.state === 'IN_SYNC'
+    ? 'leader'
+    : (KINDS[replica.state] ?? 'down');
 }
 
 export function replicaText(partition, replica) {
@@ -23,7 +32,11 @@ export function replicaText(partition, replica) {
 }
 
 export const legend = () =>
-  h('ul.legend', null, Object.entries(LEGEND).map(([kind, label]) => h('li', null, h('i', { class: kind }), label)));
+  h(
+    'ul.legend',
+    null,
+    Object.entries(LEGEND).map(([kind, label]) => h('li', null, h('i', { class: kind }), label)),
+  );
 
 function layout(width, tiles) {
   const preferredHeight = tiles > 1_000 ? 260 : 130;
@@ -47,7 +60,12 @@ function paint(canvas, brokerId, partitions, highlighted) {
   context.scale(devicePixelRatio, devicePixelRatio);
   partitions.forEach((partition, i) => {
     const [x, y] = [(i % columns) * pitch, Math.floor(i / columns) * pitch];
-    context.fillStyle = color(replicaKind(partition, partition.replicas.find(({ broker }) => broker === brokerId)));
+    context.fillStyle = color(
+      replicaKind(
+        partition,
+        partition.replicas.find(({ broker }) => broker === brokerId),
+      ),
+    );
     if (pitch < 8) {
       context.fillRect(x, y, size, size);
     } else {
@@ -95,11 +113,24 @@ export function replicaMap() {
   function tooltip(partitions) {
     const partition = partitions[hover?.index];
     if (!partition) return null;
-    return h('div.tooltip', { role: 'tooltip', style: { left: `${Math.min(hover.x + 14, innerWidth - 330)}px`, top: `${hover.y + 16}px` } },
+    return h(
+      'div.tooltip',
+      { role: 'tooltip', style: { left: `${Math.min(hover.x + 14, innerWidth - 330)}px`, top: `${hover.y + 16}px` } },
       h('strong', null, `${partition.topic}-${partition.number}`),
       h('span.muted', null, ` term ${partition.term}`),
-      h('ul.legend', null, partition.replicas.map((replica) =>
-        h('li', null, h('i', { class: replicaKind(partition, replica) }), `Broker ${replica.broker}: ${replicaText(partition, replica)}`))));
+      h(
+        'ul.legend',
+        null,
+        partition.replicas.map((replica) =>
+          h(
+            'li',
+            null,
+            h('i', { class: replicaKind(partition, replica) }),
+            `Broker ${replica.broker}: ${replicaText(partition, replica)}`,
+          ),
+        ),
+      ),
+    );
   }
 
   return { grid, tooltip };

@@ -25,24 +25,57 @@ export function table(columns, pageSize = 50) {
   }
 
   const header = (column) =>
-    h('th', { scope: 'col', class: column.class, 'aria-sort': column === sorted && (direction > 0 ? 'ascending' : 'descending') },
-      column.sortBy ? button(column.label, () => sort(column)) : column.label);
+    h(
+      'th',
+      {
+        scope: 'col',
+        class: column.class,
+        'aria-sort': column === sorted && (direction > 0 ? 'ascending' : 'descending'),
+      },
+      column.sortBy ? button(column.label, () => sort(column)) : column.label,
+    );
 
   return (rows, whenEmpty) => {
     if (rows.length === 0) return whenEmpty;
     const lastPage = Math.ceil(rows.length / pageSize) - 1;
     page = Math.min(page, lastPage);
     const shown = (sorted ? rows.toSorted(compare) : rows).slice(page * pageSize, (page + 1) * pageSize);
-    return h('div', null,
-      h('div.scroll', null,
-        h('table', null,
+    return h(
+      'div',
+      null,
+      h(
+        'div.scroll',
+        null,
+        h(
+          'table',
+          null,
           h('thead', null, h('tr', null, columns.map(header))),
-          h('tbody', null, shown.map((row) =>
-            h('tr', null, columns.map((column) => h('td', { class: column.class }, column.cell(row)))))))),
-      lastPage > 0 && h('div.pager', null,
-        h('span', null, `${count(page * pageSize + 1)}–${count(page * pageSize + shown.length)} of ${count(rows.length)}`),
-        button('Previous', () => page--, { disabled: page === 0 }),
-        button('Next', () => page++, { disabled: page === lastPage })));
+          h(
+            'tbody',
+            null,
+            shown.map((row) =>
+              h(
+                'tr',
+                null,
+                columns.map((column) => h('td', { class: column.class }, column.cell(row))),
+              ),
+            ),
+          ),
+        ),
+      ),
+      lastPage > 0 &&
+        h(
+          'div.pager',
+          null,
+          h(
+            'span',
+            null,
+            `${count(page * pageSize + 1)}–${count(page * pageSize + shown.length)} of ${count(rows.length)}`,
+          ),
+          button('Previous', () => page--, { disabled: page === 0 }),
+          button('Next', () => page++, { disabled: page === lastPage }),
+        ),
+    );
   };
 }
 
