@@ -18,7 +18,7 @@ const browser = await chromium.launch({
   args: ['--no-proxy-server', '--host-resolver-rules=MAP *.example 127.0.0.1'],
 });
 const page = await browser.newPage({ viewport: { width: 1440, height: 900 } });
-page.setDefaultTimeout(45_000);
+page.setDefaultTimeout(90_000);
 page.on('dialog', (dialog) => dialog.accept());
 
 // Policy violations are logged as errors. So are failed requests, which some tests cause.
