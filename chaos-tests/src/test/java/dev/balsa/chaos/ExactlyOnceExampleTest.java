@@ -51,8 +51,8 @@ class ExactlyOnceExampleTest {
     private static final int PARTITIONS = 6;
     private static final int KEYS = 1_000;
     private static final int RECORDS = Integer.getInteger("example.records", 40_000);
-    private static final int RECORDS_PER_KILL = Math.clamp(RECORDS / 4, 1, 20_000);
-    private static final Duration PATIENCE = Duration.ofMinutes(3);
+    private static final int RECORDS_PER_KILL = Math.clamp(RECORDS / 4, 1, 50_000);
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     @TempDir
     private Path directory;
@@ -126,12 +126,12 @@ class ExactlyOnceExampleTest {
                 }
             }
         }
-        cluster.awaitHealthy(PATIENCE);
+        cluster.awaitHealthy(TIMEOUT);
     }
 
     /** Once the offsets of all input are committed, a correct processor writes nothing more. */
     private void verifyThatNothingFollows(BalsaAdmin admin, BalsaConsumer<String, String> output) throws IOException {
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .until(() -> admin.groups().committed("upper-case").values().stream()
                                 .mapToLong(Long::longValue)
                                 .sum()
@@ -147,7 +147,7 @@ class ExactlyOnceExampleTest {
     }
 
     private void verifyUntil(BalsaConsumer<String, String> output, BooleanSupplier done) throws IOException {
-        long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
+        long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
         while (!done.getAsBoolean()) {
             boolean isRunning = processor != null && processor.isAlive();
             if (!isRunning || System.nanoTime() - deadlineNanos > 0) {

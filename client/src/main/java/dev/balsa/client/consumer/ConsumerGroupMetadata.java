@@ -3,7 +3,8 @@ package dev.balsa.client.consumer;
 import java.util.Optional;
 
 /**
- * A consumer's identity in its group.
+ * A consumer's identity in its group. After the consumer has lost its membership, this remains the lost identity until
+ * it has rejoined, so that the coordinator rejects offsets that a transaction sends in its name.
  *
  * @param memberId empty before joining
  * @param memberEpoch 0 before joining; increases with every assignment change

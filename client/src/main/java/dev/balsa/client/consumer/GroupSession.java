@@ -12,7 +12,6 @@ import dev.balsa.common.net.Backoff;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Random;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
@@ -81,11 +80,7 @@ record GroupSession(
     }
 
     ConsumerGroupMetadata metadata() {
-        return new ConsumerGroupMetadata(
-                options.group(),
-                identity.memberId(),
-                identity.memberEpoch(),
-                options.isStatic() ? Optional.of(options.instanceId()) : Optional.empty());
+        return identity.metadata(options.group());
     }
 
     /**

@@ -4,6 +4,7 @@ import dev.balsa.client.BalsaException;
 import dev.balsa.client.group.GroupMember;
 import dev.balsa.client.group.MembershipView;
 import dev.balsa.client.net.BrokerFailure;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +17,8 @@ final class MemberIdentity implements Committer.Identity {
     private String memberId = "";
     private long epoch;
     private boolean subscribed;
+    private String lastMemberId = "";
+    private long lastEpoch;
 
     /** @param instanceId empty for dynamic members */
     MemberIdentity(String instanceId) {
@@ -30,6 +33,10 @@ final class MemberIdentity implements Committer.Identity {
     /** A subscribed consumer may commit only as a member. */
     void subscribed(boolean value) {
         subscribed = value;
+        if (!value) {
+            lastMemberId = "";
+            lastEpoch = 0;
+        }
     }
 
     void attach(GroupMember joining) {
@@ -40,6 +47,8 @@ final class MemberIdentity implements Committer.Identity {
     void update(MembershipView view) {
         memberId = view.memberId();
         epoch = view.epoch();
+        lastMemberId = memberId;
+        lastEpoch = epoch;
     }
 
     void clear() {
@@ -50,6 +59,15 @@ final class MemberIdentity implements Committer.Identity {
     void detach() {
         member = null;
         clear();
+    }
+
+    /**
+     * A subscribed consumer keeps reporting a membership that it lost, so that the coordinator rejects its transactional
+     * offsets. Without a member id they would count as a manual commit, which an empty group accepts.
+     */
+    ConsumerGroupMetadata metadata(String group) {
+        return new ConsumerGroupMetadata(
+                group, lastMemberId, lastEpoch, instanceId.isEmpty() ? Optional.empty() : Optional.of(instanceId));
     }
 
     /** Returns whether the session may have expired. */

@@ -189,6 +189,35 @@ class GroupTest {
     }
 
     @Test
+    void reportsLostIdentityUntilItHasRejoined() {
+        try (FakeCluster cluster = ConsumerFixture.cluster(1, 1);
+                BalsaConsumer<String, String> consumer =
+                        member(cluster, ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, false)) {
+            List<ConsumerGroupMetadata> whileLost = new ArrayList<>();
+            consumer.subscribe(List.of(TOPIC), new ConsumerRebalanceListener() {
+                @Override
+                public void onPartitionsAssigned(Collection<TopicPartition> partitions) {}
+
+                @Override
+                public void onPartitionsRevoked(Collection<TopicPartition> partitions) {}
+
+                @Override
+                public void onPartitionsLost(Collection<TopicPartition> partitions) {
+                    whileLost.add(consumer.groupMetadata());
+                }
+            });
+            pollUntil(consumer, () -> !consumer.assignment().isEmpty());
+            ConsumerGroupMetadata before = consumer.groupMetadata();
+            cluster.group().expireAll();
+            pollUntil(consumer, () -> !whileLost.isEmpty());
+            assertEquals(List.of(before), whileLost);
+            pollUntil(consumer, () -> !consumer.groupMetadata().equals(before));
+            consumer.unsubscribe();
+            assertEquals("", consumer.groupMetadata().memberId());
+        }
+    }
+
+    @Test
     void leavesOnPollTimeoutAndRejoinsOnNextPoll() {
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 1);
                 BalsaConsumer<String, String> consumer =
