@@ -27,9 +27,10 @@ public final class Comparison {
 
     /**
      * Scenarios with slow JIT warm-up on the broker: reads keep few threads busy, and 1,000 partitions starve the
-     * compiler of CPU. TEN is included because it is the baseline for THOUSAND.
+     * compiler of CPU. TEN is included because it is the baseline for THOUSAND. Transactions call each method too rarely
+     * to reach the JIT's thresholds sooner.
      */
-    private static final Set<Scenario> SLOW_TO_WARM = EnumSet.of(Scenario.READ, Scenario.TEN, Scenario.THOUSAND);
+    private static final Set<Scenario> SLOW_TO_WARM = EnumSet.of(Scenario.READ, Scenario.TEN, Scenario.THOUSAND, Scenario.TRANSACTIONS_16);
 
     /**
      * Scenarios whose hot paths the default warm-up misses. At a steady rate, for example, every record is a request
@@ -217,7 +218,7 @@ public final class Comparison {
                 file,
                 // At full load on two cores, the JIT still accounts for a third of the client's CPU time after 20
                 // seconds.
-                plan.warmUpSeconds() * (scenario.isPaced() || scenario.isTransactional() ? 1 : WARM_UP_FACTOR),
+                plan.warmUpSeconds() * (scenario.isPaced() ? 1 : WARM_UP_FACTOR),
                 plan.seconds() * (SPAN_CHECKPOINTS.contains(scenario) ? DURATION_FACTOR : 1));
         if (exit == 0 && Files.exists(file)) {
             RunResult result = RunResult.read(file);

@@ -29,6 +29,7 @@ public final class BrokerHost implements AutoCloseable {
     /** The exit code of a broker that failed to start. The message below is logged if its journal lost synced data. */
     private static final int NOT_STARTED = 1;
 
+    private static final String STARTED = "Node - started in ";
     private static final String EMPTY_DISK_HINT = "start with an empty one and let this broker join as a new replica";
     private static final int LOG_TAIL_BYTES = 4_096;
 
@@ -69,6 +70,7 @@ public final class BrokerHost implements AutoCloseable {
     private @Nullable Run run;
     private boolean isClosed;
     private volatile boolean isCorrupted;
+    private long logBytesAtStart;
     private volatile boolean isMisconfigured;
     private final AtomicInteger disruptions = new AtomicInteger();
     private volatile Operator operator = NO_OPERATOR;
@@ -185,12 +187,21 @@ public final class BrokerHost implements AutoCloseable {
         }
     }
 
+    /** Returns whether the process is running, but has not yet recovered its log and started its replicas. */
+    synchronized boolean isStarting() {
+        return isRunning() && !readLogFrom(logBytesAtStart).contains(STARTED);
+    }
+
     private boolean wantsEmptyDisk() {
+        return readLogFrom(Math.max(0, log().toFile().length() - LOG_TAIL_BYTES)).contains(EMPTY_DISK_HINT);
+    }
+
+    private String readLogFrom(long position) {
         try (RandomAccessFile file = new RandomAccessFile(log().toFile(), "r")) {
-            byte[] last = new byte[(int) Math.min(LOG_TAIL_BYTES, file.length())];
-            file.seek(file.length() - last.length);
-            file.readFully(last);
-            return new String(last, StandardCharsets.UTF_8).contains(EMPTY_DISK_HINT);
+            byte[] rest = new byte[Math.toIntExact(file.length() - position)];
+            file.seek(position);
+            file.readFully(rest);
+            return new String(rest, StandardCharsets.UTF_8);
         } catch (IOException e) {
             throw new UncheckedIOException("The server log of broker " + id + " cannot be read", e);
         }
@@ -219,6 +230,7 @@ public final class BrokerHost implements AutoCloseable {
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(log().toFile()));
         builder.environment().putAll(environment);
+        logBytesAtStart = log().toFile().length();
         Run started = new Run(builder.start());
         started.process.getOutputStream().close();
         run = started;

@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -133,10 +134,21 @@ public final class LabCluster implements AutoCloseable {
 
     /** Waits, for a minute at most, until every running process has started far enough to open its peer port. */
     public void awaitListening() {
+        waitWhile(host -> host.isRunning() && refusesConnections(host.id()));
+    }
+
+    /**
+     * Waits, for a minute at most, until every running process has recovered its log and started its replicas. Does not
+     * wait for connections or elections.
+     */
+    public void awaitStarted() {
+        waitWhile(BrokerHost::isStarting);
+    }
+
+    private void waitWhile(Predicate<BrokerHost> condition) {
         long deadlineNanos = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
         for (BrokerHost host : hosts.values()) {
-            while (host.isRunning()
-                    && refusesConnections(host.id())
+            while (condition.test(host)
                     && System.nanoTime() - deadlineNanos < 0
                     && !Thread.currentThread().isInterrupted()) {
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50));

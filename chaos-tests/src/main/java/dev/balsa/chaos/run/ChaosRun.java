@@ -156,7 +156,7 @@ public final class ChaosRun {
             int injected = nemesis.run(options.plan(), shouldStop);
             if (!shouldStop.getAsBoolean()) {
                 // Recovery time excludes JVM startup, which depends on how much CPU the workload leaves.
-                cluster.awaitListening();
+                cluster.awaitStarted();
                 begin(history, Phase.HEALED, injected + " faults injected and healed");
             }
         }
