@@ -30,7 +30,8 @@ public final class Comparison {
      * compiler of CPU. TEN is included because it is the baseline for THOUSAND. Transactions call each method too rarely
      * to reach the JIT's thresholds sooner.
      */
-    private static final Set<Scenario> SLOW_TO_WARM = EnumSet.of(Scenario.READ, Scenario.TEN, Scenario.THOUSAND, Scenario.TRANSACTIONS_16);
+    private static final Set<Scenario> SLOW_TO_WARM =
+            EnumSet.of(Scenario.READ, Scenario.TEN, Scenario.THOUSAND, Scenario.TRANSACTIONS_16);
 
     /**
      * Scenarios whose hot paths the default warm-up misses. At a steady rate, for example, every record is a request

@@ -193,7 +193,8 @@ public final class BrokerHost implements AutoCloseable {
     }
 
     private boolean wantsEmptyDisk() {
-        return readLogFrom(Math.max(0, log().toFile().length() - LOG_TAIL_BYTES)).contains(EMPTY_DISK_HINT);
+        return readLogFrom(Math.max(0, log().toFile().length() - LOG_TAIL_BYTES))
+                .contains(EMPTY_DISK_HINT);
     }
 
     private String readLogFrom(long position) {
