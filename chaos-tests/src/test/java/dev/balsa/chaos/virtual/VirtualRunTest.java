@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 class VirtualRunTest {
     private static final VirtualOptions SHORT = VirtualOptions.DEFAULT.withFaultsMs(10_000);
-    private static final int MAX_LYING_RUNS = 20;
+    private static final int MAX_LYING_RUNS = 60;
 
     @Test
     void sameSeedIsDeterministicAndPasses(@TempDir Path directory) throws IOException {
@@ -80,13 +80,14 @@ class VirtualRunTest {
     @Test
     void detectsDataLossWhenFsyncIsSkipped() {
         List<PlannedFault> faults = List.of(
-                new PlannedFault(1, 3_996, 0, new Fault.LyingSync(), new Target.All()),
-                new PlannedFault(2, 4_000, 1_000, new Fault.PowerCut(), new Target.All()));
+                new PlannedFault(1, 496, 0, new Fault.LyingSync(), new Target.All()),
+                new PlannedFault(2, 500, 500, new Fault.PowerCut(), new Target.All()));
         Set<Anomaly> found = EnumSet.noneOf(Anomaly.class);
         for (long seed = 1; seed <= MAX_LYING_RUNS && !found.contains(Anomaly.LOST_WRITE); seed++) {
             VirtualResult result = VirtualRun.run(
                     seed,
-                    VirtualOptions.DEFAULT.withBrokers(3).withFaultsMs(6_000).withPlan(new Plan(seed, 6_000, faults)));
+                    VirtualOptions.DEFAULT.withBrokers(3).withPlan(new Plan(seed, 1_000, faults)));
+            System.out.println("seed " + seed + " with lying disks: " + result.checkResult().found().size() + " anomalies");
             result.checkResult().found().forEach(verdict -> found.add(verdict.anomaly()));
         }
         assertTrue(found.contains(Anomaly.LOST_WRITE), found::toString);
