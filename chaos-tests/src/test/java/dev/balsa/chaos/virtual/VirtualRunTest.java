@@ -84,10 +84,10 @@ class VirtualRunTest {
                 new PlannedFault(2, 500, 500, new Fault.PowerCut(), new Target.All()));
         Set<Anomaly> found = EnumSet.noneOf(Anomaly.class);
         for (long seed = 1; seed <= MAX_LYING_RUNS && !found.contains(Anomaly.LOST_WRITE); seed++) {
-            VirtualResult result = VirtualRun.run(
-                    seed,
-                    VirtualOptions.DEFAULT.withBrokers(3).withPlan(new Plan(seed, 1_000, faults)));
-            System.out.println("seed " + seed + " with lying disks: " + result.checkResult().found().size() + " anomalies");
+            VirtualResult result =
+                    VirtualRun.run(seed, VirtualOptions.DEFAULT.withBrokers(3).withPlan(new Plan(seed, 1_000, faults)));
+            System.out.println("seed " + seed + " with lying disks: "
+                    + result.checkResult().found().size() + " anomalies");
             result.checkResult().found().forEach(verdict -> found.add(verdict.anomaly()));
         }
         assertTrue(found.contains(Anomaly.LOST_WRITE), found::toString);
