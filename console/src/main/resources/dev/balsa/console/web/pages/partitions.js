@@ -16,6 +16,12 @@ const replicas = (partition) =>
     ),
   );
 
+/** A replica that a new leader has never reached has an unknown lag, and is probably the slowest. */
+function maxLag(partition) {
+  const lags = partition.replicas.map(({ lag }) => lag);
+  return lags.some((lag) => lag < 0) ? null : Math.max(...lags);
+}
+
 export const partitionTable = () =>
   table([
     { label: 'Partition', class: 'name', cell: (row) => h('a', { href: partitionHref(row) }, name(row)) },
@@ -26,7 +32,7 @@ export const partitionTable = () =>
       sortBy: ({ leader }) => leader,
     },
     { label: 'Replicas', cell: replicas },
-    numberColumn('Replica lag', (row) => Math.max(...row.replicas.map(({ lag }) => lag))),
+    numberColumn('Replica lag', maxLag),
     numberColumn('Term', ({ term }) => term),
     numberColumn('Log start', ({ start }) => start),
     numberColumn('High watermark', ({ end }) => end),
