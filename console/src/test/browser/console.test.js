@@ -46,11 +46,18 @@ function startClient(command) {
 
 const open = (hash) => page.goto(`${origin(1)}/#/${hash}`);
 const region = (name) => page.getByRole('region', { name, exact: true });
-const see = (text, scope = page) => scope.getByText(text).first().waitFor();
 const click = (name, role = 'button') => page.getByRole(role, { name, exact: true }).click();
 const offsets = () => page.locator('tr.record td:first-child').allTextContents();
 const awaitFirstOffset = (offset) =>
   page.locator(`tr.record:first-child td:first-child button:text-is("${offset}")`).waitFor();
+
+async function see(text, scope = page) {
+  try {
+    await scope.getByText(text).first().waitFor();
+  } catch (cause) {
+    throw new Error(`${text} did not appear in:\n${await page.locator('body').innerText()}`, { cause });
+  }
+}
 
 async function produce(record, topic = 'samples') {
   const headers = { 'Content-Type': 'application/json' };
