@@ -10,6 +10,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashMap;
@@ -108,7 +109,14 @@ final class ConsoleHandler extends Handler.Abstract {
         }
         Map<String, String> parameters = new HashMap<>();
         Request.extractQueryParameters(request).forEach(field -> parameters.put(field.getName(), field.getValue()));
-        String body = route.changesState() ? Content.Source.asString(request, StandardCharsets.UTF_8) : "";
+        ByteBuffer bytes = route.changesState() ? Content.Source.asByteBuffer(request) : ByteBuffer.allocate(0);
+        String body;
+        try {
+            body = StandardCharsets.UTF_8.newDecoder().decode(bytes).toString();
+        } catch (CharacterCodingException e) {
+            return Reply.error(
+                    HttpStatus.BAD_REQUEST_400, "INVALID_REQUEST", "the body is not valid UTF-8; send JSON in UTF-8");
+        }
         var call = new Call(broker.api(), broker.context(request, TIMEOUT), new Query(path, parameters, body), false);
         try {
             byte[] content = call.serve();

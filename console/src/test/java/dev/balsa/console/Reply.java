@@ -19,7 +19,7 @@ record Reply(int status, String head, byte[] body) {
             // HTTP/1.0 responses are never chunked.
             String request = requestLine + " HTTP/1.0\r\n" + String.join("\r\n", headers) + "\r\nContent-Length: "
                     + body.length() + "\r\n\r\n" + body;
-            socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+            socket.getOutputStream().write(request.getBytes(StandardCharsets.ISO_8859_1));
             byte[] response = socket.getInputStream().readAllBytes();
             String head = new String(response, StandardCharsets.ISO_8859_1).split("\r\n\r\n", 2)[0];
             return new Reply(

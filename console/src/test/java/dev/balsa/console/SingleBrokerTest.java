@@ -66,6 +66,7 @@ class SingleBrokerTest {
                 "/api/produce?topic=empty&partition=0 | {'value': | 400 INVALID_REQUEST",
                 "/api/produce?topic=empty&partition=0 | {'value':'?'} | 400 INVALID_REQUEST",
                 "/api/produce?topic=empty&partition=0 | {'headers':[null]} | 400 INVALID_REQUEST",
+                "/api/produce?topic=empty&partition=0 | {'headers':[{'key':'\377'}]} | 400 INVALID_REQUEST",
                 "/api/faults/inject?broker=1&leaseMs=1000 | {'kind':'pause'} | 400 FAULT_INJECTION_OFF",
                 "/api/faults/heal?broker=9&id=1 | {} | 404 UNKNOWN_BROKER",
             })
