@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -217,12 +218,26 @@ final class LocalCluster {
         return urls;
     }
 
+    /** Returns the names of the requested options that no broker has, because all brokers existed already. */
+    List<String> ignoredOptions(Map<String, String> requested) throws IOException {
+        Map<String, String> ignored = new TreeMap<>(requested);
+        for (int id : members()) {
+            Properties options = options(id);
+            ignored.entrySet().removeIf(option -> option.getValue().equals(options.getProperty(option.getKey())));
+        }
+        return List.copyOf(ignored.keySet());
+    }
+
     private @Nullable String httpListener(int brokerId) throws IOException {
+        return options(brokerId).getProperty(HTTP_LISTENER);
+    }
+
+    private Properties options(int brokerId) throws IOException {
         Properties options = new Properties();
         try (Reader in = Files.newBufferedReader(configFile(brokerId))) {
             options.load(in);
         }
-        return options.getProperty(HTTP_LISTENER);
+        return options;
     }
 
     private Path configFile(int brokerId) {

@@ -69,6 +69,10 @@ public final class UpCommand implements Callable<Integer> {
                 : Profile.stateDirectory(System.getenv()).resolve("cluster");
         LocalCluster cluster = LocalCluster.openOrCreate(chosen, new LocalCluster.Spec(brokers, port, configs));
         ClusterLayout layout = cluster.layout();
+        for (String option : cluster.ignoredOptions(configs)) {
+            terminal.progress("warning: --config " + option + " is ignored, because the brokers exist already; run"
+                    + " balsa down, set it in " + chosen + "/broker-*/broker.properties, and run balsa up");
+        }
         BrokerLauncher launcher = new BrokerLauncher(cluster, terminal);
         for (int id : cluster.members()) {
             if (cluster.running(id).isEmpty()) {
