@@ -74,6 +74,10 @@ class BrokerDiskTest {
                                         "3")
                                 .exitCode()
                         == 0);
+        // The other two brokers are a quorum, so the faulty one may still be starting.
+        awaitSoon(
+                "the cluster is healthy",
+                () -> cluster.balsa("cluster", "health").exitCode() == 0);
         load = new KeyedLoad(cluster.bootstrap(), TOPIC, PARTITIONS, 24);
         load.start();
         awaitMore(2_000);

@@ -25,7 +25,7 @@ import picocli.CommandLine.Option;
         },
         footer = {"", "Examples:", "  balsa up", "  balsa up --brokers 4 --port 19092 --dir /tmp/four"})
 public final class UpCommand implements Callable<Integer> {
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     @Mixin
     private Terminal terminal = new Terminal();
