@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** What this broker has done and observed since it started. Served from memory. */
+/** Reports request statistics and the election history since startup. Served from memory. */
 public final class ActivityApi {
     /**
      * A new leader, of any partition in the cluster.

@@ -9,7 +9,7 @@ final class EnvironmentNames {
     private static final String PREFIX = "BALSA_";
     /** Not options, although they resemble {@code BALSA_LOG_DIR}. */
     private static final Set<String> LOGGING = Set.of("BALSA_LOG_FILE", "BALSA_LOG_FORMAT", "BALSA_LOG_LEVEL");
-    /** What Kubernetes sets for each service of the namespace, such as one named balsa-broker. */
+    /** Variables that Kubernetes sets for each service in the namespace, such as balsa-broker. */
     private static final Pattern SERVICE_LINK = Pattern.compile(".*_(PORT(_.*)?|SERVICE_HOST)");
 
     private EnvironmentNames() {}

@@ -4,7 +4,7 @@ import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.metrics.Samples;
 import org.jspecify.annotations.Nullable;
 
-/** What HTTP handlers can reach of their node. Thread-safe; no method waits for an event loop or a disk. */
+/** Gives HTTP handlers access to the node. Thread-safe; no method waits for an event loop or a disk. */
 public interface NodeAccess {
     BrokerConfig config();
 
