@@ -135,8 +135,8 @@ class BrokerDiskTest {
     void brokerExitsWithDedicatedCodeOnDiskFailure() throws Exception {
         volume.cutPower();
         assertTrue(faultyProcess.waitFor(30, TimeUnit.SECONDS), "the broker must exit after a disk failure");
-        assertEquals(DISK_FAILED, faultyProcess.exitValue());
         String log = Files.readString(cluster.brokerDirectory(FAULTY_BROKER).resolve("server.log"));
+        assertEquals(DISK_FAILED, faultyProcess.exitValue(), log);
         assertTrue(log.contains("the disk has failed and this broker exits with 74"), "the exit reason must be logged");
         awaitMore(2_000);
         volume.restorePower();

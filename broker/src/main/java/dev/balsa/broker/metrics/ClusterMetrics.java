@@ -16,6 +16,7 @@ import dev.balsa.raft.runtime.MultiRaftHost;
 import dev.balsa.raft.runtime.ReplicaStats;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * Reports this node's view of brokers, leaders and replication.
  *
  * @param isAlive tests a broker id against the controller's last report
+ * @param reachesController whether that report is current
  */
 public record ClusterMetrics(
         BrokerIdentity identity,
@@ -30,12 +32,16 @@ public record ClusterMetrics(
         MultiRaftHost host,
         GrpcPeerTransport transport,
         KnownLeaders leaders,
-        IntPredicate isAlive)
+        IntPredicate isAlive,
+        BooleanSupplier reachesController)
         implements MetricSource {
     @Override
     public void collect(Samples samples) {
         MetadataImage image = metadata.image();
-        long alive = image.brokers().keySet().stream().filter(isAlive::test).count();
+        IntPredicate liveness = reachesController.getAsBoolean()
+                ? isAlive
+                : id -> id == identity.brokerId() || transport.isConnected(id);
+        long alive = image.brokers().keySet().stream().filter(liveness::test).count();
         samples.add(Metric.NODE, 1, identity.clusterId(), Integer.toString(identity.brokerId()));
         samples.add(Metric.BROKERS, (double) alive, "alive");
         samples.add(Metric.BROKERS, (double) (image.brokers().size() - alive), "down");

@@ -28,7 +28,10 @@ public enum Metric {
     FETCH_BYTES(Type.COUNTER, "Size of the fetched record batches, after compression.", "topic"),
     FETCH_ERRORS(Type.COUNTER, "Partitions that failed in a fetch.", "reason"),
 
-    BROKERS(Type.GAUGE, "Registered nodes that are alive or down, as last reported by the controller.", "state"),
+    BROKERS(
+            Type.GAUGE,
+            "Registered nodes that are alive or down, according to the controller or, while it is unreachable, to this node's peer connections.",
+            "state"),
     CONTROLLER_ACTIVE(Type.GAUGE, "1 on the active controller, otherwise 0."),
     CONTROLLER_VOTERS_OUT_OF_SYNC(
             Type.GAUGE, "On the active controller, the controllers that are unreachable or lagging; otherwise 0."),

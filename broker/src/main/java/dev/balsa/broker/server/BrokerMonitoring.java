@@ -86,7 +86,8 @@ final class BrokerMonitoring {
                         replication.host,
                         replication.transport,
                         control.leaders,
-                        control.session::isAlive),
+                        control.session::isAlive,
+                        control.session::reachesController),
                 new TransactionMetrics(machines.transactions, context.wallClock()),
                 new GroupMetrics(
                         machines.coordinators,

@@ -4,6 +4,7 @@ import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.ConfigException;
 import java.io.IOException;
 import java.security.Security;
+import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
@@ -20,7 +21,7 @@ public final class BrokerServer {
     /** Exit code after a disk failure; check the data directory before reusing it. */
     public static final int DISK_FAILED = 74;
 
-    private static final int CLOSE_AFTER_DISK_FAILURE_MS = 800;
+    private static final Duration DISK_PROBE_TIMEOUT = Duration.ofSeconds(10);
 
     private static final Logger LOG = LoggerFactory.getLogger(BrokerServer.class);
 
@@ -29,7 +30,7 @@ public final class BrokerServer {
     /**
      * Starts a broker and blocks until it stops. SIGTERM and SIGINT trigger a graceful shutdown.
      *
-     * @return the exit code: {@link #STOPPED}, {@link #FAILED} or {@link #DISK_FAILED}
+     * @return the exit code, {@link #STOPPED} or {@link #FAILED}; a disk failure halts the JVM with {@link #DISK_FAILED}
      * @throws ConfigException if the configuration is invalid; nothing was started
      * @throws IOException if the data directory or a listener cannot be used
      */
@@ -42,7 +43,8 @@ public final class BrokerServer {
         settings.warnings().forEach(LOG::warn);
         CountDownLatch ended = new CountDownLatch(1);
         AtomicInteger status = new AtomicInteger(STOPPED);
-        Node node = Node.start(settings, BrokerPorts.system(), reason -> {
+        BrokerPorts ports = BrokerPorts.system();
+        Node node = Node.start(settings, ports, reason -> {
             status.set(FAILED);
             ended.countDown();
         });
@@ -62,9 +64,11 @@ public final class BrokerServer {
                 : failure instanceof IOException
                         ? failure.toString()
                         : broker.disk().failure();
+        if (diskFailure == null && broker != null && !node.isDecommissioned()) {
+            diskFailure = DiskProbe.failure(ports.files(), settings.dataDirectories(), DISK_PROBE_TIMEOUT);
+        }
         if (diskFailure != null) {
-            exitAfterDiskFailure(node, diskFailure);
-            return DISK_FAILED;
+            haltAfterDiskFailure(diskFailure);
         }
         node.close();
         return switch (failure) {
@@ -87,20 +91,15 @@ public final class BrokerServer {
         }
     }
 
-    /** Halts the JVM if closing is slow: a failing disk may hang, and a half-alive broker is worse than a dead one. */
-    private static void exitAfterDiskFailure(Node node, String failure) {
+    /**
+     * Closes nothing: closing flushes to the failed disk, which may hang, and a timeout would end the process in the middle of RocksDB's native
+     * shutdown. Peers and clients see a crash and fail over at once.
+     */
+    private static void haltAfterDiskFailure(String failure) {
         LOG.error(
                 "the disk has failed and this broker exits with {}; check the disk before its data directory is used again: {}",
                 DISK_FAILED,
                 failure);
-        Thread closing = Thread.ofPlatform().name("balsa-close").daemon().start(node::close);
-        try {
-            closing.join(CLOSE_AFTER_DISK_FAILURE_MS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
-        if (closing.isAlive()) {
-            Runtime.getRuntime().halt(DISK_FAILED);
-        }
+        Runtime.getRuntime().halt(DISK_FAILED);
     }
 }

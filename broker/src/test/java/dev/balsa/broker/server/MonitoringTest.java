@@ -102,6 +102,7 @@ class MonitoringTest {
 
         brokers.kill(2);
         eventually(() -> assertTrue(sum("balsa_partitions_leaderless ") >= 3));
+        eventually(() -> assertEquals(List.of(2.0), values(1, "balsa_brokers{state=\"down\"}")));
         assertEquals("200 ok\n", get(1, "/readyz"), "an outage of other nodes must not spread");
     }
 

@@ -77,6 +77,11 @@ public final class BrokerSession {
         return otherId == brokerId || alive.contains(otherId);
     }
 
+    /** Whether the last heartbeat succeeded, so that {@link #isAlive} is current. */
+    public synchronized boolean reachesController() {
+        return registered && !unreachable;
+    }
+
     /** Sends a registration or heartbeat if one is due. */
     public void tick() {
         synchronized (this) {
