@@ -1,7 +1,5 @@
 package dev.balsa.cli;
 
-import dev.balsa.broker.server.BrokerServer;
-
 /** Process exit codes. Scripts depend on these values, so they must not change. */
 public final class ExitCode {
     /** Success. */
@@ -19,7 +17,7 @@ public final class ExitCode {
     /** The health check found a problem. */
     public static final int UNHEALTHY = 10;
     /** The broker's disk failed and must be checked before its data directory is used again. */
-    public static final int DISK_FAILED = BrokerServer.DISK_FAILED;
+    public static final int DISK_FAILED = 74;
     /** The command was interrupted. */
     public static final int INTERRUPTED = 130;
 
