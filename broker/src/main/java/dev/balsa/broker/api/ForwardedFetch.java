@@ -1,5 +1,6 @@
 package dev.balsa.broker.api;
 
+import dev.balsa.broker.access.Principal;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.ArrayList;
@@ -248,7 +249,7 @@ final class ForwardedFetch {
     /** The context of the local part, which is cancelled together with its response. */
     private record PartialRequest(RequestContext whole, CompletableFuture<?> response) implements RequestContext {
         @Override
-        public String principal() {
+        public Principal principal() {
             return whole.principal();
         }
 

@@ -1,15 +1,15 @@
 package dev.balsa.broker.api;
 
+import dev.balsa.broker.access.Principal;
+
 /** The caller and lifetime of one request or stream. Implemented by each front end; must be thread-safe. */
 public interface RequestContext {
-    /** The principal of an unauthenticated client. */
-    String ANONYMOUS = "User:ANONYMOUS";
 
     /** The identity that the listener established for the client. */
-    String principal();
+    Principal principal();
     /** The name of the listener that received the request. */
     String listener();
-    /** The host of the last hop, for display only; empty if unknown. */
+    /** The client's IP address, which ACLs can restrict; empty if unknown. */
     String clientHost();
     /** The time until the client's deadline, or {@link Long#MAX_VALUE} if it has none. */
     long remainingNanos();

@@ -242,6 +242,18 @@ public final class BrokerKeys {
             "1000",
             "Time that in-flight calls get to finish at shutdown, after which remaining streams are cancelled.");
 
+    public static final ConfigKey<String> BOOTSTRAP_ADMIN_USER = new ConfigKey<>(
+            "bootstrap.admin.user",
+            ConfigType.text(255),
+            "admin",
+            "Name of the administrator that bootstrap.admin.password.file creates. Each name is created only once, even if the user is deleted later.");
+
+    public static final ConfigKey<String> BOOTSTRAP_ADMIN_PASSWORD_FILE = new ConfigKey<>(
+            "bootstrap.admin.password.file",
+            ConfigType.text(4_096),
+            "",
+            "File whose first line is the initial password of bootstrap.admin.user. The active controller creates that user with ACLs that allow everything. Set it on all controllers.");
+
     public static final ConfigKey<Boolean> FAULT_INJECTION_ENABLE = new ConfigKey<>(
             "fault.injection.enable",
             ConfigType.flag(),
@@ -295,6 +307,8 @@ public final class BrokerKeys {
             HEARTBEAT_INTERVAL_MS,
             SESSION_TIMEOUT_MS,
             SHUTDOWN_TIMEOUT_MS,
+            BOOTSTRAP_ADMIN_USER,
+            BOOTSTRAP_ADMIN_PASSWORD_FILE,
             FAULT_INJECTION_ENABLE);
 
     private BrokerKeys() {}

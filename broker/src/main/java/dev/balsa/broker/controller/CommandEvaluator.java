@@ -64,8 +64,20 @@ final class CommandEvaluator {
      */
     Decision evaluate(MetadataImage image, ControllerCommand command) throws FailureException {
         Decision decision = decide(image, command);
+        if (command instanceof RegisterBroker || command instanceof RaiseFeatureLevel) {
+            decision = withFirstAdministrator(image, decision);
+        }
         FeatureControl.checkEnabled(image, decision.records());
         return decision;
+    }
+
+    /** A broker is ready once it has applied its registration, so no ready broker of a new cluster lacks the administrator. */
+    private Decision withFirstAdministrator(MetadataImage image, Decision decision) {
+        List<MetadataRecord> records = new ArrayList<>(decision.records());
+        settings.firstAdministrator()
+                .ifPresent(user -> records.addAll(SecurityControl.bootstrap(
+                        new ImageBuilder(image).applyAll(decision.records()).image(), user)));
+        return new Decision(records, decision.result());
     }
 
     private Decision decide(MetadataImage image, ControllerCommand command) throws FailureException {
@@ -80,6 +92,7 @@ final class CommandEvaluator {
             case ReassignPartition reassign -> reassignments.reassign(image, reassign);
             case ReportReplicas report -> ReassignmentControl.complete(image, report);
             case RaiseFeatureLevel raise -> FeatureControl.raise(image, raise.level());
+            case ControllerCommand.ChangeSecurity change -> SecurityControl.decide(image, change.request());
             case FenceDirectories fence -> fence(image, fence.directories());
             case ControllerCommand.ChangeMembership change ->
                 MembershipControl.decide(image, change, initialControllers, live);

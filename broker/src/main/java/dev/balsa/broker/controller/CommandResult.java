@@ -1,5 +1,6 @@
 package dev.balsa.broker.controller;
 
+import dev.balsa.broker.access.SecurityEntry;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;
@@ -27,6 +28,9 @@ public sealed interface CommandResult {
     record ReplicasReported() implements CommandResult {}
 
     record ClusterChanged() implements CommandResult {}
+
+    /** @param entries those that were added, replaced or removed */
+    record SecurityChanged(List<SecurityEntry> entries) implements CommandResult {}
 
     /**
      * @param image includes the change, even if it was only validated

@@ -89,4 +89,6 @@ public sealed interface ControllerCommand {
      * @param metadataMembers ids of the brokers that are in the configuration of the metadata group
      */
     record AdvanceMoves(Set<Integer> metadataMembers) implements ControllerCommand {}
+
+    record ChangeSecurity(SecurityRequest request) implements ControllerCommand {}
 }

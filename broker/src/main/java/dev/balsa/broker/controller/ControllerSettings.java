@@ -1,5 +1,8 @@
 package dev.balsa.broker.controller;
 
+import dev.balsa.broker.access.ScramUser;
+import java.util.Optional;
+
 /**
  * Defaults and limits that the controller applies.
  *
@@ -9,6 +12,7 @@ package dev.balsa.broker.controller;
  * @param producerIdBlock producer ids per allocation
  * @param growsInternalTopics internal topics gain replicas as brokers join, up to {@link
  *     #RECOMMENDED_REPLICATION_FACTOR}
+ * @param firstAdministrator created once, with ACLs that allow everything
  */
 public record ControllerSettings(
         int defaultPartitions,
@@ -16,12 +20,14 @@ public record ControllerSettings(
         int maxPartitionsPerTopic,
         int maxPartitions,
         int producerIdBlock,
-        boolean growsInternalTopics) {
+        boolean growsInternalTopics,
+        Optional<ScramUser> firstAdministrator) {
     /** The smallest replication factor that survives the loss of a broker. */
     static final int RECOMMENDED_REPLICATION_FACTOR = 3;
 
     /** More copies than this only make writes slower. */
     public static final int MAX_REPLICATION_FACTOR = 7;
 
-    public static final ControllerSettings DEFAULT = new ControllerSettings(1, 0, 2_000, 20_000, 1_000, true);
+    public static final ControllerSettings DEFAULT =
+            new ControllerSettings(1, 0, 2_000, 20_000, 1_000, true, Optional.empty());
 }

@@ -51,6 +51,7 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
     private static final byte TOPICS = 4;
     private static final byte PARTITIONS = 5;
     private static final byte CLUSTER = 6;
+    private static final byte SECURITY = 7;
     private static final int NEXT_GROUP_ID = 1;
     private static final int NEXT_PRODUCER_ID = 2;
     private static final int PLAIN_PRODUCER_ID_LIMIT = 3;
@@ -116,6 +117,12 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
                 one -> StateKeys.row(
                         GROUP, PARTITIONS, one.topicId(), one.partition().partition()),
                 one -> new PartitionCreated(one.topicId(), one.partition()),
+                rows);
+        diffTable(
+                before.security().entries(),
+                after.security().entries(),
+                entry -> StateKeys.row(GROUP, SECURITY, entry.key()),
+                entry -> new MetadataRecord.SecurityChanged(entry, false),
                 rows);
     }
 
@@ -200,6 +207,7 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
         });
         MetadataImage cluster = new ImageBuilder(MetadataImage.EMPTY)
                 .applyAll(records(rows, CLUSTER))
+                .applyAll(records(rows, SECURITY))
                 .image();
         return new MetadataImage(
                 version,
@@ -212,7 +220,8 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
                 partitions,
                 cluster.featureLevel(),
                 cluster.fenced(),
-                cluster.membership());
+                cluster.membership(),
+                cluster.security());
     }
 
     private static List<MetadataRecord> records(StateRows rows, byte table) throws IOException {

@@ -1,6 +1,7 @@
 package dev.balsa.broker.grpc;
 
 import com.google.protobuf.Message;
+import dev.balsa.broker.access.Principal;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.MemoryAccount;
 import dev.balsa.broker.api.RequestContext;
@@ -8,6 +9,7 @@ import dev.balsa.broker.api.ResponseStream;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.grpc.limits.CallTracer;
 import dev.balsa.broker.peer.Forwarder;
+import dev.balsa.broker.protocol.CallPrincipal;
 import dev.balsa.broker.protocol.GrpcErrors;
 import dev.balsa.broker.protocol.UnaryCalls;
 import io.grpc.Context;
@@ -29,6 +31,7 @@ final class GrpcCall implements RequestContext, ResponseStream {
     private final ServerCallStreamObserver<?> observer;
     private final CallTracer tracer = CallTracer.current();
     private final MemoryAccount memory = tracer.memory();
+    private final Principal principal = CallPrincipal.current();
     private final String clientHost = ClientAddress.current();
     private final @Nullable Deadline deadline = Context.current().getDeadline();
     private volatile Runnable cancelHandler = () -> {};
@@ -68,8 +71,8 @@ final class GrpcCall implements RequestContext, ResponseStream {
     }
 
     @Override
-    public String principal() {
-        return ANONYMOUS;
+    public Principal principal() {
+        return principal;
     }
 
     @Override

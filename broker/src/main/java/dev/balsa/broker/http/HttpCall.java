@@ -1,5 +1,6 @@
 package dev.balsa.broker.http;
 
+import dev.balsa.broker.access.Principal;
 import dev.balsa.broker.api.MemoryAccount;
 import dev.balsa.broker.api.RequestContext;
 import java.time.Duration;
@@ -30,8 +31,8 @@ final class HttpCall implements RequestContext {
     }
 
     @Override
-    public String principal() {
-        return ANONYMOUS;
+    public Principal principal() {
+        return Principal.ANONYMOUS;
     }
 
     @Override

@@ -17,8 +17,11 @@ public final class FeatureLevel {
     /** Adds the metadata records for draining and decommissioning brokers, changing controllers, and rebalancing. */
     public static final int MEMBERSHIP = 4;
 
+    /** Adds the metadata records for users, ACLs and quotas, and the principal of a group member's pattern subscription. */
+    public static final int SECURITY = 5;
+
     /** The highest level that this version supports; new clusters start at it. */
-    public static final int LATEST = MEMBERSHIP;
+    public static final int LATEST = SECURITY;
 
     private FeatureLevel() {}
 }

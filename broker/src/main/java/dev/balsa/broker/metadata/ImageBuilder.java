@@ -1,5 +1,7 @@
 package dev.balsa.broker.metadata;
 
+import dev.balsa.broker.access.SecurityEntry;
+import dev.balsa.broker.access.SecurityImage;
 import dev.balsa.broker.metadata.MetadataRecord.BrokerRegistered;
 import dev.balsa.broker.metadata.MetadataRecord.DirectoriesFenced;
 import dev.balsa.broker.metadata.MetadataRecord.FeatureLevelRaised;
@@ -19,6 +21,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Applies metadata records to a copy-on-write image. A record that conflicts with the image indicates a corrupt log and
@@ -44,6 +47,10 @@ public final class ImageBuilder {
     private int featureLevel;
     private SortedSet<ReplicaId> fenced;
     private ClusterMembership membership;
+    private SecurityImage security;
+
+    /** Null unless {@link #security} is out of date. */
+    private @Nullable NavigableMap<String, SecurityEntry> changedSecurity;
 
     public ImageBuilder(MetadataImage base) {
         this.version = base.version();
@@ -57,6 +64,7 @@ public final class ImageBuilder {
         this.featureLevel = base.featureLevel();
         this.fenced = base.fenced();
         this.membership = base.membership();
+        this.security = base.security();
     }
 
     /** Sets the Raft index up to which the log is applied. */
@@ -88,11 +96,16 @@ public final class ImageBuilder {
             case MetadataRecord.MembershipChanged changed -> membership = changed.membership();
             case MetadataRecord.BrokerUnregistered gone -> applyUnregistration(gone.brokerId());
             case MetadataRecord.ReplicationFactorChanged changed -> applyReplicationFactor(changed);
+            case MetadataRecord.SecurityChanged changed -> applySecurity(changed);
         }
         return this;
     }
 
     public MetadataImage image() {
+        if (changedSecurity != null) {
+            security = new SecurityImage(changedSecurity);
+            changedSecurity = null;
+        }
         return new MetadataImage(
                 version,
                 nextGroupId,
@@ -104,11 +117,23 @@ public final class ImageBuilder {
                 partitions,
                 featureLevel,
                 fenced,
-                membership);
+                membership,
+                security);
     }
 
     public MetadataDelta delta() {
         return new MetadataDelta(image(), created, deleted, replicaChanges, brokersCopied);
+    }
+
+    private void applySecurity(MetadataRecord.SecurityChanged change) {
+        if (changedSecurity == null) {
+            changedSecurity = new TreeMap<>(security.entries());
+        }
+        if (change.isRemoved()) {
+            changedSecurity.remove(change.entry().key());
+        } else {
+            changedSecurity.put(change.entry().key(), change.entry());
+        }
     }
 
     private void applyUnregistration(int brokerId) {

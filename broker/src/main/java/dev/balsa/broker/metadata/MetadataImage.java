@@ -1,5 +1,6 @@
 package dev.balsa.broker.metadata;
 
+import dev.balsa.broker.access.SecurityImage;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.ArrayList;
@@ -25,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param featureLevel the cluster's {@link FeatureLevel}
  * @param fenced data directories that a recovery declared lost
  * @param membership the operator's goals
+ * @param security users, ACLs and quotas
  */
 public record MetadataImage(
         long version,
@@ -37,7 +39,8 @@ public record MetadataImage(
         NavigableMap<GroupId, PartitionAssignment> partitions,
         int featureLevel,
         SortedSet<ReplicaId> fenced,
-        ClusterMembership membership) {
+        ClusterMembership membership,
+        SecurityImage security) {
     /** Ids start at 1: group 0 is the metadata group, and producer id 0 would match an unset field. */
     public static final MetadataImage EMPTY = new MetadataImage(
             0,
@@ -50,7 +53,8 @@ public record MetadataImage(
             Collections.emptyNavigableMap(),
             FeatureLevel.BASELINE,
             Collections.emptySortedSet(),
-            ClusterMembership.INITIAL);
+            ClusterMembership.INITIAL,
+            SecurityImage.EMPTY);
 
     public MetadataImage {
         brokers = Collections.unmodifiableNavigableMap(brokers);

@@ -1,5 +1,6 @@
 package dev.balsa.broker.metadata;
 
+import dev.balsa.broker.access.SecurityEntry;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.List;
@@ -90,6 +91,14 @@ public sealed interface MetadataRecord {
         @Override
         public int featureLevel() {
             return FeatureLevel.MEMBERSHIP;
+        }
+    }
+
+    /** Adds, replaces or removes the user, ACL or quota with the key of this entry. */
+    record SecurityChanged(SecurityEntry entry, boolean isRemoved) implements MetadataRecord {
+        @Override
+        public int featureLevel() {
+            return FeatureLevel.SECURITY;
         }
     }
 }

@@ -27,7 +27,7 @@ import java.util.UUID;
 /** Serializes metadata records; see {@code metadata_log.proto}. */
 public final class MetadataRecordCodec {
     /** The highest supported format version. */
-    static final int VERSION = 4;
+    static final int VERSION = 5;
 
     private MetadataRecordCodec() {}
 
@@ -79,6 +79,7 @@ public final class MetadataRecordCodec {
                                 message.getReplicationFactorChanged().getTopicIdHigh(),
                                 message.getReplicationFactorChanged().getTopicIdLow()),
                         message.getReplicationFactorChanged().getReplicationFactor());
+            case SECURITY_CHANGED -> SecurityRecordCodec.decode(message.getSecurityChanged());
             case TYPE_NOT_SET ->
                 throw new MetadataFormatException(
                         "the metadata log contains an unknown record type; run a newer version");
@@ -128,6 +129,8 @@ public final class MetadataRecordCodec {
                         .setTopicIdHigh(changed.topicId().getMostSignificantBits())
                         .setTopicIdLow(changed.topicId().getLeastSignificantBits())
                         .setReplicationFactor(changed.replicationFactor());
+            case MetadataRecord.SecurityChanged changed ->
+                message.setVersion(5).setSecurityChanged(SecurityRecordCodec.encode(changed));
             case ReplicasChanged changed -> {
                 var changedMessage = message.getReplicasChangedBuilder()
                         .setGroupId(changed.group().value());

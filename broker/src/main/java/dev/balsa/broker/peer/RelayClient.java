@@ -15,7 +15,7 @@ public record RelayClient(String clusterId, BrokerChannels channels) implements 
     public CompletableFuture<byte[]> send(RequestContext context, int brokerId, byte[] request, long timeoutNanos) {
         RelayRequest message = RelayRequest.newBuilder()
                 .setClusterId(clusterId)
-                .setPrincipal(context.principal())
+                .setPrincipal(context.principal().name())
                 .setClientHost(context.clientHost())
                 .setPayload(ByteString.copyFrom(request))
                 .build();

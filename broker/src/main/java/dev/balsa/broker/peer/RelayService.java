@@ -1,6 +1,7 @@
 package dev.balsa.broker.peer;
 
 import com.google.protobuf.UnsafeByteOperations;
+import dev.balsa.broker.access.Principal;
 import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.api.ClientMemory;
 import dev.balsa.broker.api.Futures;
@@ -37,7 +38,10 @@ public final class RelayService extends RelayServiceGrpc.RelayServiceImplBase {
     @Override
     public void relay(RelayRequest request, StreamObserver<RelayResponse> observer) {
         var call = new RelayedCall(
-                request.getPrincipal(), request.getClientHost(), Context.current(), new MemoryAccount(memory, shares));
+                new Principal(request.getPrincipal(), 0),
+                request.getClientHost(),
+                Context.current(),
+                new MemoryAccount(memory, shares));
         CompletableFuture<byte[]> response = Futures.attempt(() -> {
             api.identity().checkCluster(request.getClusterId());
             return handler().handle(api, call, request.getPayload().toByteArray());
@@ -63,7 +67,7 @@ public final class RelayService extends RelayServiceGrpc.RelayServiceImplBase {
         return handler;
     }
 
-    private record RelayedCall(String principal, String clientHost, Context call, MemoryAccount memory)
+    private record RelayedCall(Principal principal, String clientHost, Context call, MemoryAccount memory)
             implements RequestContext {
         @Override
         public String listener() {

@@ -25,6 +25,7 @@ import dev.balsa.proto.internal.v1.NodeState;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.runtime.HostSettings;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,6 +33,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Supplier;
 
 /** Derives each component's settings from a {@link BrokerConfig}, after validating the options against each other. */
 public final class BrokerSettings {
@@ -251,14 +254,15 @@ public final class BrokerSettings {
         return config.get(BrokerKeys.PROCESS_ROLES).equals(List.of(ProcessRole.CONTROLLER));
     }
 
-    ControllerSettings controller() {
+    ControllerSettings controller(Supplier<UUID> salts) throws IOException {
         return new ControllerSettings(
                 config.get(BrokerKeys.NUM_PARTITIONS),
                 config.get(BrokerKeys.DEFAULT_REPLICATION_FACTOR),
                 MAX_PARTITIONS_PER_TOPIC,
                 MAX_PARTITIONS,
                 PRODUCER_ID_BLOCK,
-                groupTopicReplicationFactor() == 0);
+                groupTopicReplicationFactor() == 0,
+                FirstAdministrator.read(config, salts));
     }
 
     PartitionSettings partition() {

@@ -8,6 +8,7 @@ import dev.balsa.broker.cluster.reassignment.ReassignmentReporter;
 import dev.balsa.broker.cluster.session.ControllerLink;
 import dev.balsa.broker.config.ControllerVoter;
 import dev.balsa.broker.controller.BrokerLiveness;
+import dev.balsa.broker.controller.ControllerSettings;
 import dev.balsa.broker.controller.MetadataGroup;
 import dev.balsa.broker.controller.MetadataPorts;
 import dev.balsa.broker.coordinator.group.GroupTopic;
@@ -70,6 +71,8 @@ final class StateMachines {
         this.metadata = metadata;
         settings = context.settings();
         storage = context.storage();
+        ControllerSettings controllerSettings =
+                settings.controller(context.ports().ids());
         leaderships = replication.leaderships;
         producers = new StoredProducers(
                 storage.state(), storage.snapshots(), context.threads().state(), context.fatal());
@@ -86,7 +89,7 @@ final class StateMachines {
         metadata.listen(lifecycle);
         metadata.listen(replication::onMetadataChange);
         lifecycle.startExisting(storage.loaded());
-        controller = startController(replication.host);
+        controller = startController(replication.host, controllerSettings);
     }
     /** Reports completed reassignments and retries pending replica changes. Control thread only. */
     void tick(ControllerLink link, boolean metadataCaughtUp) {
@@ -165,9 +168,9 @@ final class StateMachines {
                 context.fatal());
     }
 
-    private MetadataGroup startController(MultiRaftHost host) {
+    private MetadataGroup startController(MultiRaftHost host, ControllerSettings controllerSettings) {
         MetadataPorts ports = new MetadataPorts(
-                settings.controller(),
+                controllerSettings,
                 context.initialControllerIds(),
                 storage.images(),
                 metadata,

@@ -3,6 +3,7 @@ package dev.balsa.broker.store;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.log.EntryId;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.UUID;
 
@@ -57,6 +58,15 @@ public final class StateKeys {
                 .putLong(id.getMostSignificantBits())
                 .putLong(id.getLeastSignificantBits())
                 .putInt(number)
+                .array();
+    }
+
+    public static byte[] row(GroupId group, byte table, String name) {
+        byte[] bytes = name.getBytes(StandardCharsets.UTF_8);
+        return ByteBuffer.allocate(9 + bytes.length)
+                .putLong(group.value())
+                .put(table)
+                .put(bytes)
                 .array();
     }
 

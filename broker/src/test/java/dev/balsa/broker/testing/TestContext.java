@@ -1,5 +1,6 @@
 package dev.balsa.broker.testing;
 
+import dev.balsa.broker.access.Principal;
 import dev.balsa.broker.api.ClientMemory;
 import dev.balsa.broker.api.MemoryAccount;
 import dev.balsa.broker.api.RequestContext;
@@ -24,8 +25,8 @@ public final class TestContext implements RequestContext {
     }
 
     @Override
-    public String principal() {
-        return ANONYMOUS;
+    public Principal principal() {
+        return Principal.ANONYMOUS;
     }
 
     @Override

@@ -1,0 +1,173 @@
+package dev.balsa.broker.controller;
+
+import dev.balsa.broker.access.Acl;
+import dev.balsa.broker.access.AclFilter;
+import dev.balsa.broker.access.AclOperation;
+import dev.balsa.broker.access.Names;
+import dev.balsa.broker.access.Principal;
+import dev.balsa.broker.access.Quota;
+import dev.balsa.broker.access.Resource;
+import dev.balsa.broker.access.ScramCredential;
+import dev.balsa.broker.access.ScramMechanism;
+import dev.balsa.broker.access.ScramUser;
+import dev.balsa.broker.access.SecurityEntry;
+import dev.balsa.broker.access.SecurityImage;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.FeatureLevel;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecord.SecurityChanged;
+import dev.balsa.broker.metadata.TopicName;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+
+/** Turns changes of users, ACLs and quotas into metadata records. */
+final class SecurityControl {
+    /** Bounds the size of one metadata log entry. */
+    private static final int MAX_CHANGES = 1_000;
+
+    private static final int MAX_ENTRIES = 50_000;
+
+    /** Keeps the listings of users and quotas, which have no pages, below 3 MiB. */
+    private static final int MAX_USERS_OR_QUOTAS = 5_000;
+
+    private SecurityControl() {}
+
+    static Decision decide(MetadataImage image, SecurityRequest request) throws FailureException {
+        FeatureControl.checkLevel("changing users, ACLs or quotas", FeatureLevel.SECURITY, image.featureLevel());
+        SecurityImage security = image.security();
+        List<SecurityChanged> changes = switch (request) {
+            case SecurityRequest.CreateAcls(List<Acl> acls) -> createAcls(security, acls);
+            case SecurityRequest.DeleteAcls(List<AclFilter> filters) -> deleteAcls(security, filters);
+            case SecurityRequest.AlterUser alter -> alterUser(security, alter);
+            case SecurityRequest.SetQuota set -> setQuota(security, set);
+        };
+        long added = changes.stream()
+                .filter(change -> !security.entries().containsKey(change.entry().key()))
+                .count();
+        if (added > 0 && security.entries().size() + added > MAX_ENTRIES) {
+            throw invalid("a cluster can have " + MAX_ENTRIES
+                    + " ACLs, users and quotas; replace literal ACLs by prefixed ones");
+        }
+        return new Decision(
+                List.copyOf(changes),
+                new CommandResult.SecurityChanged(
+                        changes.stream().map(SecurityChanged::entry).toList()));
+    }
+
+    /** Returns the records that create the first administrator, unless it was created before. An existing user gains nothing. */
+    static List<MetadataRecord> bootstrap(MetadataImage image, ScramUser administrator) {
+        SecurityEntry marker = new SecurityEntry.Bootstrapped(administrator.name());
+        if (image.featureLevel() < FeatureLevel.SECURITY
+                || image.security().entries().containsKey(marker.key())) {
+            return List.of();
+        }
+        List<MetadataRecord> records = new ArrayList<>(List.of(put(marker)));
+        if (image.security().user(administrator.name()) == null) {
+            records.add(put(administrator));
+            for (Resource resource : List.of(
+                    Resource.CLUSTER,
+                    Resource.topic(Acl.ANY),
+                    Resource.group(Acl.ANY),
+                    Resource.transactionalId(Acl.ANY))) {
+                records.add(put(Acl.allow(Principal.user(administrator.name()).name(), AclOperation.ALL, resource)));
+            }
+        }
+        return records;
+    }
+
+    private static List<SecurityChanged> createAcls(SecurityImage security, List<Acl> acls) throws FailureException {
+        checkCount("ACLs", acls.size());
+        Set<Acl> missing = new LinkedHashSet<>();
+        for (Acl acl : acls) {
+            missing.add(acl.validated());
+        }
+        missing.removeIf(acl -> security.entries().containsKey(acl.key()));
+        return missing.stream().map(SecurityControl::put).toList();
+    }
+
+    private static List<SecurityChanged> deleteAcls(SecurityImage security, List<AclFilter> filters)
+            throws FailureException {
+        checkCount("filters", filters.size());
+        List<SecurityChanged> removals = security.acls().stream()
+                .filter(acl -> filters.stream().anyMatch(filter -> filter.matches(acl)))
+                .map(SecurityControl::remove)
+                .toList();
+        if (removals.size() > MAX_CHANGES) {
+            throw invalid("the filters match " + removals.size() + " ACLs, and one request deletes at most "
+                    + MAX_CHANGES + "; narrow them");
+        }
+        return removals;
+    }
+
+    private static List<SecurityChanged> alterUser(SecurityImage security, SecurityRequest.AlterUser request)
+            throws FailureException {
+        Names.checkUser(request.name());
+        ScramUser before = security.user(request.name());
+        if (before == null && request.set().isEmpty()) {
+            throw Failure.of(
+                            ErrorReason.UNKNOWN_USER,
+                            "there is no user " + TopicName.quoted(request.name()) + "; see `balsa user list`")
+                    .toException();
+        }
+        Map<ScramMechanism, ScramCredential> credentials = new EnumMap<>(ScramMechanism.class);
+        if (before == null) {
+            checkRoom("users", security.users().size());
+        } else {
+            before.credentials().forEach(credential -> credentials.put(credential.mechanism(), credential));
+        }
+        credentials.keySet().removeAll(request.remove());
+        request.set().forEach(credential -> credentials.put(credential.mechanism(), credential));
+        return List.of(new SecurityChanged(
+                new ScramUser(request.name(), List.copyOf(credentials.values())), credentials.isEmpty()));
+    }
+
+    private static List<SecurityChanged> setQuota(SecurityImage security, SecurityRequest.SetQuota request)
+            throws FailureException {
+        Quota none = new Quota(request.principal(), 0, 0);
+        Quota before = Objects.requireNonNullElse(security.quota(request.principal()), none);
+        Quota after = new Quota(
+                request.principal(),
+                request.produceBytesPerSecond().orElse(before.produceBytesPerSecond()),
+                request.fetchBytesPerSecond().orElse(before.fetchBytesPerSecond()));
+        after.validate();
+        if (after.equals(before)) {
+            return List.of();
+        }
+        if (before.equals(none)) {
+            checkRoom("quotas", security.quotas().size());
+        }
+        return List.of(new SecurityChanged(after, after.equals(none)));
+    }
+
+    private static void checkCount(String kind, int count) throws FailureException {
+        if (count < 1 || count > MAX_CHANGES) {
+            throw invalid("a request must have 1 to " + MAX_CHANGES + " " + kind + ", not " + count);
+        }
+    }
+
+    private static void checkRoom(String kind, int present) throws FailureException {
+        if (present >= MAX_USERS_OR_QUOTAS) {
+            throw invalid("a cluster can have " + MAX_USERS_OR_QUOTAS + " " + kind + "; delete unused ones");
+        }
+    }
+
+    private static SecurityChanged put(SecurityEntry entry) {
+        return new SecurityChanged(entry, false);
+    }
+
+    private static SecurityChanged remove(SecurityEntry entry) {
+        return new SecurityChanged(entry, true);
+    }
+
+    private static FailureException invalid(String message) {
+        return Failure.of(ErrorReason.INVALID_REQUEST, message).toException();
+    }
+}

@@ -1,0 +1,25 @@
+package dev.balsa.broker.controller;
+
+import dev.balsa.broker.access.Acl;
+import dev.balsa.broker.access.AclFilter;
+import dev.balsa.broker.access.ScramCredential;
+import dev.balsa.broker.access.ScramMechanism;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.Set;
+
+/** A change of users, ACLs or quotas. Its arguments are not yet validated. */
+public sealed interface SecurityRequest {
+    /** Adds the ACLs that do not exist yet. */
+    record CreateAcls(List<Acl> acls) implements SecurityRequest {}
+
+    /** Removes the ACLs that match any filter. */
+    record DeleteAcls(List<AclFilter> filters) implements SecurityRequest {}
+
+    /** Removes and then sets credentials. A user exists as long as it has any. */
+    record AlterUser(String name, List<ScramCredential> set, Set<ScramMechanism> remove) implements SecurityRequest {}
+
+    /** An empty rate stays as it is, and 0 removes it. */
+    record SetQuota(String principal, OptionalLong produceBytesPerSecond, OptionalLong fetchBytesPerSecond)
+            implements SecurityRequest {}
+}

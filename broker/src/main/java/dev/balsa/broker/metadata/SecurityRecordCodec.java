@@ -1,0 +1,104 @@
+package dev.balsa.broker.metadata;
+
+import com.google.protobuf.ByteString;
+import dev.balsa.broker.access.Acl;
+import dev.balsa.broker.access.AclOperation;
+import dev.balsa.broker.access.AclPermission;
+import dev.balsa.broker.access.PatternType;
+import dev.balsa.broker.access.Quota;
+import dev.balsa.broker.access.ResourceType;
+import dev.balsa.broker.access.ScramCredential;
+import dev.balsa.broker.access.ScramMechanism;
+import dev.balsa.broker.access.ScramUser;
+import dev.balsa.broker.access.SecurityEntry;
+import dev.balsa.proto.internal.v1.SecurityChanged;
+
+/** Converts users, ACLs and quotas to and from their metadata record. */
+final class SecurityRecordCodec {
+    private SecurityRecordCodec() {}
+
+    static SecurityChanged encode(MetadataRecord.SecurityChanged record) {
+        SecurityChanged.Builder message = SecurityChanged.newBuilder().setRemoved(record.isRemoved());
+        switch (record.entry()) {
+            case ScramUser user ->
+                message.getUserBuilder()
+                        .setName(user.name())
+                        .addAllCredentials(user.credentials().stream()
+                                .map(SecurityRecordCodec::encode)
+                                .toList());
+            case Acl acl ->
+                message.getAclBuilder()
+                        .setPrincipal(acl.principal())
+                        .setHost(acl.host())
+                        .setResourceType(acl.type().name())
+                        .setResourceName(acl.name())
+                        .setPatternType(acl.pattern().name())
+                        .setOperation(acl.operation().name())
+                        .setPermission(acl.permission().name());
+            case Quota quota ->
+                message.getQuotaBuilder()
+                        .setPrincipal(quota.principal())
+                        .setProduceBytesPerSecond(quota.produceBytesPerSecond())
+                        .setFetchBytesPerSecond(quota.fetchBytesPerSecond());
+            case SecurityEntry.Bootstrapped(String userName) -> message.setBootstrapped(userName);
+        }
+        return message.build();
+    }
+
+    private static SecurityChanged.Credential encode(ScramCredential credential) {
+        return SecurityChanged.Credential.newBuilder()
+                .setMechanism(credential.mechanism().name())
+                .setSalt(ByteString.copyFrom(credential.salt()))
+                .setIterations(credential.iterations())
+                .setStoredKey(ByteString.copyFrom(credential.storedKey()))
+                .setServerKey(ByteString.copyFrom(credential.serverKey()))
+                .build();
+    }
+
+    static MetadataRecord decode(SecurityChanged message) throws MetadataFormatException {
+        try {
+            SecurityEntry entry = switch (message.getEntryCase()) {
+                case USER ->
+                    new ScramUser(
+                            message.getUser().getName(),
+                            message.getUser().getCredentialsList().stream()
+                                    .map(SecurityRecordCodec::credential)
+                                    .toList());
+                case ACL -> acl(message.getAcl());
+                case QUOTA ->
+                    new Quota(
+                            message.getQuota().getPrincipal(),
+                            message.getQuota().getProduceBytesPerSecond(),
+                            message.getQuota().getFetchBytesPerSecond());
+                case BOOTSTRAPPED -> new SecurityEntry.Bootstrapped(message.getBootstrapped());
+                case ENTRY_NOT_SET ->
+                    throw new MetadataFormatException(
+                            "the metadata log contains an unknown security record; run a newer version");
+            };
+            return new MetadataRecord.SecurityChanged(entry, message.getRemoved());
+        } catch (IllegalArgumentException e) {
+            throw new MetadataFormatException(
+                    "a security record has an unknown value (" + e.getMessage() + "); run a newer version");
+        }
+    }
+
+    private static ScramCredential credential(SecurityChanged.Credential message) {
+        return new ScramCredential(
+                ScramMechanism.valueOf(message.getMechanism()),
+                message.getSalt().toByteArray(),
+                message.getIterations(),
+                message.getStoredKey().toByteArray(),
+                message.getServerKey().toByteArray());
+    }
+
+    private static Acl acl(SecurityChanged.Rule message) {
+        return new Acl(
+                message.getPrincipal(),
+                message.getHost(),
+                ResourceType.valueOf(message.getResourceType()),
+                message.getResourceName(),
+                PatternType.valueOf(message.getPatternType()),
+                AclOperation.valueOf(message.getOperation()),
+                AclPermission.valueOf(message.getPermission()));
+    }
+}
