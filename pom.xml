@@ -21,6 +21,7 @@
     <module>client</module>
     <module>broker</module>
     <module>console</module>
+    <module>kafka</module>
     <module>cli</module>
     <module>arch-tests</module>
     <module>chaos-tests</module>
@@ -142,6 +143,11 @@
       <dependency>
         <groupId>dev.balsa</groupId>
         <artifactId>balsa-console</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.balsa</groupId>
+        <artifactId>balsa-kafka</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -20,6 +20,7 @@ class BrokerLayersTest {
     private static final String TRANSPORT = "dev.balsa.broker.peer.transport";
     private static final String PROTOCOL = "dev.balsa.broker.protocol..";
     private static final String HTTP = "dev.balsa.broker.http";
+    private static final String LISTENER = "dev.balsa.broker.listener";
     private static final String METRICS = "dev.balsa.broker.metrics";
     private static final List<String> STATE_MACHINES =
             List.of("dev.balsa.broker.partition..", "dev.balsa.broker.coordinator..", "dev.balsa.broker.controller..");
@@ -147,10 +148,10 @@ class BrokerLayersTest {
                 .that()
                 .resideInAPackage(Product.BROKER)
                 .and()
-                .resideOutsideOfPackages(COMPOSITION_ROOT, API, GRPC, PEER, PROTOCOL, HTTP, METRICS)
+                .resideOutsideOfPackages(COMPOSITION_ROOT, API, GRPC, PEER, PROTOCOL, HTTP, LISTENER, METRICS)
                 .should()
                 .dependOnClassesThat()
-                .resideInAnyPackage(API, GRPC, PEER, PROTOCOL, HTTP, METRICS)
+                .resideInAnyPackage(API, GRPC, PEER, PROTOCOL, HTTP, LISTENER, METRICS)
                 .check(Product.CLASSES);
     }
 
@@ -191,6 +192,27 @@ class BrokerLayersTest {
                 .should()
                 .dependOnClassesThat(components.or(JavaClass.Predicates.resideInAnyPackage(
                         "io.grpc..", "com.google.protobuf..", GRPC, PEER, COMPOSITION_ROOT)))
+                .check(Product.CLASSES);
+    }
+
+    @Test
+    void kafkaListenerUsesOnlyTheApplicationLayerAndValues() {
+        DescribedPredicate<JavaClass> components = JavaClass.Predicates.resideInAPackage("dev.balsa..")
+                .and(JavaClass.Predicates.resideOutsideOfPackages(
+                        Product.KAFKA,
+                        Product.COMMON,
+                        API,
+                        LISTENER,
+                        "dev.balsa.broker.error",
+                        "dev.balsa.broker.security.."))
+                .and(HasName.Predicates.nameMatching("(?!.*[.](FeatureLevel|GroupTopic)$).*"))
+                .and(DescribedPredicate.describe("are components", type -> isComponent(type) && !type.isInterface()));
+        noClasses()
+                .that()
+                .resideInAPackage(Product.KAFKA)
+                .should()
+                .dependOnClassesThat(components.or(
+                        JavaClass.Predicates.resideInAnyPackage("com.google.protobuf..", GRPC, PEER, COMPOSITION_ROOT)))
                 .check(Product.CLASSES);
     }
 

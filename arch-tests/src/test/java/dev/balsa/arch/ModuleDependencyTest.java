@@ -119,6 +119,18 @@ class ModuleDependencyTest {
                 .check(Product.CLASSES);
     }
 
+    /** The codec is no public API of kafka-clients, so an upgrade of that library must concern one module only. */
+    @Test
+    void kafkaStaysInItsModule() {
+        noClasses()
+                .that()
+                .resideOutsideOfPackage(Product.KAFKA)
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage(Product.KAFKA, "org.apache.kafka..")
+                .check(Product.CLASSES);
+    }
+
     /** Ports and their values are interfaces, records and enums; plain classes are implementation. */
     private static DescribedPredicate<JavaClass> internalToRaft() {
         return DescribedPredicate.describe("are internal to raft", type -> {

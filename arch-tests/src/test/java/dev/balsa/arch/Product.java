@@ -11,6 +11,7 @@ final class Product {
     static final String CLIENT = "dev.balsa.client..";
     static final String BROKER = "dev.balsa.broker..";
     static final String CONSOLE = "dev.balsa.console..";
+    static final String KAFKA = "dev.balsa.kafka..";
     static final String SIMULATION = "dev.balsa.simulation..";
     static final String CLI = "dev.balsa.cli..";
     static final String COMMON = "dev.balsa.common..";

@@ -4,6 +4,7 @@ import dev.balsa.broker.controller.CommandResult;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionId;
@@ -95,6 +96,11 @@ public final class AdminApi {
                     : CompletableFuture.completedFuture(topic);
         });
     }
+    /** Returns this broker's default values of all topic options. */
+    public Map<String, String> topicDefaults(RequestContext context) throws FailureException {
+        return defaults.defaultsFor(Map.of());
+    }
+
     /** Returns the default values of the options that the topic does not override. */
     public Map<String, String> defaultConfigs(TopicImage topic) {
         return defaults.defaultsFor(topic.configs());

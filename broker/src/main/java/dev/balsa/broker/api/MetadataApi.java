@@ -13,9 +13,11 @@ import dev.balsa.raft.GroupId;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntPredicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** This broker's view of brokers, topics and leaders. It is served from memory and may be stale. */
 public final class MetadataApi {
@@ -65,6 +67,29 @@ public final class MetadataApi {
                 .toList();
         return new View(leaders.leader(GroupId.METADATA).leaderId(), image.version(), brokers, topics.toList());
     }
+    /** Resolves a topic id for a front end. Authorizes nothing, so the result must not reach the client. */
+    public @Nullable TopicImage topic(UUID id) {
+        return metadata.image().topic(id);
+    }
+
+    /** Like {@link #topic(UUID)}, by name. */
+    public @Nullable TopicImage topic(String name) {
+        return metadata.image().topic(name);
+    }
+
+    public @Nullable BrokerRegistration broker(int brokerId) {
+        return metadata.image().broker(brokerId);
+    }
+
+    /** The active controller, or -1 if it is unknown. */
+    public int controllerId() {
+        return leaders.leader(GroupId.METADATA).leaderId();
+    }
+
+    public int featureLevel() {
+        return metadata.image().featureLevel();
+    }
+
     /** Returns the last known leader of a partition; see {@link LeaderAddress#isKnown}. */
     public LeaderAddress leader(PartitionImage partition) {
         return leaders.leader(partition.group());

@@ -48,6 +48,17 @@ public final class BrokerKeys {
             ConfigType.optional(ConfigType.endpoint()),
             "",
             "Address advertised to other brokers. Defaults to peer.listener.");
+    public static final ConfigKey<Optional<Endpoint>> KAFKA_LISTENER = new ConfigKey<>(
+            "kafka.listener",
+            ConfigType.optional(ConfigType.endpoint()),
+            "",
+            "Address to listen on for Kafka clients. Set it on every broker or on none. balsa up sets it to the client"
+                    + " port plus 300.");
+    public static final ConfigKey<Optional<Endpoint>> ADVERTISED_KAFKA_LISTENER = new ConfigKey<>(
+            "advertised.kafka.listener",
+            ConfigType.optional(ConfigType.endpoint()),
+            "",
+            "Address advertised to Kafka clients. Defaults to kafka.listener.");
     public static final ConfigKey<Optional<Endpoint>> HTTP_LISTENER = new ConfigKey<>(
             "http.listener",
             ConfigType.optional(ConfigType.endpoint()),
@@ -271,6 +282,8 @@ public final class BrokerKeys {
             ADVERTISED_LISTENER,
             PEER_LISTENER,
             ADVERTISED_PEER_LISTENER,
+            KAFKA_LISTENER,
+            ADVERTISED_KAFKA_LISTENER,
             HTTP_LISTENER,
             HTTP_ALLOWED_HOSTS,
             METRICS_MAX_TOPICS,

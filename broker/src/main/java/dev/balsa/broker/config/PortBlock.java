@@ -10,7 +10,7 @@ import java.net.ServerSocket;
  * lie below the ephemeral range, so an outgoing connection cannot take the port of a restarting broker.
  */
 public final class PortBlock implements AutoCloseable {
-    public static final int SIZE = 256;
+    public static final int SIZE = 512;
     private static final int FIRST = 10_240;
     private static final int END = 32_768;
 

@@ -128,7 +128,9 @@ final class CommandEvaluator {
         BrokerRegistration known = image.broker(requested.id());
         List<MetadataRecord> growth =
                 settings.growsInternalTopics() ? ReassignmentControl.growInternalTopics(image, requested) : List.of();
-        if (requested.equals(known)) {
+        BrokerRegistration stored = requested.atLevel(
+                new ImageBuilder(image).applyAll(records).image().featureLevel());
+        if (stored.equals(known)) {
             return new Decision(growth, new CommandResult.BrokerRegistered());
         }
         if (known != null && !known.incarnation().equals(requested.incarnation()) && live.isAlive(requested.id())) {
@@ -137,7 +139,7 @@ final class CommandEvaluator {
                     "broker id " + requested.id() + " is in use by a broker at " + known.peerEndpoint()
                             + " with another data directory; use a unique node.id, or stop the other broker");
         }
-        records.add(new BrokerRegistered(requested));
+        records.add(new BrokerRegistered(stored));
         records.addAll(growth);
         return new Decision(records, new CommandResult.BrokerRegistered());
     }

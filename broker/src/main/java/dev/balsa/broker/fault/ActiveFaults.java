@@ -115,7 +115,7 @@ public final class ActiveFaults implements AutoCloseable {
         healListeners.add(listener);
     }
 
-    boolean isPaused() {
+    public boolean isPaused() {
         return trigger(Fault.Pause.class) != null;
     }
 

@@ -12,6 +12,7 @@ import java.util.UUID;
  * @param rack empty if unset
  * @param controllerOnly whether it hosts no partitions
  * @param features the feature levels that its version supports
+ * @param kafkaEndpoint host:port of the Kafka listener; empty if it has none
  */
 public record BrokerRegistration(
         int id,
@@ -20,11 +21,31 @@ public record BrokerRegistration(
         String peerEndpoint,
         String rack,
         boolean controllerOnly,
-        FeatureRange features) {
+        FeatureRange features,
+        String kafkaEndpoint) {
+    /** The registration of a broker without a Kafka listener. */
+    public BrokerRegistration(
+            int id,
+            UUID incarnation,
+            String endpoint,
+            String peerEndpoint,
+            String rack,
+            boolean controllerOnly,
+            FeatureRange features) {
+        this(id, incarnation, endpoint, peerEndpoint, rack, controllerOnly, features, "");
+    }
+
     /** The registration of a broker that predates feature levels. */
     public BrokerRegistration(
             int id, UUID incarnation, String endpoint, String peerEndpoint, String rack, boolean controllerOnly) {
         this(id, incarnation, endpoint, peerEndpoint, rack, controllerOnly, FeatureRange.BASELINE);
+    }
+
+    /** Returns the part of this registration that a cluster at the feature level stores. */
+    public BrokerRegistration atLevel(int featureLevel) {
+        return featureLevel >= FeatureLevel.KAFKA
+                ? this
+                : new BrokerRegistration(id, incarnation, endpoint, peerEndpoint, rack, controllerOnly, features);
     }
 
     public ReplicaId replicaId() {

@@ -20,8 +20,11 @@ public final class FeatureLevel {
     /** Adds the metadata records for users, ACLs and quotas, and the principal of a group member's pattern subscription. */
     public static final int SECURITY = 5;
 
+    /** Adds the address of the Kafka listener to broker registrations, and Kafka's classic group protocol. */
+    public static final int KAFKA = 7;
+
     /** The highest level that this version supports; new clusters start at it. */
-    public static final int LATEST = SECURITY;
+    public static final int LATEST = KAFKA;
 
     private FeatureLevel() {}
 }

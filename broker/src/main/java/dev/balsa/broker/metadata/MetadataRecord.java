@@ -18,7 +18,12 @@ public sealed interface MetadataRecord {
     }
 
     /** Adds or replaces a broker's registration. */
-    record BrokerRegistered(BrokerRegistration registration) implements MetadataRecord {}
+    record BrokerRegistered(BrokerRegistration registration) implements MetadataRecord {
+        @Override
+        public int featureLevel() {
+            return registration.kafkaEndpoint().isEmpty() ? FeatureLevel.BASELINE : FeatureLevel.KAFKA;
+        }
+    }
 
     /** Creates a topic; its partitions follow in the same entry. */
     record TopicCreated(String name, UUID topicId, int replicationFactor, SortedMap<String, String> configs)

@@ -27,7 +27,7 @@ import java.util.UUID;
 /** Serializes metadata records; see {@code metadata_log.proto}. */
 public final class MetadataRecordCodec {
     /** The highest supported format version. */
-    static final int VERSION = 5;
+    static final int VERSION = 7;
 
     private MetadataRecordCodec() {}
 
@@ -89,7 +89,9 @@ public final class MetadataRecordCodec {
     private static dev.balsa.proto.internal.v1.MetadataFact toMessage(MetadataRecord record) {
         var message = dev.balsa.proto.internal.v1.MetadataFact.newBuilder();
         switch (record) {
-            case BrokerRegistered registered -> message.setBrokerRegistered(toMessage(registered.registration()));
+            case BrokerRegistered registered ->
+                message.setVersion(registered.registration().kafkaEndpoint().isEmpty() ? 0 : 7)
+                        .setBrokerRegistered(toMessage(registered.registration()));
             case TopicCreated topic -> message.setTopicCreated(toMessage(topic));
             case TopicConfigured topic ->
                 message.setVersion(2)
@@ -151,6 +153,7 @@ public final class MetadataRecordCodec {
                 .setControllerOnly(broker.controllerOnly())
                 .setMinFeatureLevel(broker.features().min())
                 .setMaxFeatureLevel(broker.features().max())
+                .setKafkaEndpoint(broker.kafkaEndpoint())
                 .build();
     }
 
@@ -202,7 +205,8 @@ public final class MetadataRecordCodec {
                 message.getPeerEndpoint(),
                 message.getRack(),
                 message.getControllerOnly(),
-                new FeatureRange(message.getMinFeatureLevel(), message.getMaxFeatureLevel())));
+                new FeatureRange(message.getMinFeatureLevel(), message.getMaxFeatureLevel()),
+                message.getKafkaEndpoint()));
     }
 
     private static MetadataRecord topic(dev.balsa.proto.internal.v1.TopicCreated message) {

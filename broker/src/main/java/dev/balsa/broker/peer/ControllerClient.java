@@ -70,6 +70,7 @@ public final class ControllerClient implements ControllerLink {
                 .setControllerOnly(registration.controllerOnly())
                 .setMinFeatureLevel(registration.features().min())
                 .setMaxFeatureLevel(registration.features().max())
+                .setKafkaEndpoint(registration.kafkaEndpoint())
                 .build();
         return call(
                         () -> local.register(request, TIMEOUT_NANOS),

@@ -185,7 +185,10 @@ public final class ControllerHandler {
                     Endpoint.parse(request.getPeerEndpoint()).toString(),
                     request.getRack(),
                     request.getControllerOnly(),
-                    new FeatureRange(request.getMinFeatureLevel(), request.getMaxFeatureLevel()));
+                    new FeatureRange(request.getMinFeatureLevel(), request.getMaxFeatureLevel()),
+                    request.getKafkaEndpoint().isEmpty()
+                            ? ""
+                            : Endpoint.parse(request.getKafkaEndpoint()).toString());
         } catch (IllegalArgumentException e) {
             throw Failure.of(ErrorReason.INVALID_REQUEST, "invalid registration: " + e.getMessage())
                     .toException();

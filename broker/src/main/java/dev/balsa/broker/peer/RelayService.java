@@ -19,7 +19,6 @@ import io.grpc.Context;
 import io.grpc.stub.StreamObserver;
 import java.util.ServiceLoader;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /** Passes the requests that other brokers relay to the installed {@link Relay.Handler}. */
 public final class RelayService extends RelayServiceGrpc.RelayServiceImplBase {
@@ -28,7 +27,7 @@ public final class RelayService extends RelayServiceGrpc.RelayServiceImplBase {
     /** All relayed requests together may use as much memory as one client connection. */
     private final ClientMemory.Shares shares = new ClientMemory.Shares();
 
-    private Relay.@Nullable Handler handler;
+    private final ServiceLoader<Relay.Handler> handlers = ServiceLoader.load(Relay.Handler.class);
 
     public RelayService(BrokerApi api, ClientMemory memory) {
         this.api = api;
@@ -44,7 +43,8 @@ public final class RelayService extends RelayServiceGrpc.RelayServiceImplBase {
                 new MemoryAccount(memory, shares));
         CompletableFuture<byte[]> response = Futures.attempt(() -> {
             api.identity().checkCluster(request.getClusterId());
-            return handler().handle(api, call, request.getPayload().toByteArray());
+            return handler(request.getProtocol())
+                    .handle(api, call, request.getPayload().toByteArray());
         });
         UnaryCalls.respond(
                 observer,
@@ -55,16 +55,18 @@ public final class RelayService extends RelayServiceGrpc.RelayServiceImplBase {
     }
 
     /** Loaded on first use, to keep it out of the broker's start. */
-    private synchronized Relay.Handler handler() throws FailureException {
-        if (handler == null) {
-            handler = ServiceLoader.load(Relay.Handler.class)
-                    .findFirst()
-                    .orElseThrow(() -> Failure.of(
-                                    ErrorReason.UNSUPPORTED_VERSION,
-                                    "the console is not installed; add the balsa-console jar to this broker's lib directory")
-                            .toException());
+    private synchronized Relay.Handler handler(String protocol) throws FailureException {
+        for (Relay.Handler handler : handlers) {
+            if (handler.protocol().equals(protocol)) {
+                return handler;
+            }
         }
-        return handler;
+        String module = protocol.isEmpty() ? "console" : protocol;
+        throw Failure.of(
+                        ErrorReason.UNSUPPORTED_VERSION,
+                        "the " + module + " module is not installed; add the balsa-" + module
+                                + " jar to this broker's lib directory")
+                .toException();
     }
 
     private record RelayedCall(Principal principal, String clientHost, Context call, MemoryAccount memory)

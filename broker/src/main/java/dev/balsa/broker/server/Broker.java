@@ -138,7 +138,8 @@ public final class Broker implements AutoCloseable {
                 peerEndpoint().toString(),
                 context.settings().rack(),
                 context.settings().isControllerOnly(),
-                FeatureRange.SUPPORTED);
+                FeatureRange.SUPPORTED,
+                listeners.kafka.endpoint().map(Endpoint::toString).orElse(""));
     }
 
     private void schedulePeriodicTasks(ApplicationLayer layer) {

@@ -67,6 +67,7 @@ public final class BrokerSettings {
         }
         checkJournal(config, problems);
         checkGroups(config, problems);
+        checkKafkaListener(config, problems);
         Endpoint listener = config.get(BrokerKeys.LISTENER);
         Endpoint peerListener = config.get(BrokerKeys.PEER_LISTENER);
         if (listener.equals(peerListener) && listener.port() != 0) {
@@ -175,6 +176,24 @@ public final class BrokerSettings {
         }
     }
 
+    private static void checkKafkaListener(BrokerConfig config, List<String> problems) {
+        boolean isAdvertised = config.get(BrokerKeys.ADVERTISED_KAFKA_LISTENER).isPresent();
+        Endpoint kafka = config.get(BrokerKeys.KAFKA_LISTENER).orElse(null);
+        if (kafka == null) {
+            if (isAdvertised) {
+                problems.add("advertised.kafka.listener is set without kafka.listener; set both or neither");
+            }
+            return;
+        }
+        boolean isTaken = kafka.equals(config.get(BrokerKeys.LISTENER))
+                || kafka.equals(config.get(BrokerKeys.PEER_LISTENER))
+                || config.get(BrokerKeys.HTTP_LISTENER).equals(Optional.of(kafka));
+        if (isTaken && kafka.port() != 0) {
+            problems.add("kafka.listener=" + kafka + " is the address of another listener; use a different port");
+        }
+        checkAdvertised(kafka, "kafka.listener", isAdvertised, problems);
+    }
+
     private static void checkAdvertised(Endpoint listener, String key, boolean isAdvertised, List<String> problems) {
         boolean isWildcard =
                 listener.host().equals("0.0.0.0") || listener.host().equals("::");
@@ -189,6 +208,7 @@ public final class BrokerSettings {
         List<String> warnings = new ArrayList<>();
         List<Endpoint> endpoints = new ArrayList<>(List.of(listener(), peerListener()));
         httpListener().ifPresent(endpoints::add);
+        kafkaListener().ifPresent(endpoints::add);
         for (Endpoint endpoint : endpoints) {
             if (!endpoint.isLoopback()) {
                 warnings.add("NO SECURITY: anyone who can reach " + endpoint
@@ -228,6 +248,17 @@ public final class BrokerSettings {
 
     Optional<Endpoint> httpListener() {
         return config.get(BrokerKeys.HTTP_LISTENER);
+    }
+
+    /** Empty on a node that is only a controller, since it serves no clients. */
+    Optional<Endpoint> kafkaListener() {
+        return config.get(BrokerKeys.KAFKA_LISTENER).filter(_ -> !isControllerOnly());
+    }
+
+    /** Returns the address advertised to Kafka clients, given the bound port. */
+    Endpoint advertisedKafkaListener(int port) {
+        return config.get(BrokerKeys.ADVERTISED_KAFKA_LISTENER)
+                .orElse(kafkaListener().orElseThrow().withPort(port));
     }
 
     /** Returns the address advertised to clients, given the bound port. */

@@ -78,6 +78,11 @@ final class FaultInjection {
         return faulty == null ? host : faulty.wrap(host);
     }
 
+    /** Whether a pause fault is in effect, during which listeners must not start requests. */
+    boolean isPaused() {
+        return faults != null && faults.isPaused();
+    }
+
     FaultApi api(int brokerId) {
         return new FaultApi(brokerId, faults);
     }

@@ -23,8 +23,9 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
-/** Binds and owns the gRPC servers for peers and for clients. */
+/** Binds and owns the gRPC servers for peers and for clients, and the Kafka listener. */
 final class Listeners {
+    final KafkaEndpoint kafka;
     private final BrokerContext context;
     private final BrokerSettings settings;
     private final Readiness readiness = new Readiness();
@@ -42,6 +43,8 @@ final class Listeners {
                 layer.api(), control.forwarding, context.threads().responses(), context.wallClock());
         peerServer = bindPeerServer(node, replication, control, layer, clientServices);
         context.resources().onClose("peer listener", () -> GrpcServers.shutdownNow(peerServer));
+        // Closes after the replicas have stopped, so that Kafka clients get the errors of their pending requests.
+        kafka = KafkaEndpoint.open(context, layer);
         clientServer = bindClientServer(control, layer, clientServices);
         context.resources().onClose("client listener", () -> drain(replication.host));
     }
@@ -55,7 +58,7 @@ final class Listeners {
     }
 
     int connections() {
-        return connections.count();
+        return connections.count() + kafka.connections();
     }
 
     /** Evicts stalled clients and publishes the broker's readiness. Control thread only. */
@@ -65,6 +68,7 @@ final class Listeners {
     }
     /** Drops all connections without draining them. */
     void abort() {
+        kafka.close();
         peerServer.shutdownNow();
         clientServer.shutdownNow();
     }

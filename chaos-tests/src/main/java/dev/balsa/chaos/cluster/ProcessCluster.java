@@ -26,6 +26,7 @@ public final class ProcessCluster implements AutoCloseable {
     /** The broker option for tests and benchmarks that aim faults at leaders, or attribute every leader change to a fault. */
     public static final String NO_LEADER_BALANCING = "auto.leader.rebalance.enable=false";
 
+    private static final int KAFKA_PORT_OFFSET = 300;
     private static final String DISTRIBUTION = "balsa.distribution";
     private static final String AUTO_CREATE_TOPICS = "auto.create.topics.enable=";
     private static final long COMMAND_TIMEOUT_SECONDS = 120;
@@ -95,6 +96,13 @@ public final class ProcessCluster implements AutoCloseable {
 
     public String endpoint(int brokerId) {
         return "127.0.0.1:" + (ports.first() + brokerId - 1);
+    }
+
+    /** The addresses of the Kafka listeners, as a value for {@code bootstrap.servers}. */
+    public String kafkaBootstrap() {
+        return IntStream.range(0, brokers)
+                .mapToObj(i -> "127.0.0.1:" + (ports.first() + KAFKA_PORT_OFFSET + i))
+                .collect(Collectors.joining(","));
     }
 
     public String bootstrap() {

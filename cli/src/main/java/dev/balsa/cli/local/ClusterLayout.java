@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The brokers and ports of a local cluster, stored in its {@code cluster.properties}.
  *
- * @param port client port of broker 1; further brokers use consecutive ports, peer ports are 100 higher and HTTP ports
- *     200 higher
+ * @param port client port of broker 1; further brokers use consecutive ports, peer ports are 100 higher, HTTP ports
+ *     200 and Kafka ports 300
  * @param controllers the controller voters, as {@code id@host:port}
  */
 record ClusterLayout(Path directory, int brokers, int port, List<String> controllers) {
@@ -28,6 +28,7 @@ record ClusterLayout(Path directory, int brokers, int port, List<String> control
 
     private static final int PEER_PORT_OFFSET = 100;
     private static final int HTTP_PORT_OFFSET = 200;
+    private static final int KAFKA_PORT_OFFSET = 300;
     private static final String FILE = "cluster.properties";
 
     static @Nullable ClusterLayout load(Path directory) throws IOException {
@@ -93,6 +94,10 @@ record ClusterLayout(Path directory, int brokers, int port, List<String> control
         return "127.0.0.1:" + (port + HTTP_PORT_OFFSET + brokerId - 1);
     }
 
+    String kafkaEndpoint(int brokerId) {
+        return "127.0.0.1:" + (port + KAFKA_PORT_OFFSET + brokerId - 1);
+    }
+
     String bootstrap() {
         return brokerIds().stream().map(this::endpoint).collect(Collectors.joining(","));
     }
@@ -103,6 +108,7 @@ record ClusterLayout(Path directory, int brokers, int port, List<String> control
             ports.add(port + brokerId - 1);
             ports.add(port + PEER_PORT_OFFSET + brokerId - 1);
             ports.add(port + HTTP_PORT_OFFSET + brokerId - 1);
+            ports.add(port + KAFKA_PORT_OFFSET + brokerId - 1);
         }
         return ports;
     }

@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 final class LocalCluster {
     private static final String AUTO_CREATE_TOPICS = "auto.create.topics.enable";
     private static final String HTTP_LISTENER = "http.listener";
+    private static final String KAFKA_LISTENER = "kafka.listener";
 
     /**
      * The requested cluster.
@@ -179,6 +180,9 @@ final class LocalCluster {
         if (!configs.containsKey(HTTP_LISTENER)) {
             lines.add(HTTP_LISTENER + "=" + layout.httpEndpoint(brokerId));
         }
+        if (!configs.containsKey(KAFKA_LISTENER)) {
+            lines.add(KAFKA_LISTENER + "=" + layout.kafkaEndpoint(brokerId));
+        }
         configs.forEach((key, value) -> lines.add(key + "=" + value));
         DurableFile.write(home.resolve("broker.properties"), String.join("\n", lines) + "\n");
     }
@@ -204,6 +208,18 @@ final class LocalCluster {
                     Files.readString(config) + "\n" + HTTP_LISTENER + "=" + layout.httpEndpoint(brokerId) + "\n");
         }
         return process(brokerId).start(serverCommand, config);
+    }
+
+    /** Returns the addresses of the brokers' Kafka listeners, omitting disabled ones. */
+    List<String> kafkaEndpoints() throws IOException {
+        List<String> endpoints = new ArrayList<>();
+        for (int id : members()) {
+            String endpoint = options(id).getProperty(KAFKA_LISTENER, "").strip();
+            if (!endpoint.isEmpty()) {
+                endpoints.add(endpoint);
+            }
+        }
+        return endpoints;
     }
 
     /** Returns the addresses of the brokers' HTTP listeners, omitting disabled ones. */

@@ -46,7 +46,7 @@ public final class UpCommand implements Callable<Integer> {
             names = "--port",
             paramLabel = "P",
             description = "Client port of the first broker. Further brokers use consecutive ports; peer ports are "
-                    + "100 higher and HTTP ports 200 higher (default: 9092).")
+                    + "100 higher, HTTP ports 200 and Kafka ports 300 (default: 9092).")
     private int port;
 
     @Option(
@@ -82,11 +82,16 @@ public final class UpCommand implements Callable<Integer> {
         Profile profile = Profile.load(System.getenv());
         profile.save(layout.bootstrap(), chosen);
         new ReadinessWaiter(cluster, terminal, launcher).await(TIMEOUT);
-        report(layout, cluster.members(), launcher, cluster.httpUrls());
+        report(layout, cluster.members(), launcher, cluster.httpUrls(), cluster.kafkaEndpoints());
         return ExitCode.OK;
     }
 
-    private void report(ClusterLayout layout, List<Integer> members, BrokerLauncher launcher, List<String> httpUrls) {
+    private void report(
+            ClusterLayout layout,
+            List<Integer> members,
+            BrokerLauncher launcher,
+            List<String> httpUrls,
+            List<String> kafka) {
         String bootstrap = members.stream().map(layout::endpoint).collect(Collectors.joining(","));
         terminal.line(
                 launcher.isEmpty()
@@ -94,6 +99,9 @@ public final class UpCommand implements Callable<Integer> {
                         : members.size() + " brokers are ready: " + bootstrap);
         if (!httpUrls.isEmpty()) {
             terminal.line("Web console (also /metrics, /healthz, /readyz): " + String.join(" ", httpUrls));
+        }
+        if (!kafka.isEmpty()) {
+            terminal.line("Kafka clients: " + String.join(",", kafka));
         }
         terminal.line("data and logs: " + layout.directory());
         terminal.line("");
@@ -103,6 +111,9 @@ public final class UpCommand implements Callable<Integer> {
                 "  " + balsa + " topic create logs --partitions 6 --replication-factor " + Math.min(3, members.size()));
         terminal.line("  echo hello | " + balsa + " produce logs");
         terminal.line("  " + balsa + " consume logs --from earliest --until-end");
+        if (!kafka.isEmpty()) {
+            terminal.line("  kcat -b " + kafka.getFirst() + " -C -t logs -e");
+        }
         terminal.line("  " + balsa + " cluster status");
         terminal.line("  " + balsa + " down");
     }

@@ -4,6 +4,7 @@ import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.Set;
@@ -90,11 +91,25 @@ public final class BrokerSession {
             }
             callInFlight = true;
         }
-        if (registered) {
+        if (registered && !lacksKafkaEndpoint()) {
             heartbeat();
         } else {
             register();
         }
+    }
+
+    /** Whether the feature level was raised after the controller had stored the registration without that address. */
+    private boolean lacksKafkaEndpoint() {
+        MetadataImage image = metadata.image();
+        BrokerRegistration stored = image.broker(brokerId);
+        return image.version() >= requiredVersion
+                && stored != null
+                && stored.kafkaEndpoint().isEmpty()
+                && !registration
+                        .get()
+                        .atLevel(image.featureLevel())
+                        .kafkaEndpoint()
+                        .isEmpty();
     }
 
     private void register() {

@@ -78,6 +78,9 @@ final class TransactionDecider {
             }
             return new Next(id.producer());
         }
+        if (id != null && init.current() != null && !isOwner(id, init.current())) {
+            throw TransactionErrors.fenced(id.name());
+        }
         TransactionalId taken = takeOver(init.transactionalId(), init.instanceId(), timeoutMs, spare);
         if (taken == null) {
             return new NeedsProducerId();
@@ -85,6 +88,13 @@ final class TransactionDecider {
         WriteRequestId latest = new WriteRequestId(taken.writes().latest().sequence(), "");
         store(taken.withWrites(taken.writes().withLatest(latest)));
         return new Next(taken.producer());
+    }
+
+    /** The owner may have missed an epoch that the coordinator raised, for example after a timeout. */
+    private static boolean isOwner(TransactionalId id, ProducerEpoch producer) {
+        return producer.producerId() == id.producer().producerId()
+                && producer.epoch() >= id.owner().firstEpoch()
+                && producer.epoch() <= id.producer().epoch();
     }
 
     /** Returns the id with a new owner and a new epoch, or null if that takes a producer id and there is no spare. */

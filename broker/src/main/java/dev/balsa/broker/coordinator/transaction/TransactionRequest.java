@@ -1,5 +1,6 @@
 package dev.balsa.broker.coordinator.transaction;
 
+import dev.balsa.broker.transaction.ProducerEpoch;
 import dev.balsa.broker.transaction.TransactionIdentity;
 import dev.balsa.broker.transaction.TransactionMarker;
 import dev.balsa.raft.GroupId;
@@ -15,8 +16,17 @@ public sealed interface TransactionRequest {
      *
      * @param timeoutMs 0 for the default
      * @param instanceId recognizes duplicates of this request; empty if they cannot be recognized
+     * @param current set by a running producer that asks for a new epoch (KIP-360), which fails if it is fenced
      */
-    record Init(String transactionalId, int timeoutMs, String instanceId) implements TransactionRequest {}
+    record Init(
+            String transactionalId,
+            int timeoutMs,
+            String instanceId,
+            @Nullable ProducerEpoch current) implements TransactionRequest {
+        public Init(String transactionalId, int timeoutMs, String instanceId) {
+            this(transactionalId, timeoutMs, instanceId, null);
+        }
+    }
 
     /**
      * Adds participants, and begins the transaction if necessary.

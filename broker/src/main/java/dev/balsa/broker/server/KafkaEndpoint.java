@@ -1,0 +1,59 @@
+package dev.balsa.broker.server;
+
+import dev.balsa.broker.listener.ListenerExtension;
+import dev.balsa.broker.listener.ListenerPorts;
+import dev.balsa.common.net.Endpoint;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.ServiceLoader;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The broker's optional Kafka listener.
+ *
+ * @param endpoint the advertised address, with the bound port
+ */
+record KafkaEndpoint(ListenerExtension.@Nullable Bound listener, Optional<Endpoint> endpoint) implements AutoCloseable {
+    /** Binds the listener if it is configured, and registers it to be closed with the broker. */
+    static KafkaEndpoint open(BrokerContext context, ApplicationLayer layer) throws IOException {
+        BrokerSettings settings = context.settings();
+        Endpoint address = settings.kafkaListener().orElse(null);
+        if (address == null) {
+            return new KafkaEndpoint(null, Optional.empty());
+        }
+        ListenerExtension extension =
+                ServiceLoader.load(ListenerExtension.class).findFirst().orElse(null);
+        if (extension == null || !(context.network() instanceof NettyNetwork network)) {
+            throw new IOException("kafka.listener is set, but the Kafka listener is not installed; add the balsa-kafka"
+                    + " jar to this broker's class path, or remove the option");
+        }
+        var ports = new ListenerPorts(
+                GrpcServers.address(address),
+                layer.api(),
+                layer.memory(),
+                layer.observer(),
+                network.loops(),
+                settings.clientLimits().connections(),
+                context.faults()::isPaused);
+        try {
+            ListenerExtension.Bound bound = context.resources().add("Kafka listener", extension.bind(ports));
+            return new KafkaEndpoint(bound, Optional.of(settings.advertisedKafkaListener(bound.port())));
+        } catch (IOException e) {
+            throw new IOException(
+                    "cannot listen on kafka.listener=" + address + ": " + e.getMessage()
+                            + "; stop the process that uses this address, or choose another one",
+                    e);
+        }
+    }
+
+    int connections() {
+        return listener == null ? 0 : listener.connections();
+    }
+
+    @Override
+    public void close() {
+        if (listener != null) {
+            listener.close();
+        }
+    }
+}

@@ -1,0 +1,26 @@
+package dev.balsa.kafka.admin;
+
+import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.kafka.protocol.KafkaErrors;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.requests.ApiError;
+
+/** The outcome of one item of an admin request, whose items succeed or fail independently. */
+final class AdminErrors {
+    private AdminErrors() {}
+
+    static <T> CompletableFuture<ApiError> of(Futures.Start<T> operation) {
+        return Futures.attempt(operation).handle((_, thrown) -> {
+            if (thrown == null) {
+                return ApiError.NONE;
+            }
+            if (Futures.cause(thrown) instanceof ApiException kafka) {
+                return ApiError.fromThrowable(kafka);
+            }
+            Failure failure = Futures.failure(thrown);
+            return new ApiError(KafkaErrors.controller(failure), failure.message());
+        });
+    }
+}

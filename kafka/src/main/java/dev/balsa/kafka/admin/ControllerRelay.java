@@ -1,0 +1,134 @@
+package dev.balsa.kafka.admin;
+
+import dev.balsa.broker.access.Principal;
+import dev.balsa.broker.api.BrokerApi;
+import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.api.MemoryAccount;
+import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.kafka.protocol.ApiHandler;
+import dev.balsa.kafka.protocol.ApiTable;
+import dev.balsa.kafka.protocol.BoundedReader;
+import dev.balsa.kafka.protocol.KafkaConnection;
+import dev.balsa.kafka.protocol.KafkaRequest;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.protocol.ObjectSerializationCache;
+import org.apache.kafka.common.requests.AbstractRequest;
+
+/**
+ * Serves a request on the active controller, which need not have a Kafka listener. A relayed request is its API key,
+ * version and body. The reply is the response body.
+ */
+public final class ControllerRelay {
+    public static final String PROTOCOL = "kafka";
+
+    private ControllerRelay() {}
+
+    /** Runs {@code local} if this broker is the controller or knows of none, and otherwise relays the request. */
+    static <R extends ApiMessage> CompletableFuture<R> serve(
+            KafkaRequest request, ApiMessage body, Class<R> responseType, Futures.Start<R> local) {
+        BrokerApi api = request.api();
+        int controllerId = api.metadata().controllerId();
+        if (request.connection().isEmpty()
+                || controllerId < 0
+                || controllerId == api.identity().brokerId()) {
+            return Futures.attempt(local);
+        }
+        byte[] encoded = encode(body, request.version());
+        byte[] payload = ByteBuffer.allocate(2 * Short.BYTES + encoded.length)
+                .putShort(body.apiKey())
+                .putShort(request.version())
+                .put(encoded)
+                .array();
+        return api.relay()
+                .forProtocol(PROTOCOL)
+                .send(request, controllerId, payload, request.timeoutNanos())
+                .thenApply(reply -> {
+                    ApiMessage response =
+                            ApiKeys.forId(body.apiKey()).messageType.newResponse();
+                    response.read(new ByteBufferAccessor(ByteBuffer.wrap(reply)), request.version());
+                    return responseType.cast(response);
+                });
+    }
+
+    /** Serves a request that another broker has relayed. */
+    public static CompletableFuture<byte[]> receive(
+            ApiTable apis, BrokerApi api, RequestContext context, byte[] payload) {
+        var reader = new BoundedReader(ByteBuffer.wrap(payload));
+        ApiHandler<?> handler = apis.find(reader.readShort());
+        short version = reader.readShort();
+        if (handler == null || !handler.supports(version)) {
+            return Futures.failed(Failure.of(
+                    ErrorReason.UNSUPPORTED_VERSION,
+                    "the active controller does not support this request; upgrade all brokers"));
+        }
+        AbstractRequest request = AbstractRequest.parseRequest(handler.key(), version, reader).request;
+        return handler.start(new Relayed(api, context, version), request.data())
+                .handle((response, thrown) -> encode(
+                        thrown == null
+                                ? response
+                                : request.getErrorResponse(0, handler.toException(thrown))
+                                        .data(),
+                        version));
+    }
+
+    private static byte[] encode(ApiMessage message, short version) {
+        var cache = new ObjectSerializationCache();
+        ByteBuffer bytes = ByteBuffer.allocate(message.size(cache, version));
+        message.write(new ByteBufferAccessor(bytes), cache, version);
+        return bytes.array();
+    }
+
+    private record Relayed(BrokerApi api, RequestContext context, short version) implements KafkaRequest {
+        @Override
+        public String clientId() {
+            return "";
+        }
+
+        @Override
+        public Optional<KafkaConnection> connection() {
+            return Optional.empty();
+        }
+
+        @Override
+        public Principal principal() {
+            return context.principal();
+        }
+
+        @Override
+        public String listener() {
+            return context.listener();
+        }
+
+        @Override
+        public String clientHost() {
+            return context.clientHost();
+        }
+
+        @Override
+        public long remainingNanos() {
+            return context.remainingNanos();
+        }
+
+        @Override
+        public boolean isCancelled() {
+            return context.isCancelled();
+        }
+
+        @Override
+        public void onCancel(Runnable handler) {
+            context.onCancel(handler);
+        }
+
+        @Override
+        public MemoryAccount memory() {
+            return context.memory();
+        }
+    }
+}

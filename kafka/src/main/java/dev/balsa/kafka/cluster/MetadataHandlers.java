@@ -1,0 +1,228 @@
+package dev.balsa.kafka.cluster;
+
+import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.api.MetadataApi;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.metadata.PartitionImage;
+import dev.balsa.broker.metadata.TopicImage;
+import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.kafka.protocol.ApiHandler;
+import dev.balsa.kafka.protocol.KafkaCluster;
+import dev.balsa.kafka.protocol.KafkaErrors;
+import dev.balsa.kafka.protocol.KafkaRequest;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.message.DescribeClusterRequestData;
+import org.apache.kafka.common.message.DescribeClusterResponseData;
+import org.apache.kafka.common.message.DescribeClusterResponseData.DescribeClusterBroker;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+
+/** Describes brokers, topics and leaders from this broker's metadata. A leader epoch is the Raft term. */
+public final class MetadataHandlers {
+    private static final byte BROKER_ENDPOINTS = 1;
+
+    private MetadataHandlers() {}
+
+    public static List<ApiHandler<?>> all() {
+        return List.of(
+                ApiHandler.of(ApiKeys.METADATA, 0, 13, MetadataRequestData.class, MetadataHandlers::metadata)
+                        .withErrors(_ -> Errors.LEADER_NOT_AVAILABLE)
+                        .withNote(
+                                "The leader epoch is the Raft term. The in-sync replicas are the voters on live brokers, whatever their lag."),
+                ApiHandler.of(
+                                ApiKeys.DESCRIBE_CLUSTER,
+                                0,
+                                2,
+                                DescribeClusterRequestData.class,
+                                MetadataHandlers::describeCluster)
+                        .withNote(
+                                "Broker endpoints only. Any broker is reported as the controller and relays requests to the active one."));
+    }
+
+    private static CompletableFuture<MetadataResponseData> metadata(KafkaRequest request, MetadataRequestData body)
+            throws FailureException {
+        if (body.topics() == null || (request.version() == 0 && body.topics().isEmpty())) {
+            MetadataApi.View view = request.api().metadata().describe(request, List.of());
+            return CompletableFuture.completedFuture(response(request, view, view.topics()));
+        }
+        Set<String> names = new LinkedHashSet<>();
+        Set<Uuid> ids = new LinkedHashSet<>();
+        for (MetadataRequestTopic topic : body.topics()) {
+            if (!topic.topicId().equals(Uuid.ZERO_UUID) && request.version() >= 12) {
+                ids.add(topic.topicId());
+            } else if (topic.name() != null) {
+                names.add(topic.name());
+            } else {
+                throw new InvalidRequestException("a topic has neither a name nor an id");
+            }
+        }
+        CompletableFuture<Map<String, Failure>> created = body.allowAutoTopicCreation()
+                ? request.api().metadata().autoCreate(request, List.copyOf(names))
+                : CompletableFuture.completedFuture(Map.of());
+        return created.thenComposeAsync(
+                failures -> Futures.attempt(
+                        () -> CompletableFuture.completedFuture(describe(request, names, ids, failures))),
+                request.connection().orElseThrow().loop());
+    }
+
+    private static MetadataResponseData describe(
+            KafkaRequest request, Set<String> names, Set<Uuid> ids, Map<String, Failure> notCreated)
+            throws FailureException {
+        Set<String> wanted = new LinkedHashSet<>(names);
+        ids.stream()
+                .flatMap(id -> Stream.ofNullable(request.cluster().topic(id)))
+                .forEach(topic -> wanted.add(topic.name()));
+        MetadataApi.View view = request.api().metadata().describe(request, List.copyOf(wanted));
+        MetadataResponseData response = response(request, view, wanted.isEmpty() ? List.of() : view.topics());
+        Set<Uuid> foundIds =
+                response.topics().stream().map(MetadataResponseTopic::topicId).collect(Collectors.toSet());
+        for (String name : names) {
+            if (response.topics().find(name) == null) {
+                response.topics()
+                        .add(new MetadataResponseTopic()
+                                .setName(name)
+                                .setErrorCode(
+                                        missing(name, notCreated.get(name)).code()));
+            }
+        }
+        for (Uuid id : ids) {
+            if (!foundIds.contains(id)) {
+                response.topics()
+                        .add(new MetadataResponseTopic()
+                                .setName(null)
+                                .setTopicId(id)
+                                .setErrorCode(Errors.UNKNOWN_TOPIC_ID.code()));
+            }
+        }
+        return response;
+    }
+
+    private static Errors missing(String name, @Nullable Failure notCreated) {
+        try {
+            TopicName.check(name);
+        } catch (FailureException e) {
+            return KafkaErrors.of(e.failure());
+        }
+        return notCreated == null || TopicName.isInternal(name)
+                ? Errors.UNKNOWN_TOPIC_OR_PARTITION
+                : KafkaErrors.of(notCreated);
+    }
+
+    private static MetadataResponseData response(KafkaRequest request, MetadataApi.View view, List<TopicImage> topics) {
+        Map<Integer, Node> nodes = nodes(request, view);
+        Set<Integer> live = liveBrokers(view);
+        var response =
+                new MetadataResponseData().setClusterId(request.api().identity().clusterId());
+        for (TopicImage topic : topics) {
+            var described = new MetadataResponseTopic()
+                    .setName(topic.name())
+                    .setTopicId(KafkaCluster.topicId(topic))
+                    .setIsInternal(TopicName.isInternal(topic.name()));
+            for (PartitionImage partition : topic.partitions()) {
+                described
+                        .partitions()
+                        .add(describe(partition, request.api().metadata().leader(partition), nodes.keySet(), live));
+            }
+            response.topics().add(described);
+        }
+        nodes.keySet().retainAll(live);
+        for (Node node : nodes.values()) {
+            response.brokers()
+                    .add(new MetadataResponseBroker()
+                            .setNodeId(node.id())
+                            .setHost(node.host())
+                            .setPort(node.port())
+                            .setRack(node.rack()));
+        }
+        return response.setControllerId(controllerId(request, view, nodes.keySet()));
+    }
+
+    /** @param live gains the leader, which the controller may not have reported as alive yet */
+    private static MetadataResponsePartition describe(
+            PartitionImage partition, LeaderAddress leader, Set<Integer> listening, Set<Integer> live) {
+        var described = new MetadataResponsePartition()
+                .setPartitionIndex(partition.partition())
+                .setLeaderEpoch(leader.leaderEpoch());
+        if (listening.contains(leader.leaderId())) {
+            live.add(leader.leaderId());
+            described.setLeaderId(leader.leaderId());
+        } else {
+            described.setLeaderId(LeaderAddress.UNKNOWN_ID).setErrorCode(Errors.LEADER_NOT_AVAILABLE.code());
+        }
+        for (int brokerId : partition.currentBrokers()) {
+            described.replicaNodes().add(brokerId);
+            (live.contains(brokerId) ? described.isrNodes() : described.offlineReplicas()).add(brokerId);
+        }
+        return described;
+    }
+
+    private static CompletableFuture<DescribeClusterResponseData> describeCluster(
+            KafkaRequest request, DescribeClusterRequestData body) throws FailureException {
+        if (body.endpointType() != BROKER_ENDPOINTS) {
+            throw Errors.MISMATCHED_ENDPOINT_TYPE.exception("this listener belongs to a broker; use bootstrap.servers");
+        }
+        MetadataApi.View view = request.api().metadata().describe(request, List.of());
+        Map<Integer, Node> nodes = nodes(request, view);
+        Set<Integer> live = liveBrokers(view);
+        live.retainAll(nodes.keySet());
+        var response = new DescribeClusterResponseData()
+                .setClusterId(request.api().identity().clusterId())
+                .setControllerId(controllerId(request, view, live));
+        for (Node node : nodes.values()) {
+            boolean isFenced = !live.contains(node.id());
+            if (!isFenced || body.includeFencedBrokers()) {
+                response.brokers()
+                        .add(new DescribeClusterBroker()
+                                .setBrokerId(node.id())
+                                .setHost(node.host())
+                                .setPort(node.port())
+                                .setRack(node.rack())
+                                .setIsFenced(isFenced));
+            }
+        }
+        return CompletableFuture.completedFuture(response);
+    }
+
+    private static Map<Integer, Node> nodes(KafkaRequest request, MetadataApi.View view) {
+        Map<Integer, Node> nodes = new TreeMap<>();
+        view.brokers()
+                .forEach(broker -> request.cluster()
+                        .node(broker.registration().id())
+                        .ifPresent(node -> nodes.put(node.id(), node)));
+        return nodes;
+    }
+
+    private static Set<Integer> liveBrokers(MetadataApi.View view) {
+        return view.brokers().stream()
+                .filter(MetadataApi.Broker::alive)
+                .map(broker -> broker.registration().id())
+                .collect(Collectors.toCollection(HashSet::new));
+    }
+
+    /** The active controller may have no Kafka listener. This broker then takes its requests and relays them. */
+    private static int controllerId(KafkaRequest request, MetadataApi.View view, Set<Integer> reachable) {
+        return reachable.contains(view.controllerId())
+                ? view.controllerId()
+                : request.api().identity().brokerId();
+    }
+}

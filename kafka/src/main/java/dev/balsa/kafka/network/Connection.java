@@ -1,0 +1,256 @@
+package dev.balsa.kafka.network;
+
+import dev.balsa.broker.api.ByteBudget;
+import dev.balsa.broker.api.ClientMemory;
+import dev.balsa.broker.api.MemoryAccount;
+import dev.balsa.broker.listener.ListenerPorts;
+import dev.balsa.kafka.protocol.ApiTable;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelFuture;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Serves the requests of one client in order. As in Kafka, a request starts once the response to the previous one is
+ * written, except that consecutive Produce requests overlap. The socket is read only while a further request can be
+ * taken. Event loop only.
+ */
+final class Connection extends ChannelInboundHandlerAdapter {
+    private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
+    private static final int MAX_FRAME_BYTES = 16 << 20;
+    private static final int MAX_PIPELINED_REQUESTS = 32;
+    private static final int MAX_PIPELINED_BYTES = 4 << 20;
+    private static final long RETRY_MS = 20;
+    private static final long STALL_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
+    /** Kafka's default for {@code connections.max.idle.ms}. */
+    private static final long IDLE_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(10);
+
+    private final Channel channel;
+    private final ListenerPorts ports;
+    private final ApiTable apis;
+    private final ConnectionContext context;
+    private final FrameReader frames;
+    private final int maxFrameBytes;
+    private final Queue<Exchange> running = new ArrayDeque<>();
+    private @Nullable Exchange waiting;
+    private int runningBytes;
+    private int unwrittenResponses;
+    private long lastProgressNanos = System.nanoTime();
+    private boolean retryScheduled;
+    private boolean advancing;
+    private boolean disconnected;
+    private boolean discarding;
+
+    Connection(Channel channel, ListenerPorts ports, ApiTable apis) {
+        this.channel = channel;
+        this.ports = ports;
+        this.apis = apis;
+        var shares = new ClientMemory.Shares();
+        context = new ConnectionContext(channel, new MemoryAccount(ports.memory(), shares), this::close);
+        frames = new FrameReader(() -> new MemoryAccount(ports.memory(), shares));
+        maxFrameBytes =
+                (int) Math.min(MAX_FRAME_BYTES, ports.memory().requests().limitBytes() * 2 / 5);
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext ignored, Object message) {
+        frames.add((ByteBuf) message);
+        advance();
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext ignored) {
+        disconnected = true;
+        running.forEach(Exchange::cancel);
+        advance();
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext ignored, Throwable cause) {
+        if (cause instanceof IOException) {
+            LOG.debug("Kafka connection from {} failed", context.clientHost(), cause);
+            var _ = channel.close();
+        } else {
+            close(cause.toString());
+        }
+    }
+
+    /** Closes the connection if it is idle, or keeps scarce memory without making progress. */
+    void checkTimeouts() {
+        long nowNanos = System.nanoTime();
+        long quietNanos = nowNanos - lastProgressNanos;
+        long stalledNanos = Math.max(frames.stalledNanos(nowNanos), unwrittenResponses > 0 ? quietNanos : 0);
+        if (stalledNanos > STALL_TIMEOUT_NANOS
+                && (isScarce(ports.memory().requests())
+                        || isScarce(ports.memory().responses()))) {
+            close("it has not finished a request or read a response for 10 s while memory is scarce");
+        } else if (running.isEmpty() && quietNanos > IDLE_TIMEOUT_NANOS) {
+            var _ = channel.close();
+        }
+    }
+
+    private static boolean isScarce(ByteBudget budget) {
+        return budget.usedBytes() > budget.limitBytes() / 3;
+    }
+
+    private void close(String reason) {
+        if (!discarding) {
+            LOG.info("Closing the Kafka connection from {}: {}", context.clientHost(), reason);
+            discarding = true;
+            channel.flush();
+            var _ = channel.close();
+            advance();
+        }
+    }
+
+    private void advance() {
+        // A write that completes at once calls back into this method.
+        if (advancing) {
+            return;
+        }
+        advancing = true;
+        try {
+            writeResponses();
+            startRequests();
+        } catch (RuntimeException | OutOfMemoryError e) {
+            LOG.debug("Kafka connection from {} failed", context.clientHost(), e);
+            close(
+                    e instanceof ApiException
+                            ? String.valueOf(e.getMessage())
+                            : "cannot decode a request or encode its response: "
+                                    + e.getClass().getSimpleName());
+        } finally {
+            advancing = false;
+        }
+        if (discarding) {
+            discardInput();
+        }
+        if (disconnected && running.isEmpty() && waiting == null && !frames.hasBacklog()) {
+            discardInput();
+            context.end();
+        }
+        channel.config().setAutoRead(!frames.hasBacklog());
+    }
+
+    private void discardInput() {
+        frames.clear();
+        if (waiting != null) {
+            waiting.memory().close();
+            waiting = null;
+        }
+    }
+
+    private void startRequests() {
+        while (!discarding) {
+            Exchange next = waiting == null ? decodeNext() : waiting;
+            waiting = next;
+            if (next == null) {
+                if (frames.awaitsMemory()) {
+                    retryLater();
+                }
+                return;
+            }
+            // A producer with acks=0 may disconnect as soon as it has sent its last request.
+            if (disconnected && next.key() != ApiKeys.PRODUCE) {
+                discarding = true;
+                return;
+            }
+            if (!mayStart(next)) {
+                return;
+            }
+            if (ports.isPaused().getAsBoolean()) {
+                retryLater();
+                return;
+            }
+            waiting = null;
+            running.add(next);
+            runningBytes += next.sizeBytes();
+            next.start(this::advance);
+        }
+    }
+
+    private @Nullable Exchange decodeNext() {
+        FrameReader.Frame frame = frames.next(maxFrameBytes);
+        if (frame == null) {
+            return null;
+        }
+        try {
+            return new Exchange(context, ports, apis, frame);
+        } catch (RuntimeException e) {
+            frame.memory().close();
+            throw e;
+        }
+    }
+
+    private boolean mayStart(Exchange next) {
+        if (next.key() != ApiKeys.PRODUCE) {
+            return running.isEmpty() && unwrittenResponses == 0;
+        }
+        return running.size() + unwrittenResponses < MAX_PIPELINED_REQUESTS
+                && runningBytes < MAX_PIPELINED_BYTES
+                && (running.isEmpty() || running.element().key() == ApiKeys.PRODUCE);
+    }
+
+    private void writeResponses() {
+        boolean wrote = false;
+        while (!running.isEmpty() && running.element().isCompleted()) {
+            Exchange exchange = running.remove();
+            runningBytes -= exchange.sizeBytes();
+            lastProgressNanos = System.nanoTime();
+            wrote |= write(exchange);
+        }
+        if (wrote) {
+            channel.flush();
+        }
+    }
+
+    private boolean write(Exchange exchange) {
+        ChannelFuture written = null;
+        try {
+            if (!disconnected && !discarding) {
+                for (ByteBuf chunk : exchange.encode(channel.alloc())) {
+                    written = channel.write(chunk);
+                }
+            }
+        } finally {
+            if (written == null) {
+                exchange.finish();
+            }
+        }
+        if (written == null) {
+            return false;
+        }
+        unwrittenResponses++;
+        var _ = written.addListener(_ -> {
+            unwrittenResponses--;
+            lastProgressNanos = System.nanoTime();
+            exchange.finish();
+            advance();
+        });
+        return true;
+    }
+
+    private void retryLater() {
+        if (!retryScheduled) {
+            retryScheduled = true;
+            var _ = channel.eventLoop()
+                    .schedule(
+                            () -> {
+                                retryScheduled = false;
+                                advance();
+                            },
+                            RETRY_MS,
+                            TimeUnit.MILLISECONDS);
+        }
+    }
+}

@@ -1,0 +1,216 @@
+package dev.balsa.kafka.network;
+
+import dev.balsa.broker.access.Principal;
+import dev.balsa.broker.api.BrokerApi;
+import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.api.MemoryAccount;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.listener.ListenerPorts;
+import dev.balsa.kafka.protocol.ApiHandler;
+import dev.balsa.kafka.protocol.ApiTable;
+import dev.balsa.kafka.protocol.BoundedReader;
+import dev.balsa.kafka.protocol.KafkaConnection;
+import dev.balsa.kafka.protocol.KafkaRequest;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBufAllocator;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.errors.BrokerNotAvailableException;
+import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.RequestHeaderData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractRequest;
+import org.apache.kafka.common.requests.ApiVersionsRequest;
+import org.apache.kafka.common.requests.ProduceRequest;
+import org.apache.kafka.common.requests.RequestHeader;
+import org.jspecify.annotations.Nullable;
+
+/** One request, from its frame to its encoded response. Only the {@link RequestContext} methods are thread-safe. */
+final class Exchange implements KafkaRequest {
+    /** Smaller responses are not charged: a connection has few at a time. */
+    private static final int UNCHARGED_RESPONSE_BYTES = 16 << 10;
+
+    private final KafkaConnection connection;
+    private final ListenerPorts ports;
+    private final ApiHandler<?> handler;
+    private final RequestHeader header;
+    private final AbstractRequest request;
+    private final MemoryAccount memory;
+    private final boolean hasMemory;
+    private final int sizeBytes;
+    private final Cancellation cancellation = new Cancellation();
+    private final long receivedNanos = System.nanoTime();
+    private Errors outcome = Errors.NONE;
+    private @Nullable ApiMessage response;
+    private boolean completed;
+
+    /** @throws RuntimeException if the frame is malformed, or its API or version is not served */
+    Exchange(KafkaConnection connection, ListenerPorts ports, ApiTable apis, FrameReader.Frame frame) {
+        this.connection = connection;
+        this.ports = ports;
+        memory = frame.memory();
+        ByteBuffer bytes = frame.bytes();
+        sizeBytes = bytes.remaining();
+        short key = bytes.getShort(0);
+        short version = bytes.getShort(Short.BYTES);
+        ApiHandler<?> found = apis.find(key);
+        if (found == null || (!found.supports(version) && found.key() != ApiKeys.API_VERSIONS)) {
+            throw new InvalidRequestException(
+                    "version " + version + " of API " + key + " is not supported; see the Kafka compatibility page");
+        }
+        handler = found;
+        BoundedReader reader = new BoundedReader(bytes);
+        if (found.supports(version)) {
+            short headerVersion = found.key().requestHeaderVersion(version);
+            header = new RequestHeader(new RequestHeaderData(reader, headerVersion), headerVersion);
+            // Trailing bytes are ignored, because librdkafka sends some.
+            request = AbstractRequest.parseRequest(found.key(), version, reader).request;
+        } else {
+            // A newer client learns the supported versions from an error in the format of version 0 (KIP-511).
+            header = new RequestHeader(ApiKeys.API_VERSIONS, (short) 0, "", bytes.getInt(2 * Short.BYTES));
+            request = new ApiVersionsRequest(new ApiVersionsRequestData(), (short) 0, version);
+        }
+        hasMemory = memory.reserve(reader.objectBytes());
+    }
+
+    ApiKeys key() {
+        return handler.key();
+    }
+
+    int sizeBytes() {
+        return sizeBytes;
+    }
+
+    boolean isCompleted() {
+        return completed;
+    }
+
+    /** Runs the handler, and then {@code onCompleted} on the event loop. */
+    void start(Runnable onCompleted) {
+        var _ = handle().whenCompleteAsync(
+                        (message, thrown) -> {
+                            try {
+                                response = thrown == null ? message : errorResponse(thrown);
+                            } catch (RuntimeException e) {
+                                connection.close("no error response fits a " + key().name + " request: " + e);
+                            }
+                            completed = true;
+                            onCompleted.run();
+                        },
+                        connection.loop());
+    }
+
+    private CompletableFuture<? extends ApiMessage> handle() {
+        if (request instanceof ApiVersionsRequest versions && versions.hasUnsupportedRequestVersion()) {
+            return CompletableFuture.failedFuture(Errors.UNSUPPORTED_VERSION.exception());
+        }
+        return hasMemory
+                ? handler.start(this, request.data())
+                : Futures.failed(Failure.of(
+                        ErrorReason.THROTTLED, "this broker has too many requests in flight; try again shortly"));
+    }
+
+    private @Nullable ApiMessage errorResponse(Throwable thrown) {
+        ApiException error = handler.toException(thrown);
+        outcome = Errors.forException(error);
+        if (!expectsResponse()) {
+            // As in Kafka, this is the only way to make the producer refresh its metadata.
+            connection.close("a write with acks=0 failed: " + error.getMessage());
+            return null;
+        }
+        return request.getErrorResponse(0, error).data();
+    }
+
+    private boolean expectsResponse() {
+        return !(request instanceof ProduceRequest produce && produce.acks() == 0);
+    }
+
+    /** Returns the buffers of the response, or none if the client expects none. */
+    List<ByteBuf> encode(ByteBufAllocator allocator) {
+        if (response == null || !expectsResponse()) {
+            return List.of();
+        }
+        var writer = new ResponseWriter(allocator, header.correlationId(), response, version());
+        response = null;
+        int unreservedBytes = writer.sizeExcludingRecords();
+        if (unreservedBytes > UNCHARGED_RESPONSE_BYTES && !memory.reserve(unreservedBytes)) {
+            throw new BrokerNotAvailableException(
+                    "this broker has no memory for a response of " + unreservedBytes + " bytes");
+        }
+        return writer.encode();
+    }
+
+    void cancel() {
+        cancellation.cancel();
+    }
+
+    /** Releases the request's memory, once its response is written or will never be. */
+    void finish() {
+        memory.close();
+        String code = outcome == Errors.NONE ? "OK" : outcome.name();
+        ports.observer().onRequest("kafka/" + key().name, code, System.nanoTime() - receivedNanos);
+    }
+
+    @Override
+    public short version() {
+        return header.apiVersion();
+    }
+
+    @Override
+    public String clientId() {
+        return Objects.requireNonNullElse(header.clientId(), "");
+    }
+
+    @Override
+    public BrokerApi api() {
+        return ports.api();
+    }
+
+    @Override
+    public Optional<KafkaConnection> connection() {
+        return Optional.of(connection);
+    }
+
+    @Override
+    public Principal principal() {
+        return connection.principal();
+    }
+
+    @Override
+    public String listener() {
+        return connection.listener();
+    }
+
+    @Override
+    public String clientHost() {
+        return connection.clientHost();
+    }
+
+    @Override
+    public long remainingNanos() {
+        return Long.MAX_VALUE;
+    }
+
+    @Override
+    public boolean isCancelled() {
+        return cancellation.isCancelled();
+    }
+
+    @Override
+    public void onCancel(Runnable next) {
+        cancellation.setHandler(next);
+    }
+
+    @Override
+    public MemoryAccount memory() {
+        return memory;
+    }
+}

@@ -1,0 +1,163 @@
+package dev.balsa.kafka.network;
+
+import dev.balsa.broker.api.MetadataApi;
+import dev.balsa.broker.listener.ListenerExtension;
+import dev.balsa.broker.listener.ListenerPorts;
+import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.metadata.FeatureLevel;
+import dev.balsa.kafka.protocol.ApiTable;
+import io.grpc.netty.shaded.io.netty.bootstrap.ServerBootstrap;
+import io.grpc.netty.shaded.io.netty.buffer.PooledByteBufAllocator;
+import io.grpc.netty.shaded.io.netty.channel.AdaptiveRecvByteBufAllocator;
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelFuture;
+import io.grpc.netty.shaded.io.netty.channel.ChannelInitializer;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Accepts Kafka connections. Thread-safe. */
+public final class KafkaServer implements ListenerExtension.Bound {
+    private static final Logger LOG = LoggerFactory.getLogger(KafkaServer.class);
+    private static final int MIN_READ_BYTES = 512;
+    private static final int MAX_READ_BYTES = 256 << 10;
+    private static final long CHECK_INTERVAL_SECONDS = 2;
+    private static final long PRELOAD_DELAY_SECONDS = 5;
+    private static final long CLOSE_TIMEOUT_MS = 2_000;
+
+    private final ListenerPorts ports;
+    private final Supplier<ApiTable> loader;
+    private final CompletableFuture<ApiTable> apis = new CompletableFuture<>();
+    private final AtomicBoolean loading = new AtomicBoolean();
+    private final AtomicBoolean warnedOfLevel = new AtomicBoolean();
+    private final Set<Channel> channels = ConcurrentHashMap.newKeySet();
+    private final Channel server;
+    private final List<Future<?>> timers;
+    private volatile boolean closed;
+
+    /** @param loader is called in the background, since loading the codec would delay the broker's start or an event loop */
+    public KafkaServer(ListenerPorts ports, Supplier<ApiTable> loader) throws IOException {
+        this.ports = ports;
+        this.loader = loader;
+        ChannelFuture bound = new ServerBootstrap()
+                .group(ports.loops().group())
+                .channel(ports.loops().serverType())
+                .option(ChannelOption.SO_REUSEADDR, true)
+                .childOption(ChannelOption.AUTO_READ, false)
+                .childOption(ChannelOption.TCP_NODELAY, true)
+                .childOption(ChannelOption.SO_KEEPALIVE, true)
+                .childHandler(new ChannelInitializer<>() {
+                    @Override
+                    protected void initChannel(Channel channel) {
+                        accept(channel);
+                    }
+                })
+                .bind(ports.address())
+                .awaitUninterruptibly();
+        if (!bound.isSuccess()) {
+            throw new IOException(bound.cause().getMessage(), bound.cause());
+        }
+        server = bound.channel();
+        timers = List.of(
+                server.eventLoop().schedule(this::load, PRELOAD_DELAY_SECONDS, TimeUnit.SECONDS),
+                server.eventLoop()
+                        .scheduleWithFixedDelay(
+                                this::checkTimeouts, CHECK_INTERVAL_SECONDS, CHECK_INTERVAL_SECONDS, TimeUnit.SECONDS));
+    }
+
+    private void load() {
+        if (loading.compareAndSet(false, true)) {
+            var _ = apis.completeAsync(
+                    loader,
+                    task -> Thread.ofPlatform()
+                            .name("balsa-kafka-load")
+                            .daemon()
+                            .start(task));
+        }
+    }
+
+    private void accept(Channel channel) {
+        channels.add(channel);
+        var _ = channel.closeFuture().addListener(_ -> channels.remove(channel));
+        if (closed || channels.size() > ports.maxConnections() || !isAdvertised()) {
+            var _ = channel.close();
+            return;
+        }
+        load();
+        var _ = apis.whenCompleteAsync(
+                (table, thrown) -> {
+                    if (table == null) {
+                        LOG.error("Cannot load the Kafka protocol classes", thrown);
+                        var _ = channel.close();
+                    } else if (channel.isOpen()) {
+                        serve(channel, table);
+                    }
+                },
+                channel.eventLoop());
+    }
+
+    private void serve(Channel channel, ApiTable table) {
+        channel.pipeline().addLast(new Connection(channel, ports, table));
+        channel.config()
+                .setAllocator(PooledByteBufAllocator.DEFAULT)
+                .setRecvByteBufAllocator(
+                        new AdaptiveRecvByteBufAllocator(MIN_READ_BYTES, MIN_READ_BYTES, MAX_READ_BYTES))
+                .setAutoRead(true);
+    }
+
+    /** A broker that does not know its own registration would report an empty cluster. Clients try another broker. */
+    private boolean isAdvertised() {
+        MetadataApi metadata = ports.api().metadata();
+        BrokerRegistration self = metadata.broker(ports.api().identity().brokerId());
+        if (self != null && metadata.featureLevel() < FeatureLevel.KAFKA && warnedOfLevel.compareAndSet(false, true)) {
+            LOG.warn(
+                    "Rejecting Kafka clients: they need feature level {}, but the cluster is at {}; upgrade every broker and run `balsa cluster features --upgrade`",
+                    FeatureLevel.KAFKA,
+                    metadata.featureLevel());
+        }
+        return self != null && !self.kafkaEndpoint().isEmpty();
+    }
+
+    private void checkTimeouts() {
+        for (Channel channel : channels) {
+            Connection connection = channel.pipeline().get(Connection.class);
+            if (connection != null) {
+                channel.eventLoop().execute(connection::checkTimeouts);
+            }
+        }
+    }
+
+    @Override
+    public int port() {
+        return ((InetSocketAddress) server.localAddress()).getPort();
+    }
+
+    @Override
+    public int connections() {
+        return channels.size();
+    }
+
+    @Override
+    public synchronized void close() {
+        if (closed) {
+            return;
+        }
+        closed = true;
+        timers.forEach(timer -> timer.cancel(false));
+        server.close().awaitUninterruptibly(CLOSE_TIMEOUT_MS);
+        channels.stream()
+                .map(Channel::close)
+                .toList()
+                .forEach(closing -> closing.awaitUninterruptibly(CLOSE_TIMEOUT_MS));
+    }
+}

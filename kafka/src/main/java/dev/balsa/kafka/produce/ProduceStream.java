@@ -1,0 +1,154 @@
+package dev.balsa.kafka.produce;
+
+import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.api.ProduceApi;
+import dev.balsa.broker.api.ProduceSession;
+import dev.balsa.broker.api.ResponseStream;
+import dev.balsa.broker.api.Result;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.partition.produce.ProduceOutcome;
+import dev.balsa.kafka.protocol.KafkaConnection;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Feeds one connection's Produce requests to a {@link ProduceSession}, which keeps overlapping requests in order and
+ * applies backpressure. Its state is confined to the connection's event loop.
+ */
+final class ProduceStream implements ProduceSession.Client, ResponseStream {
+    private static final class Pending {
+        private final long id;
+        private final ProduceApi.Request request;
+        private final SortedMap<Integer, Result<ProduceOutcome.Appended>> results = new TreeMap<>();
+        private final CompletableFuture<List<Result<ProduceOutcome.Appended>>> done = new CompletableFuture<>();
+
+        Pending(long id, ProduceApi.Request request) {
+            this.id = id;
+            this.request = request;
+        }
+    }
+
+    private final KafkaConnection connection;
+    private final ProduceSession session;
+    private final Queue<Pending> queued = new ArrayDeque<>();
+    private final Map<Long, Pending> submitted = new HashMap<>();
+
+    /** The partitions whose last write failed and will be retried. */
+    private final Set<PartitionId> retrying = new HashSet<>();
+
+    private long nextId;
+    private boolean permitted;
+    private @Nullable Throwable failure;
+
+    ProduceStream(ProduceApi api, KafkaConnection connection) {
+        this.connection = connection;
+        this.session = api.openSession(connection, this, this);
+    }
+
+    /** Returns one result per write, in order. */
+    CompletableFuture<List<Result<ProduceOutcome.Appended>>> submit(ProduceApi.Request request) {
+        if (failure != null) {
+            return CompletableFuture.failedFuture(failure);
+        }
+        Pending pending = new Pending(nextId++, request);
+        queued.add(pending);
+        submitQueued();
+        return pending.done;
+    }
+
+    private void submitQueued() {
+        while (permitted && !queued.isEmpty()) {
+            Pending next = queued.remove();
+            try {
+                session.submit(next.id, next.request);
+                submitted.put(next.id, next);
+                permitted = false;
+            } catch (FailureException | RuntimeException e) {
+                next.done.completeExceptionally(e);
+            }
+        }
+    }
+
+    @Override
+    public void requestNext() {
+        connection.loop().execute(() -> {
+            permitted = true;
+            submitQueued();
+        });
+    }
+
+    @Override
+    public void send(long correlationId, List<ProduceSession.WriteResult> results) {
+        connection.loop().execute(() -> {
+            Pending pending = submitted.get(correlationId);
+            if (pending == null) {
+                return;
+            }
+            results.forEach(write -> pending.results.put(write.index(), track(write.partition(), write.result())));
+            if (pending.results.size() == pending.request.writes().size()) {
+                submitted.remove(correlationId);
+                pending.done.complete(List.copyOf(pending.results.values()));
+            }
+        });
+    }
+
+    /**
+     * If a producer's first batch fails, the partition does not know the producer of the second. Clients expect a gap
+     * in the sequence there, and would take an unknown producer for lost state.
+     */
+    private Result<ProduceOutcome.Appended> track(PartitionId partition, Result<ProduceOutcome.Appended> result) {
+        if (!(result instanceof Result.Failed<ProduceOutcome.Appended>(Failure cause))) {
+            retrying.remove(partition);
+        } else if (cause.reason().isRetriable()) {
+            retrying.add(partition);
+        } else if (cause.reason() == ErrorReason.UNKNOWN_PRODUCER && retrying.contains(partition)) {
+            return new Result.Failed<>(Failure.of(ErrorReason.OUT_OF_ORDER_SEQUENCE, cause.message()));
+        }
+        return result;
+    }
+
+    /** The connection stops reading requests while responses are unread. */
+    @Override
+    public boolean isReady() {
+        return true;
+    }
+
+    @Override
+    public void onReady(Runnable handler) {}
+
+    @Override
+    public void setStalled(boolean stalled) {}
+
+    @Override
+    public void complete() {
+        connection.close("its produce session has ended");
+    }
+
+    /** The outcome of the writes in flight is unknown, which only a lost connection tells a Kafka producer. */
+    @Override
+    public void fail(Throwable error) {
+        Failure cause = Futures.failure(error);
+        connection.close(cause.message());
+        connection.loop().execute(() -> {
+            FailureException ended = cause.toException();
+            failure = ended;
+            Stream.concat(submitted.values().stream(), queued.stream())
+                    .forEach(pending -> pending.done.completeExceptionally(ended));
+            submitted.clear();
+            queued.clear();
+        });
+    }
+}

@@ -1,0 +1,5 @@
+/** The Produce request. */
+@NullMarked
+package dev.balsa.kafka.produce;
+
+import org.jspecify.annotations.NullMarked;

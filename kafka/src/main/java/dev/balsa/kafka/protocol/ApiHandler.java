@@ -1,0 +1,73 @@
+package dev.balsa.kafka.protocol;
+
+import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * One API of the Kafka protocol, and the code that serves it.
+ *
+ * @param errors translates a failure of the whole request
+ * @param note differences from Kafka, in Markdown, for the compatibility table
+ */
+public record ApiHandler<Q extends ApiMessage>(
+        ApiKeys key,
+        int minVersion,
+        int maxVersion,
+        Class<Q> type,
+        Handler<Q> handler,
+        Function<Failure, Errors> errors,
+        String note) {
+    /** Runs on a network event loop and must not block. A handler serves all connections. */
+    @FunctionalInterface
+    public interface Handler<Q> {
+        /** A {@link FailureException} or Kafka {@link ApiException}, thrown or in the future, fails the whole request. */
+        CompletableFuture<? extends ApiMessage> handle(KafkaRequest request, Q body) throws FailureException;
+    }
+
+    public static <Q extends ApiMessage> ApiHandler<Q> of(
+            ApiKeys key, int minVersion, int maxVersion, Class<Q> type, Handler<Q> handler) {
+        return new ApiHandler<>(key, minVersion, maxVersion, type, handler, KafkaErrors::of, "");
+    }
+
+    public ApiHandler<Q> withNote(String text) {
+        return new ApiHandler<>(key, minVersion, maxVersion, type, handler, errors, text);
+    }
+
+    public ApiHandler<Q> withErrors(Function<Failure, Errors> translation) {
+        return new ApiHandler<>(key, minVersion, maxVersion, type, handler, translation, note);
+    }
+
+    /** For a request that the client sends to a group or transaction coordinator. */
+    public ApiHandler<Q> onCoordinator() {
+        return withErrors(KafkaErrors::coordinator);
+    }
+
+    public boolean supports(int version) {
+        return minVersion <= version && version <= maxVersion;
+    }
+
+    /** Calls the handler, and reports its exceptions through the future. */
+    public CompletableFuture<? extends ApiMessage> start(KafkaRequest request, ApiMessage body) {
+        try {
+            return handler.handle(request, type.cast(body));
+        } catch (FailureException | RuntimeException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+
+    /** Returns the Kafka error for an exception of the handler. */
+    public ApiException toException(Throwable thrown) {
+        if (Futures.cause(thrown) instanceof ApiException kafka) {
+            return kafka;
+        }
+        Failure failure = Futures.failure(thrown);
+        return errors.apply(failure).exception(failure.message());
+    }
+}

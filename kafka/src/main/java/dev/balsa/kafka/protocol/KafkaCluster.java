@@ -1,0 +1,49 @@
+package dev.balsa.kafka.protocol;
+
+import dev.balsa.broker.api.MetadataApi;
+import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.metadata.TopicImage;
+import dev.balsa.common.net.Endpoint;
+import java.util.Optional;
+import java.util.UUID;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.Uuid;
+import org.jspecify.annotations.Nullable;
+
+/** Translates between Balsa's metadata and Kafka's names for brokers and topics. It authorizes nothing. */
+public record KafkaCluster(MetadataApi metadata) {
+    /** Returns the address of a broker's Kafka listener; empty if the broker is unknown or has none. */
+    public Optional<Node> node(int brokerId) {
+        BrokerRegistration broker = metadata.broker(brokerId);
+        if (broker == null || broker.kafkaEndpoint().isEmpty()) {
+            return Optional.empty();
+        }
+        Endpoint endpoint = Endpoint.parse(broker.kafkaEndpoint());
+        return Optional.of(new Node(
+                brokerId, endpoint.host(), endpoint.port(), broker.rack().isEmpty() ? null : broker.rack()));
+    }
+
+    public @Nullable TopicImage topic(String name) {
+        return metadata.topic(name);
+    }
+
+    public @Nullable TopicImage topic(Uuid id) {
+        return metadata.topic(new UUID(id.getMostSignificantBits(), id.getLeastSignificantBits()));
+    }
+
+    public static Uuid topicId(TopicImage topic) {
+        return new Uuid(topic.id().getMostSignificantBits(), topic.id().getLeastSignificantBits());
+    }
+
+    /** Returns the last known leader, which is unknown for a partition that does not exist. */
+    public LeaderAddress leader(PartitionId partition) {
+        TopicImage topic = topic(partition.topic());
+        return topic == null
+                        || partition.partition() < 0
+                        || partition.partition() >= topic.partitions().size()
+                ? LeaderAddress.UNKNOWN
+                : metadata.leader(topic.partitions().get(partition.partition()));
+    }
+}

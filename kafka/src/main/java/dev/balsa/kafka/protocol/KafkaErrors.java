@@ -1,0 +1,93 @@
+package dev.balsa.kafka.protocol;
+
+import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Translates failures to Kafka's error codes. Clients treat a code as fatal unless they expect it of that API, so each
+ * kind of request has a translation of its own.
+ */
+public final class KafkaErrors {
+    private KafkaErrors() {}
+
+    /** Returns the failure behind the exception of a future, and logs an unexpected one. */
+    public static Failure failure(Throwable thrown) {
+        return Futures.failure(thrown);
+    }
+
+    public static Errors of(Failure failure) {
+        return switch (failure.reason()) {
+            case NOT_LEADER, NO_LEADER, SHUTTING_DOWN, QUORUM_LOST, LEADERSHIP_LOST, STREAM_PARTITION_FAILED ->
+                Errors.NOT_LEADER_OR_FOLLOWER;
+            case STALE_LEADER_EPOCH -> Errors.FENCED_LEADER_EPOCH;
+            case COMMIT_TIMEOUT, THROTTLED -> Errors.REQUEST_TIMED_OUT;
+            case DISK_FULL -> Errors.KAFKA_STORAGE_ERROR;
+            case UNKNOWN_TOPIC, UNKNOWN_PARTITION -> Errors.UNKNOWN_TOPIC_OR_PARTITION;
+            case TOPIC_EXISTS -> Errors.TOPIC_ALREADY_EXISTS;
+            case INVALID_NAME -> Errors.INVALID_TOPIC_EXCEPTION;
+            case INVALID_PARTITIONS -> Errors.INVALID_PARTITIONS;
+            case INVALID_REPLICATION_FACTOR, TOO_FEW_BROKERS -> Errors.INVALID_REPLICATION_FACTOR;
+            case INVALID_CONFIG -> Errors.INVALID_CONFIG;
+            case OFFSET_OUT_OF_RANGE -> Errors.OFFSET_OUT_OF_RANGE;
+            case RECORD_TOO_LARGE -> Errors.MESSAGE_TOO_LARGE;
+            case INVALID_RECORD -> Errors.INVALID_RECORD;
+            case CORRUPT_BATCH -> Errors.CORRUPT_MESSAGE;
+            case INVALID_TIMESTAMP -> Errors.INVALID_TIMESTAMP;
+            case OUT_OF_ORDER_SEQUENCE -> Errors.OUT_OF_ORDER_SEQUENCE_NUMBER;
+            case UNKNOWN_PRODUCER -> Errors.UNKNOWN_PRODUCER_ID;
+            case PRODUCER_FENCED, TRANSACTION_ABORTED -> Errors.INVALID_PRODUCER_EPOCH;
+            case UNSUPPORTED_VERSION -> Errors.UNSUPPORTED_VERSION;
+            case NOT_COORDINATOR -> Errors.NOT_COORDINATOR;
+            case INVALID_GROUP_ID -> Errors.INVALID_GROUP_ID;
+            case UNKNOWN_GROUP -> Errors.GROUP_ID_NOT_FOUND;
+            case UNKNOWN_MEMBER -> Errors.UNKNOWN_MEMBER_ID;
+            case FENCED_MEMBER_EPOCH -> Errors.FENCED_MEMBER_EPOCH;
+            case STALE_MEMBER_EPOCH, PARTITION_NOT_OWNED -> Errors.STALE_MEMBER_EPOCH;
+            case FENCED_INSTANCE_ID -> Errors.FENCED_INSTANCE_ID;
+            case GROUP_FULL -> Errors.GROUP_MAX_SIZE_REACHED;
+            case GROUP_NOT_EMPTY -> Errors.NON_EMPTY_GROUP;
+            case INVALID_SESSION_TIMEOUT -> Errors.INVALID_SESSION_TIMEOUT;
+            case UNSUPPORTED_ASSIGNOR -> Errors.UNSUPPORTED_ASSIGNOR;
+            case INVALID_PATTERN -> Errors.INVALID_REGULAR_EXPRESSION;
+            case OFFSET_METADATA_TOO_LARGE -> Errors.OFFSET_METADATA_TOO_LARGE;
+            case GROUP_SUBSCRIBED_TO_TOPIC -> Errors.GROUP_SUBSCRIBED_TO_TOPIC;
+            case UNKNOWN_TRANSACTIONAL_ID -> Errors.INVALID_PRODUCER_ID_MAPPING;
+            case INVALID_TRANSACTION_TIMEOUT -> Errors.INVALID_TRANSACTION_TIMEOUT;
+            case INVALID_TRANSACTION_STATE -> Errors.INVALID_TXN_STATE;
+            case UNSTABLE_OFFSET -> Errors.UNSTABLE_OFFSET_COMMIT;
+            case TOPIC_AUTHORIZATION_FAILED -> Errors.TOPIC_AUTHORIZATION_FAILED;
+            case GROUP_AUTHORIZATION_FAILED -> Errors.GROUP_AUTHORIZATION_FAILED;
+            case TRANSACTIONAL_ID_AUTHORIZATION_FAILED -> Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+            case CLUSTER_AUTHORIZATION_FAILED -> Errors.CLUSTER_AUTHORIZATION_FAILED;
+            case INTERNAL -> Errors.UNKNOWN_SERVER_ERROR;
+            default -> failure.reason().isRetriable() ? Errors.REQUEST_TIMED_OUT : Errors.INVALID_REQUEST;
+        };
+    }
+
+    /** For requests to a group or transaction coordinator. */
+    public static Errors coordinator(Failure failure) {
+        return switch (failure.reason()) {
+            case NOT_LEADER, LEADERSHIP_LOST, SHUTTING_DOWN, STALE_LEADER_EPOCH -> Errors.NOT_COORDINATOR;
+            case NO_LEADER, QUORUM_LOST, COMMIT_TIMEOUT, DISK_FULL -> Errors.COORDINATOR_NOT_AVAILABLE;
+            case THROTTLED -> Errors.COORDINATOR_LOAD_IN_PROGRESS;
+            default -> of(failure);
+        };
+    }
+
+    /** For requests to the controller. Clients repeat a request after NOT_CONTROLLER, so it means that nothing changed. */
+    public static Errors controller(Failure failure) {
+        if (!failure.reason().isRetriable()) {
+            return of(failure);
+        }
+        return failure.definitelyNotWritten() ? Errors.NOT_CONTROLLER : Errors.REQUEST_TIMED_OUT;
+    }
+
+    /** For reads of a partition. NOT_LEADER_OR_FOLLOWER is the only transient error that all consumers retry. */
+    public static Errors read(Failure failure) {
+        return failure.reason().isRetriable() && failure.reason() != ErrorReason.STALE_LEADER_EPOCH
+                ? Errors.NOT_LEADER_OR_FOLLOWER
+                : of(failure);
+    }
+}

@@ -1,0 +1,22 @@
+package dev.balsa.kafka.protocol;
+
+import dev.balsa.broker.api.BrokerApi;
+import dev.balsa.broker.api.RequestContext;
+import java.util.Optional;
+
+/** The context of one Kafka request. It has no deadline, and is cancelled when its client disconnects. */
+public interface KafkaRequest extends RequestContext {
+    short version();
+
+    /** Untrusted text; empty if the client sent none. */
+    String clientId();
+
+    BrokerApi api();
+
+    /** Empty if another broker has relayed the request. */
+    Optional<KafkaConnection> connection();
+
+    default KafkaCluster cluster() {
+        return new KafkaCluster(api().metadata());
+    }
+}

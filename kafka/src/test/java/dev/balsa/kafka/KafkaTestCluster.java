@@ -1,0 +1,174 @@
+package dev.balsa.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.balsa.broker.config.ConfigException;
+import dev.balsa.broker.config.ConfigReader;
+import dev.balsa.broker.config.PortBlock;
+import dev.balsa.broker.server.BrokerLogging;
+import dev.balsa.broker.server.BrokerPorts;
+import dev.balsa.broker.server.BrokerSettings;
+import dev.balsa.broker.server.Node;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ThrowingRunnable;
+
+/** Brokers with Kafka listeners in this process, and factories for clients of them. Broker ids start at 1. */
+public final class KafkaTestCluster implements AutoCloseable {
+    public static final Duration TIMEOUT = Duration.ofSeconds(90);
+
+    private final PortBlock ports = PortBlock.reserve();
+    private final Map<Integer, Node> nodes = new ConcurrentHashMap<>();
+    private final Path directory;
+    private final int size;
+    private final Map<String, String> overrides;
+
+    /** Starts the brokers and waits until they are ready. */
+    public KafkaTestCluster(Path directory, int size, Map<String, String> overrides)
+            throws IOException, ConfigException {
+        BrokerLogging.install();
+        this.directory = directory;
+        this.size = size;
+        this.overrides = overrides;
+        for (int id = 1; id <= size; id++) {
+            start(id);
+        }
+        awaitReady();
+    }
+
+    /** Starts a broker that is not running. */
+    public void start(int id) throws IOException, ConfigException {
+        Map<String, String> options = new HashMap<>();
+        options.put("node.id", Integer.toString(id));
+        options.put("log.dir", directory.resolve("broker-" + id).toString());
+        options.put("listener", address(id, 0));
+        options.put("peer.listener", address(id, 1));
+        options.put("kafka.listener", address(id, 2));
+        options.put("controller.quorum.voters", join(voter -> voter + "@" + address(voter, 1)));
+        options.put("journal.file.bytes", "4MiB");
+        options.put("journal.files", "4");
+        options.put("shutdown.timeout.ms", "200");
+        options.put("auto.leader.rebalance.enable", "false");
+        options.put("offsets.topic.num.partitions", "1");
+        options.put("transaction.state.log.num.partitions", "1");
+        options.putAll(overrides);
+        var settings = BrokerSettings.of(new ConfigReader().overrides(options).read());
+        nodes.put(id, Node.start(settings, BrokerPorts.system(), reason -> System.err.println(id + ": " + reason)));
+    }
+
+    /** Waits until the running brokers are ready and know of each other. */
+    public void awaitReady() {
+        eventually(() -> assertTrue(nodes.values().stream()
+                .allMatch(node ->
+                        node.isReady() && node.broker().image().brokers().size() == size)));
+    }
+
+    public void stop(int id) {
+        nodes.remove(id).close();
+    }
+
+    /** The Kafka listeners. */
+    public String bootstrap() {
+        return join(id -> address(id, 2));
+    }
+
+    /** The gRPC listeners. */
+    public String grpcBootstrap() {
+        return join(id -> address(id, 0));
+    }
+
+    public int kafkaPort(int id) {
+        return port(id, 2);
+    }
+
+    /** Returns the options of a Kafka client, with defaults apart from the given ones. */
+    public Map<String, Object> options(Map<String, ?> more) {
+        Map<String, Object> options = new HashMap<>(Map.of("bootstrap.servers", bootstrap()));
+        options.putAll(more);
+        return options;
+    }
+
+    public Admin admin(Map<String, ?> more) {
+        return Admin.create(options(more));
+    }
+
+    public KafkaProducer<String, String> producer(Map<String, ?> more) {
+        return new KafkaProducer<>(options(more), new StringSerializer(), new StringSerializer());
+    }
+
+    public KafkaConsumer<String, String> consumer(Map<String, ?> more) {
+        return new KafkaConsumer<>(options(more), new StringDeserializer(), new StringDeserializer());
+    }
+
+    /** Creates a topic with a replica on every broker, and waits until all running brokers know it. */
+    public void createTopic(String name, int partitions) throws Exception {
+        try (Admin admin = admin(Map.of())) {
+            admin.createTopics(List.of(new NewTopic(name, partitions, (short) size)))
+                    .all()
+                    .get();
+        }
+        eventually(() -> nodes.values()
+                .forEach(node -> assertNotNull(node.broker().image().topic(name))));
+    }
+
+    /** Reads a partition from its start until the consumer's position has reached {@code endOffset}. */
+    public List<ConsumerRecord<String, String>> read(TopicPartition partition, long endOffset, Map<String, ?> more) {
+        List<ConsumerRecord<String, String>> records = new ArrayList<>();
+        try (var consumer = consumer(more)) {
+            consumer.assign(List.of(partition));
+            consumer.seekToBeginning(List.of(partition));
+            eventually(() -> {
+                consumer.poll(Duration.ofMillis(200)).forEach(records::add);
+                assertEquals(endOffset, consumer.position(partition));
+            });
+        }
+        return records;
+    }
+
+    /** Repeats the assertion on the calling thread until it passes. */
+    public static void eventually(ThrowingRunnable assertion) {
+        Awaitility.await()
+                .atMost(TIMEOUT)
+                .pollInSameThread()
+                .pollInterval(Duration.ofMillis(20))
+                .untilAsserted(assertion);
+    }
+
+    private String join(IntFunction<String> perBroker) {
+        return IntStream.rangeClosed(1, size).mapToObj(perBroker).collect(Collectors.joining(","));
+    }
+
+    private String address(int id, int listener) {
+        return "127.0.0.1:" + port(id, listener);
+    }
+
+    private int port(int id, int listener) {
+        return ports.first() + 3 * id + listener;
+    }
+
+    @Override
+    public void close() {
+        nodes.values().parallelStream().forEach(Node::close);
+        ports.close();
+    }
+}

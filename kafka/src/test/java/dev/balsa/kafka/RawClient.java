@@ -1,0 +1,78 @@
+package dev.balsa.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.io.DataInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.net.Socket;
+import java.net.SocketException;
+import java.nio.ByteBuffer;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.requests.RequestHeader;
+import org.apache.kafka.common.requests.RequestUtils;
+import org.apache.kafka.common.requests.ResponseHeader;
+
+/** One blocking connection that sends requests at a chosen version, or arbitrary bytes. */
+public final class RawClient implements AutoCloseable {
+    private final Socket socket;
+    private final DataInputStream input;
+
+    public RawClient(int port) throws IOException {
+        socket = new Socket("127.0.0.1", port);
+        socket.setSoTimeout((int) KafkaTestCluster.TIMEOUT.toMillis());
+        socket.setTcpNoDelay(true);
+        input = new DataInputStream(socket.getInputStream());
+    }
+
+    /** Returns a request with its length prefix. */
+    public static byte[] frame(ApiMessage body, int version) {
+        var header = new RequestHeader(ApiKeys.forId(body.apiKey()), (short) version, "raw", 7);
+        ByteBuffer bytes = RequestUtils.serialize(header.data(), header.headerVersion(), body, (short) version);
+        return ByteBuffer.allocate(Integer.BYTES + bytes.remaining())
+                .putInt(bytes.remaining())
+                .put(bytes)
+                .array();
+    }
+
+    public void send(byte[] bytes) throws IOException {
+        socket.getOutputStream().write(bytes);
+    }
+
+    public <R extends ApiMessage> R call(ApiMessage body, int version, Class<R> type) throws IOException {
+        send(frame(body, version));
+        return type.cast(receive(ApiKeys.forId(body.apiKey()), version));
+    }
+
+    public ApiMessage receive(ApiKeys key, int version) throws IOException {
+        ByteBuffer bytes = ByteBuffer.wrap(input.readNBytes(input.readInt()));
+        assertEquals(
+                7,
+                ResponseHeader.parse(bytes, key.responseHeaderVersion((short) version))
+                        .correlationId());
+        ApiMessage response = key.messageType.newResponse();
+        response.read(new ByteBufferAccessor(bytes), (short) version);
+        assertEquals(0, bytes.remaining());
+        return response;
+    }
+
+    /** Returns the next frame, or null if the broker has closed the connection. */
+    public byte[] receiveOrClosed() throws IOException {
+        try {
+            return input.readNBytes(input.readInt());
+        } catch (EOFException | SocketException e) {
+            return null;
+        }
+    }
+
+    public void shutdownOutput() throws IOException {
+        socket.shutdownOutput();
+    }
+
+    @Override
+    public void close() throws IOException {
+        socket.close();
+    }
+}
