@@ -34,6 +34,7 @@ final class GroupRoutes {
             GroupApi.State state,
             long epoch,
             String assignor,
+            String protocolType,
             int coordinator,
             List<MemberBody> members,
             List<Rebalance> history) {}
@@ -78,6 +79,7 @@ final class GroupRoutes {
                 GroupApi.State.of(group),
                 group.epoch(),
                 group.assignor(),
+                group.protocolType(),
                 description.coordinator().leaderId(),
                 description.members().stream()
                         .map(member -> new MemberBody(

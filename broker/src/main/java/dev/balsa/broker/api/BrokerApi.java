@@ -6,6 +6,7 @@ public record BrokerApi(
         ProduceApi produce,
         FetchApi fetch,
         GroupApi groups,
+        ClassicGroupApi classicGroups,
         OffsetApi offsets,
         TransactionApi transactions,
         MetadataApi metadata,

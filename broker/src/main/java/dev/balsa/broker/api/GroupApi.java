@@ -67,7 +67,8 @@ public final class GroupApi {
         }
     }
 
-    public record Listing(String group, State state, int members, int coordinatorId) {}
+    /** @param protocolType empty unless the group is a classic one */
+    public record Listing(String group, State state, int members, int coordinatorId, String protocolType) {}
     /**
      * @param groups sorted by name
      * @param unreachablePartitions partitions of the group topic whose groups are missing from this page
@@ -193,7 +194,11 @@ public final class GroupApi {
                     return new Page(groups, List.of(), groups.getLast().group());
                 }
                 groups.add(new Listing(
-                        group.name(), State.of(group), group.members().size(), router.brokerId()));
+                        group.name(),
+                        State.of(group),
+                        group.members().size(),
+                        router.brokerId(),
+                        group.protocolType()));
             }
         }
         return new Page(groups, List.of(), "");
@@ -216,7 +221,7 @@ public final class GroupApi {
                 hasMore && !groups.isEmpty() ? groups.getLast().group() : "");
     }
 
-    private static String truncate(String cause) {
+    static String truncate(String cause) {
         if (cause.length() <= MAX_CAUSE_CHARS) {
             return cause;
         }

@@ -166,6 +166,7 @@ final class GroupMessages {
                     .setGroup(listing.group())
                     .setState(CommonMessages.state(listing.state()))
                     .setMembers(listing.members())
+                    .setProtocolType(listing.protocolType())
                     .setCoordinatorId(listing.coordinatorId()));
         }
         return response.build();
@@ -179,6 +180,7 @@ final class GroupMessages {
                 .setState(CommonMessages.state(GroupApi.State.of(group)))
                 .setGroupEpoch(group.epoch())
                 .setAssignor(group.assignor())
+                .setProtocolType(group.protocolType())
                 .setCoordinator(GrpcErrors.toHint(description.coordinator()));
         for (Member member : description.members()) {
             response.addMembers(

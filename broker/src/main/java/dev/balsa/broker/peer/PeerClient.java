@@ -70,7 +70,11 @@ public record PeerClient(BrokerChannels peers, BrokerChannels coordinators) impl
             for (GroupApi.State state : query.states()) {
                 if (CommonMessages.state(state) == group.getState()) {
                     groups.add(new GroupApi.Listing(
-                            group.getGroup(), state, group.getMembers(), group.getCoordinatorId()));
+                            group.getGroup(),
+                            state,
+                            group.getMembers(),
+                            group.getCoordinatorId(),
+                            group.getProtocolType()));
                 }
             }
         }

@@ -5,6 +5,7 @@ import dev.balsa.broker.api.AdminApi;
 import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.api.BrokerStats;
 import dev.balsa.broker.api.CheckedProducerIds;
+import dev.balsa.broker.api.ClassicGroupApi;
 import dev.balsa.broker.api.ClientMemory;
 import dev.balsa.broker.api.ClusterApi;
 import dev.balsa.broker.api.ControllerRouter;
@@ -87,6 +88,7 @@ record ApplicationLayer(
                 new ProduceApi(partitions, producerIds, validation, autoCreation, memory.produce(), clock),
                 new FetchApi(partitions, clock, threads.responses()),
                 new GroupApi(groups, machines.topics, peers, clock),
+                new ClassicGroupApi(groups, metadata, clock),
                 new OffsetApi(groups, machines.topics, positions, registrar, context.wallClock(), clock),
                 transactions.api(),
                 new MetadataApi(metadata, leaders, control.session::isAlive, autoCreation),

@@ -1,5 +1,6 @@
 package dev.balsa.broker.server;
 
+import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.api.RequestObserver;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.metadata.BrokerRegistration;
@@ -39,6 +40,7 @@ public final class Broker implements AutoCloseable {
     private final Replication replication;
     private final StateMachines machines;
     private final ControlPlane control;
+    private final BrokerApi api;
     private final Listeners listeners;
     private final @Nullable BrokerMonitoring monitoring;
     private volatile boolean closed;
@@ -71,6 +73,7 @@ public final class Broker implements AutoCloseable {
                     control,
                     requests == null ? RequestObserver.NONE : requests,
                     () -> Optional.ofNullable(monitoring()).map(BrokerMonitoring::stats));
+            api = layer.api();
             listeners = new Listeners(context, node, replication, control, layer);
             monitoring = requests == null
                     ? null
@@ -111,6 +114,11 @@ public final class Broker implements AutoCloseable {
 
     DiskMonitor disk() {
         return control.disk;
+    }
+
+    /** The application layer, for front ends. */
+    public BrokerApi api() {
+        return api;
     }
 
     /** The metadata that this broker has applied. */

@@ -1,5 +1,6 @@
 package dev.balsa.chaos.virtual;
 
+import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ConfigReader;
 import dev.balsa.broker.metadata.MetadataImage;
@@ -26,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A simulated machine: a disk, a clock and at most one broker process. */
@@ -109,6 +111,18 @@ final class VirtualMachine {
     MetadataImage image() {
         Broker broker = process == null || node == null ? null : node.broker();
         return broker == null ? MetadataImage.EMPTY : broker.image();
+    }
+
+    /** Calls the application layer in the broker's process, as a front end would. Does nothing if there is no broker. */
+    void serve(long delayUs, Consumer<BrokerApi> call) {
+        if (process != null) {
+            process.in(delayUs, () -> {
+                Broker broker = node == null ? null : node.broker();
+                if (broker != null) {
+                    call.accept(broker.api());
+                }
+            });
+        }
     }
 
     /** Returns the replicas of the process; empty while it is stopped or paused. */

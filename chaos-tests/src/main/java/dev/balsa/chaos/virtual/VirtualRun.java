@@ -76,6 +76,8 @@ public final class VirtualRun {
     private final VirtualAdmin admin;
     private final VirtualInjector injector;
     private final @Nullable VirtualMembership membership;
+    private final ClassicGroupOracle classicOracle = new ClassicGroupOracle();
+    private final List<ClassicGroupClient> classicMembers = new ArrayList<>();
 
     private VirtualRun(long seed, VirtualOptions options) {
         this.seed = seed;
@@ -104,6 +106,13 @@ public final class VirtualRun {
         watcher = new LeaderWatcher(watcherProcess, context.workload(), transactionalIds(options));
         injector = new VirtualInjector(world, network, history, machines, watcher, workload, admin);
         membership = options.membership() ? new VirtualMembership(context, machines) : null;
+        // A rollback without a witness may repeat generations.
+        if (!hasTransactions && options.operatorFaults() == 0) {
+            for (String instanceId : List.of("", "", "static")) {
+                classicMembers.add(
+                        new ClassicGroupClient(context, machines, classicOracle, classicMembers.size(), instanceId));
+            }
+        }
     }
 
     static long us(long ms) {
@@ -227,6 +236,7 @@ public final class VirtualRun {
         if (membership != null) {
             membership.start();
         }
+        classicMembers.forEach(ClassicGroupClient::start);
         advance(QUIET_MS);
         phase(Phase.FAULTS);
         injector.schedule(plan);
@@ -242,7 +252,13 @@ public final class VirtualRun {
                     membership::isTidy);
         }
         awaitHealthy();
+        classicMembers.forEach(ClassicGroupClient::settle);
         advance(HEALED_MS);
+        await(
+                "the classic group is stable",
+                SETTLE_MS,
+                () -> classicMembers.stream().allMatch(ClassicGroupClient::isStable));
+        classicMembers.forEach(ClassicGroupClient::stop);
         adminProcess.stop();
         watcherProcess.stop();
         workload.stop();
@@ -271,6 +287,7 @@ public final class VirtualRun {
             machines.forEach(VirtualMachine::checkQuarantine);
         }
         phase(Phase.END);
+        classicOracle.verify();
     }
 
     private void awaitHealthy() {

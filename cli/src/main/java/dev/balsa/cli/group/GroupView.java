@@ -17,6 +17,7 @@ import java.util.Map;
 /** Prints a consumer group as a table or as JSON. */
 final class GroupView {
     private static final int ID_CHARS = 8;
+    private static final int UUID_CHARS = 36;
 
     private GroupView() {}
 
@@ -27,7 +28,7 @@ final class GroupView {
         }
         terminal.line("group " + group.name() + ", " + group.state() + ", epoch " + group.epoch() + ", assignor "
                 + (group.assignor().isEmpty() ? "-" : group.assignor()) + ", coordinated by broker "
-                + group.coordinator());
+                + group.coordinator() + (group.protocolType().isEmpty() ? "" : ", " + type(group.protocolType())));
         Table table = new Table(
                 "MEMBER", "INSTANCE", "CLIENT", "HOST", "EPOCH", "LAST HEARTBEAT", "PARTITIONS", "REVOKING", "PENDING");
         for (Member member : group.members()) {
@@ -84,9 +85,14 @@ final class GroupView {
         return text.toString();
     }
 
-    /** Member ids are random, so a prefix is enough to distinguish them. */
+    /** Member ids are random, so a prefix is enough to distinguish them. In a classic group, the client id precedes the UUID. */
     private static String shortened(String memberId) {
-        return memberId.length() <= ID_CHARS ? memberId : memberId.substring(0, ID_CHARS);
+        int start = Math.max(0, memberId.length() - UUID_CHARS);
+        return memberId.substring(start, Math.min(memberId.length(), start + ID_CHARS));
+    }
+
+    static String type(String protocolType) {
+        return protocolType.isEmpty() ? "server-side" : "classic (" + protocolType + ")";
     }
 
     static String orDash(String text) {
@@ -111,6 +117,7 @@ final class GroupView {
         document.put("state", group.state());
         document.put("epoch", group.epoch());
         document.put("assignor", group.assignor());
+        document.put("protocol_type", group.protocolType());
         document.put("coordinator", group.coordinator());
         document.put(
                 "members", group.members().stream().map(GroupView::document).toList());

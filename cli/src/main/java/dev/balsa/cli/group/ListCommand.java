@@ -36,8 +36,13 @@ final class ListCommand implements Callable<Integer> {
             if (format.isJson()) {
                 terminal.json(groups.stream().map(ListCommand::document).toList());
             } else {
-                Table table = new Table("GROUP", "STATE", "MEMBERS", "COORDINATOR");
-                groups.forEach(group -> table.row(group.name(), group.state(), group.members(), group.coordinator()));
+                Table table = new Table("GROUP", "STATE", "MEMBERS", "COORDINATOR", "TYPE");
+                groups.forEach(group -> table.row(
+                        group.name(),
+                        group.state(),
+                        group.members(),
+                        group.coordinator(),
+                        GroupView.type(group.protocolType())));
                 table.lines().forEach(terminal::line);
             }
         }
@@ -50,6 +55,7 @@ final class ListCommand implements Callable<Integer> {
         document.put("state", group.state());
         document.put("members", group.members());
         document.put("coordinator", group.coordinator());
+        document.put("protocol_type", group.protocolType());
         return document;
     }
 }

@@ -12,6 +12,7 @@ import java.util.OptionalLong;
  * @param coordinator broker id, -1 if unknown
  * @param members ordered by member id
  * @param history recent rebalances, newest first; empty unless requested
+ * @param protocolType empty unless the group uses Kafka's classic protocol; then, for example, {@code consumer}
  */
 public record GroupDescription(
         String name,
@@ -20,7 +21,8 @@ public record GroupDescription(
         String assignor,
         int coordinator,
         List<Member> members,
-        List<Rebalance> history) {
+        List<Rebalance> history,
+        String protocolType) {
     public GroupDescription {
         members = List.copyOf(members);
         history = List.copyOf(history);

@@ -5,5 +5,6 @@ package dev.balsa.client.admin;
  *
  * @param state {@code EMPTY}, {@code RECONCILING} or {@code STABLE}
  * @param coordinator broker id
+ * @param protocolType empty unless the group uses Kafka's classic protocol; then, for example, {@code consumer}
  */
-public record GroupListing(String name, String state, int members, int coordinator) {}
+public record GroupListing(String name, String state, int members, int coordinator, String protocolType) {}

@@ -24,7 +24,8 @@ final class GroupResponseMapper {
                 group.getGroup(),
                 stripPrefix(group.getState().name(), STATE_PREFIX),
                 group.getMembers(),
-                group.getCoordinatorId());
+                group.getCoordinatorId(),
+                group.getProtocolType());
     }
 
     private static String stripPrefix(String name, String prefix) {
@@ -43,7 +44,8 @@ final class GroupResponseMapper {
                         .toList(),
                 response.getHistoryList().stream()
                         .map(GroupResponseMapper::rebalance)
-                        .toList());
+                        .toList(),
+                response.getProtocolType());
     }
 
     private static GroupDescription.Member member(GroupMember member) {

@@ -19,6 +19,8 @@ import {
 import { chart } from '../widgets/chart.js';
 import { numberColumn, table } from '../widgets/table.js';
 
+const groupType = ({ protocolType }) => (protocolType ? `Classic (${reveal(protocolType)})` : 'Server-side');
+
 export function groupsPage(_, signal) {
   const inputs = { filter: '' };
   const listing = poll(() => get('groups', inputs), { signal });
@@ -30,6 +32,7 @@ export function groupsPage(_, signal) {
       sortBy: ({ group }) => group,
     },
     { label: 'State', cell: ({ state }) => stateBadge(state), sortBy: ({ state }) => state },
+    { label: 'Type', cell: groupType },
     { label: 'Coordinator', cell: ({ coordinatorId }) => `Broker ${coordinatorId}` },
     numberColumn('Members', ({ members }) => members),
     numberColumn('Lag in records', ({ group }) => stats.data?.groups.get(group)),
@@ -138,7 +141,7 @@ export function groupPage(parameters, signal) {
         null,
         figures([
           ['State', stateBadge(data.state), `epoch ${data.epoch}`],
-          ['Members', count(data.members.length), data.assignor && `${data.assignor} assignor`],
+          ['Members', count(data.members.length), data.assignor && `${reveal(data.assignor)} assignor`],
           [
             'Lag',
             count(lag.data?.lagRecords),
@@ -147,7 +150,7 @@ export function groupPage(parameters, signal) {
               : 'records',
           ],
           ['Time lag', duration(lag.data?.lagMs), 'age of the oldest unread batch'],
-          ['Coordinator', `Broker ${data.coordinator}`],
+          ['Coordinator', `Broker ${data.coordinator}`, `${groupType(data)} group`],
         ]),
       ),
       card(

@@ -80,6 +80,7 @@ final class GroupRecordCodec {
                 message.getOffsetsRemovedBuilder().addAllPartitions(GroupValueCodec.write(removed.partitions()));
             case GroupRemoved ignored ->
                 message.setGroupRemoved(dev.balsa.proto.internal.v1.GroupRemoved.getDefaultInstance());
+            case GroupRecord.Classic classic -> ClassicCodec.write(classic, message);
             case MetadataSeen seen -> message.getMetadataSeenBuilder().setVersion(seen.version());
         }
         return message.build().toByteArray();
@@ -154,6 +155,14 @@ final class GroupRecordCodec {
                                 GroupValueCodec.read(message.getOffsetsRemoved().getPartitionsList())));
             case GROUP_REMOVED -> new GroupRemoved(group);
             case METADATA_SEEN -> new MetadataSeen(message.getMetadataSeen().getVersion());
+            case CLASSIC_MEMBER_STORED -> ClassicCodec.read(group, message.getClassicMemberStored());
+            case JOIN_PHASE_STARTED -> new GroupRecord.JoinPhaseStarted(group);
+            case GENERATION_STARTED ->
+                new GroupRecord.GenerationStarted(
+                        group,
+                        message.getGenerationStarted().getGeneration(),
+                        message.getGenerationStarted().getLeaderId());
+            case GENERATION_ASSIGNED -> ClassicCodec.read(group, message.getGenerationAssigned());
             case TYPE_NOT_SET ->
                 throw new GroupFormatException("the group log contains an unknown record type; run a newer version");
         };

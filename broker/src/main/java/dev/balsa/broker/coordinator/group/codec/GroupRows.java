@@ -159,12 +159,15 @@ public final class GroupRows {
                 .setAssignor(group.assignor())
                 .addAllTopics(GroupValueCodec.writeTopics(group.topics()))
                 .setEmptySinceMs(group.emptySinceMs());
+        if (group.classic() != null) {
+            message.setClassic(ClassicCodec.write(group.classic()));
+        }
         group.history().forEach(rebalance -> message.addHistory(GroupValueCodec.write(rebalance)));
         return message.build();
     }
 
     private static StoredMember write(Member member) {
-        return StoredMember.newBuilder()
+        StoredMember.Builder message = StoredMember.newBuilder()
                 .setProfile(GroupValueCodec.write(member.profile()))
                 .addAllReplacedIds(member.replacedIds())
                 .setJoinEpoch(member.joinEpoch())
@@ -173,8 +176,11 @@ public final class GroupRows {
                 .addAllAssigned(GroupValueCodec.write(member.assigned()))
                 .addAllRevoking(GroupValueCodec.write(member.revoking()))
                 .addAllAwaited(GroupValueCodec.write(member.awaited()))
-                .addAllReleased(GroupValueCodec.write(member.released()))
-                .build();
+                .addAllReleased(GroupValueCodec.write(member.released()));
+        if (member.classic() != null) {
+            message.setClassic(ClassicCodec.write(member.classic()));
+        }
+        return message.build();
     }
 
     /** Rebuilds the state from rows. A group's own row must precede its member and offset rows. */
@@ -239,7 +245,8 @@ public final class GroupRows {
                     TreePMap.empty(),
                     TreePMap.empty(),
                     history,
-                    message.getEmptySinceMs()));
+                    message.getEmptySinceMs(),
+                    message.hasClassic() ? ClassicCodec.read(message.getClassic()) : null));
         }
 
         private void member(Group group, StoredMember message) {
@@ -252,7 +259,8 @@ public final class GroupRows {
                     GroupValueCodec.readOwned(message.getAssignedList()),
                     GroupValueCodec.readOwned(message.getRevokingList()),
                     GroupValueCodec.read(message.getAwaitedList()),
-                    GroupValueCodec.read(message.getReleasedList()));
+                    GroupValueCodec.read(message.getReleasedList()),
+                    message.hasClassic() ? ClassicCodec.read(message.getClassic()) : null);
             put(group.withMembersAndOffsets(group.members().plus(member.id(), member), group.offsets()));
         }
 

@@ -9,7 +9,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records and result of one group request. Immutable.
+ * The immutable records and result of one group request.
  *
  * @param records the records to commit before responding; empty if the request changes nothing
  * @param rebalance the reason to recompute the assignment after the records are applied, or null
@@ -30,5 +30,9 @@ public record Decision(
 
     static Decision of(List<GroupRecord> records, @Nullable GroupEvent rebalance) {
         return new Decision(records, rebalance, List.of());
+    }
+
+    static Decision ofParts(List<GroupRecord> records, List<@Nullable Failure> partFailures) {
+        return new Decision(records, null, partFailures);
     }
 }

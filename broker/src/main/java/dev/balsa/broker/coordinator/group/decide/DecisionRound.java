@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DecisionRound {
     private final MemberDecider members;
+    private final ClassicDecider classic;
     private final OffsetDecider offsets;
     private final GroupsQuota quota;
     private final TopicCatalog catalog;
@@ -38,6 +40,7 @@ public final class DecisionRound {
     public DecisionRound(
             GroupSettings settings, GroupsQuota quota, GroupsState state, TopicCatalog catalog, long nowMs) {
         this.members = new MemberDecider(settings);
+        this.classic = new ClassicDecider(settings);
         this.offsets = new OffsetDecider(settings);
         this.initial = state;
         this.state = state;
@@ -68,6 +71,9 @@ public final class DecisionRound {
         if (reason != null) {
             reasons.computeIfAbsent(request.group(), ignored -> new ArrayList<>())
                     .add(reason);
+        } else if (request instanceof GroupRequest.ClassicJoin || request instanceof GroupRequest.PhaseTimeout) {
+            // The join phase may be over.
+            reasons.computeIfAbsent(request.group(), ignored -> new ArrayList<>());
         } else if (decision.records().stream().anyMatch(PartitionsChanged.class::isInstance)) {
             reconcile(request.group());
         }
@@ -85,7 +91,9 @@ public final class DecisionRound {
     public void finish() {
         for (Map.Entry<String, List<GroupEvent>> entry : reasons.entrySet()) {
             Group group = state.group(entry.getKey());
-            if (group != null) {
+            if (group != null && group.classic() != null) {
+                append(ClassicRebalancer.advance(group, entry.getValue(), catalog, nowMs));
+            } else if (group != null && !entry.getValue().isEmpty()) {
                 Group before = initial.group(entry.getKey());
                 if (before != null) {
                     append(NewPartitions.startOffsets(before, group, state.pending(), catalog));
@@ -104,6 +112,11 @@ public final class DecisionRound {
         return switch (request) {
             case GroupRequest.Heartbeat beat -> members.heartbeat(state, beat, catalog, nowMs);
             case GroupRequest.Leave leave -> MemberDecider.leave(state, leave);
+            case GroupRequest.ClassicJoin join -> classic.join(state, join, nowMs);
+            case GroupRequest.ClassicSync sync -> ClassicDecider.sync(state, sync, catalog);
+            case GroupRequest.ClassicHeartbeat beat -> ClassicDecider.heartbeat(state, beat);
+            case GroupRequest.PhaseTimeout timeout -> ClassicRebalancer.timeOut(state, timeout);
+            case GroupRequest.RemoveMember remove -> MemberDecider.remove(state, remove);
             case GroupRequest.Expire expire -> MemberDecider.expire(state, expire);
             case GroupRequest.Commit commit -> OffsetDecider.commit(state, commit, catalog);
             case GroupRequest.CommitInTransaction commit -> TransactionDecider.commit(state, commit, catalog);
@@ -123,9 +136,15 @@ public final class DecisionRound {
             return Decision.NO_OP;
         }
         List<GroupRecord> removals = OffsetDecider.removeForDeletedTopics(group, catalog);
-        if (group.members().isEmpty()
-                || new Subscriptions(catalog).subscribedTopics(group).equals(group.topics())) {
+        SortedMap<UUID, Integer> topics = new Subscriptions(catalog).subscribedTopics(group);
+        if (group.members().isEmpty() || topics.equals(group.topics())) {
             return Decision.of(removals);
+        }
+        if (group.classic() != null) {
+            // The group's leader notices the change and asks for the rebalance.
+            List<GroupRecord> changes = new ArrayList<>(removals);
+            changes.add(new GroupRecord.AssignmentMade(name, group.epoch(), group.assignor(), topics));
+            return Decision.of(changes);
         }
         return Decision.of(
                 removals, GroupEvent.ofGroup(Cause.TOPICS_CHANGED, "topics or their partition counts changed"));

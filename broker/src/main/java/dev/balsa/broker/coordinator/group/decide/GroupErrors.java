@@ -19,7 +19,7 @@ public final class GroupErrors {
      */
     static Member requireMember(@Nullable Group group, String memberId, String instanceId, long memberEpoch)
             throws FailureException {
-        Member member = group == null ? null : group.member(memberId);
+        Member member = group == null || group.classic() != null ? null : group.member(memberId);
         if (member == null) {
             // Only recently replaced member ids are kept, but the current holder of an instance id is always known.
             throw group != null && group.instance(instanceId) != null
@@ -49,6 +49,24 @@ public final class GroupErrors {
         return failure(
                 ErrorReason.FENCED_INSTANCE_ID,
                 "another process has joined with this member's instance id; stop, or use another instance id");
+    }
+
+    public static FailureException rebalancing() {
+        return failure(ErrorReason.REBALANCE_IN_PROGRESS, "the group is rebalancing; join it again");
+    }
+
+    static FailureException full(Group group) {
+        return failure(
+                ErrorReason.GROUP_FULL,
+                "the group has " + group.members().size() + " members, the limit set by group.max.size");
+    }
+
+    static FailureException otherGroupType(Group group) {
+        return failure(
+                ErrorReason.INCONSISTENT_GROUP_PROTOCOL,
+                "the members of group " + TopicName.quoted(group.name()) + " use "
+                        + (group.classic() == null ? "server-side assignment" : "Kafka's classic protocol")
+                        + "; stop them all before changing the protocol, or use another group");
     }
 
     static FailureException unknownGroup(String group) {

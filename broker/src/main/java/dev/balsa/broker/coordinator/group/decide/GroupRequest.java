@@ -1,12 +1,17 @@
 package dev.balsa.broker.coordinator.group.decide;
 
+import dev.balsa.broker.coordinator.group.state.Bytes;
+import dev.balsa.broker.coordinator.group.state.ClassicGroup;
+import dev.balsa.broker.coordinator.group.state.ClassicMember;
 import dev.balsa.broker.coordinator.group.state.CommittedOffset;
 import dev.balsa.broker.coordinator.group.state.GroupEvent;
+import dev.balsa.broker.coordinator.group.state.MemberProfile;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import dev.balsa.broker.coordinator.group.state.Subscription;
 import dev.balsa.broker.coordinator.group.state.TransactionKey;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
@@ -176,4 +181,78 @@ public sealed interface GroupRequest {
      * @param logTimeMs the current time according to entry timestamps
      */
     record ExpireTopics(String group, Set<UUID> topicIds, long logTimeMs) implements GroupRequest {}
+
+    /**
+     * Removes a member of either type of group, whatever its epoch.
+     *
+     * @param memberId may be empty if the instance id is given
+     */
+    record RemoveMember(String group, String memberId, String instanceId, String cause) implements GroupRequest {}
+
+    /** A request of a member that uses the classic protocol. An instance id is empty if omitted. */
+    sealed interface Classic extends GroupRequest {
+        String memberId();
+    }
+
+    /**
+     * Asks to be part of the next generation. If no rebalance is needed, the member receives the current one.
+     *
+     * @param profile its subscription is empty unless the protocol type is {@code consumer}
+     */
+    record ClassicJoin(
+            String group,
+            IdOrigin origin,
+            MemberProfile profile,
+            String protocolType,
+            List<ClassicMember.Protocol> protocols)
+            implements Classic {
+        /** The origin of the member id in the profile. */
+        public enum IdOrigin {
+            /** The client sent it. */
+            CLIENT,
+            /** The broker made it for a client without one, which joins immediately. */
+            GENERATED,
+            /** The broker made it for a client without one, which must repeat its join with this id (KIP-394). */
+            OFFERED
+        }
+
+        public ClassicJoin {
+            protocols = List.copyOf(protocols);
+        }
+
+        @Override
+        public String memberId() {
+            return profile.id();
+        }
+
+        /** Returns this join as that of a new member. */
+        public ClassicJoin asNewMember() {
+            return new ClassicJoin(group, IdOrigin.GENERATED, profile, protocolType, protocols);
+        }
+    }
+
+    /**
+     * Asks for the member's assignment.
+     *
+     * @param protocolType compared with the group's unless empty, as is {@code protocol} (KIP-559)
+     * @param assignments by member id; ignored unless the sender is the leader
+     */
+    record ClassicSync(
+            String group,
+            String memberId,
+            String instanceId,
+            long generation,
+            String protocolType,
+            String protocol,
+            Map<String, Assignment> assignments)
+            implements Classic {
+        /** @param partitions the partitions that a consumer's assignment names, by topic */
+        public record Assignment(Bytes content, Map<String, List<Integer>> partitions) {}
+    }
+
+    /** Renews the session. Fails with {@code REBALANCE_IN_PROGRESS} if the member must join again. */
+    record ClassicHeartbeat(String group, String memberId, String instanceId, long generation) implements Classic {}
+
+    /** Stops waiting for the members that have held up a phase of a classic group for the rebalance timeout. */
+    record PhaseTimeout(String group, long generation, ClassicGroup.Phase phase) implements GroupRequest {}
 }

@@ -24,6 +24,11 @@ public record GroupSettings(
 
     public static final int MAX_NAME_BYTES = 249;
     public static final int MAX_MEMBER_ID_CHARS = 64;
+
+    /** Limits the protocols of one classic join, and the assignments of one sync. Each must fit into a log entry. */
+    public static final int MAX_CLASSIC_BYTES = 1 << 20;
+
+    public static final int MAX_PROTOCOLS = 32;
     public static final int MAX_TOPICS = 10_000;
     public static final int MAX_PATTERN_CHARS = 1_000;
     /** Limits the compiled RE2 program size, in which repetitions are expanded. */

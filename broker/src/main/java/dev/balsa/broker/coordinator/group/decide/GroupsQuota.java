@@ -1,5 +1,6 @@
 package dev.balsa.broker.coordinator.group.decide;
 
+import dev.balsa.broker.coordinator.group.state.ClassicMember;
 import dev.balsa.broker.coordinator.group.state.CommittedOffset;
 import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.GroupRecord;
@@ -22,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 public final class GroupsQuota {
     private static final long GROUP_BYTES = 512;
     private static final long MEMBER_BYTES = 1_024;
+    private static final long MIN_OPAQUE_BYTES = 4_096;
     private static final long REBALANCE_BYTES = 512;
     /** An offset, an assigned partition or a subscribed topic, without its text. */
     private static final long ENTRY_BYTES = 128;
@@ -94,6 +96,10 @@ public final class GroupsQuota {
                 bytes += growth(group, stored.profile().id(), stored.profile());
             } else if (record instanceof GroupRecord.MemberReplaced replaced) {
                 bytes += growth(group, replaced.replacedId(), replaced.profile());
+            } else if (record instanceof GroupRecord.ClassicMemberStored stored) {
+                bytes += growth(group, stored);
+            } else if (record instanceof GroupRecord.GenerationAssigned assigned && group != null) {
+                bytes += growth(group, assigned);
             }
         }
         return bytes;
@@ -111,6 +117,40 @@ public final class GroupsQuota {
     private static long growth(@Nullable Group group, String memberId, MemberProfile profile) {
         Member before = group == null ? null : group.member(memberId);
         return Math.max(0, sizeBytes(profile) - (before == null ? 0 : sizeBytes(before.profile())));
+    }
+
+    private static long growth(@Nullable Group group, GroupRecord.ClassicMemberStored stored) {
+        String id = stored.replacedId().isEmpty() ? stored.profile().id() : stored.replacedId();
+        Member before = group == null ? null : group.member(id);
+        long beforeBytes =
+                before == null ? 0 : sizeBytes(before.requireClassic().protocols());
+        return growth(group, id, stored.profile()) + Math.max(0, sizeBytes(stored.protocols()) - beforeBytes);
+    }
+
+    private static long growth(Group group, GroupRecord.GenerationAssigned assigned) {
+        long bytes = 0;
+        for (GroupRecord.GenerationAssigned.Share share : assigned.shares().values()) {
+            bytes += opaqueBytes(
+                    share.assignment().size() + ENTRY_BYTES * share.partitions().size());
+        }
+        for (Member member : group.members().values()) {
+            bytes -= opaqueBytes(member.requireClassic().assignment().size()
+                    + ENTRY_BYTES * member.assigned().size());
+        }
+        return Math.max(0, bytes);
+    }
+
+    private static long sizeBytes(List<ClassicMember.Protocol> protocols) {
+        return opaqueBytes(protocols.stream()
+                .mapToLong(protocol -> ENTRY_BYTES
+                        + protocol.name().length()
+                        + protocol.metadata().size())
+                .sum());
+    }
+
+    /** Metadata and assignments vary between generations. A minimum charge lets most rebalances of a full state pass. */
+    private static long opaqueBytes(long bytes) {
+        return Math.max(MIN_OPAQUE_BYTES, bytes);
     }
 
     private static long sizeBytes(GroupsState state) {
@@ -138,6 +178,11 @@ public final class GroupsQuota {
                         + member.revoking().size()
                         + member.awaited().size();
                 bytes += sizeBytes(member.profile()) + ENTRY_BYTES * partitions;
+                ClassicMember classic = member.classic();
+                if (classic != null) {
+                    bytes += sizeBytes(classic.protocols())
+                            + opaqueBytes(classic.assignment().size());
+                }
             }
         }
         return bytes;

@@ -78,12 +78,7 @@ final class HeartbeatValidator {
         int rebalanceMs = orDefault(
                 heartbeat.rebalanceTimeoutMs(),
                 before == null ? settings.defaultRebalanceTimeoutMs() : before.rebalanceTimeoutMs());
-        if (sessionMs < settings.minSessionTimeoutMs() || sessionMs > settings.maxSessionTimeoutMs()) {
-            throw GroupErrors.failure(
-                    ErrorReason.INVALID_SESSION_TIMEOUT,
-                    "session.timeout.ms is " + sessionMs + "; this cluster allows " + settings.minSessionTimeoutMs()
-                            + " to " + settings.maxSessionTimeoutMs());
-        }
+        checkSessionTimeout(settings, sessionMs);
         if (heartbeatMs < 1 || heartbeatMs >= sessionMs) {
             throw GroupErrors.failure(
                     ErrorReason.INVALID_SESSION_TIMEOUT,
@@ -122,5 +117,14 @@ final class HeartbeatValidator {
 
     private static int orDefault(int requested, int defaultValue) {
         return requested == 0 ? defaultValue : requested;
+    }
+
+    static void checkSessionTimeout(GroupSettings settings, int sessionMs) throws FailureException {
+        if (sessionMs < settings.minSessionTimeoutMs() || sessionMs > settings.maxSessionTimeoutMs()) {
+            throw GroupErrors.failure(
+                    ErrorReason.INVALID_SESSION_TIMEOUT,
+                    "session.timeout.ms is " + sessionMs + "; this cluster allows " + settings.minSessionTimeoutMs()
+                            + " to " + settings.maxSessionTimeoutMs());
+        }
     }
 }

@@ -55,6 +55,9 @@ final class MemberDecider {
         if (subscription == null) {
             throw GroupErrors.invalid("cannot join without a subscription; specify topics or a pattern");
         }
+        if (group.classic() != null && !group.members().isEmpty()) {
+            throw GroupErrors.otherGroupType(group);
+        }
         if (group.successorOf(heartbeat.memberId()) != null) {
             throw GroupErrors.fencedInstance();
         }
@@ -76,9 +79,7 @@ final class MemberDecider {
                     GroupEvent.of(Cause.STATIC_MEMBER_RETURNED, profile, detail));
         }
         if (group.members().size() >= settings.maxMembers()) {
-            throw GroupErrors.failure(
-                    ErrorReason.GROUP_FULL,
-                    "the group has " + group.members().size() + " members, the limit set by group.max.size");
+            throw GroupErrors.full(group);
         }
         return Decision.of(
                 List.of(new MemberStored(group.name(), profile, epoch)),
@@ -142,7 +143,7 @@ final class MemberDecider {
     static Decision leave(GroupsState state, GroupRequest.Leave leave) throws FailureException {
         Group group = state.group(leave.group());
         Member member = group == null ? null : group.member(leave.memberId());
-        if (group == null || member == null) {
+        if (group == null || member == null || group.classic() != null) {
             throw GroupErrors.unknownMember(group, leave.memberId());
         }
         if (leave.memberEpoch() != 0) {
@@ -166,6 +167,22 @@ final class MemberDecider {
         return Decision.of(records);
     }
 
+    static Decision remove(GroupsState state, GroupRequest.RemoveMember remove) throws FailureException {
+        Group group = state.group(remove.group());
+        if (group == null) {
+            throw GroupErrors.unknownMember(null, remove.memberId());
+        }
+        Member member =
+                remove.instanceId().isEmpty() ? group.member(remove.memberId()) : group.instance(remove.instanceId());
+        if (member == null) {
+            throw GroupErrors.unknownMember(group, remove.memberId());
+        }
+        if (!remove.memberId().isEmpty() && !remove.memberId().equals(member.id())) {
+            throw GroupErrors.fencedInstance();
+        }
+        return remove(group, member, GroupEvent.of(Cause.MEMBER_LEFT, member.profile(), remove.cause()));
+    }
+
     static Decision expire(GroupsState state, GroupRequest.Expire expire) {
         Group group = state.group(expire.group());
         Member member = group == null ? null : group.member(expire.memberId());
@@ -184,6 +201,8 @@ final class MemberDecider {
     }
 
     private static Decision remove(Group group, Member member, GroupEvent event) {
-        return Decision.of(List.of(new MemberRemoved(group.name(), member.id(), group.epoch() + 1)), event);
+        // The epoch of a classic group counts its generations.
+        long epoch = group.classic() == null ? group.epoch() + 1 : group.epoch();
+        return Decision.of(List.of(new MemberRemoved(group.name(), member.id(), epoch)), event);
     }
 }

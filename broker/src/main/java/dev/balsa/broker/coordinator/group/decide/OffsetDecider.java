@@ -1,5 +1,6 @@
 package dev.balsa.broker.coordinator.group.decide;
 
+import dev.balsa.broker.coordinator.group.state.ClassicGroup;
 import dev.balsa.broker.coordinator.group.state.CommittedOffset;
 import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.GroupRecord;
@@ -34,7 +35,7 @@ final class OffsetDecider {
 
     static Decision commit(GroupsState state, GroupRequest.Commit commit, TopicCatalog catalog)
             throws FailureException {
-        Member member = validate(state, commit);
+        Member member = validate(state, commit, false);
         Group group = state.group(commit.group());
         List<@Nullable Failure> failures = new ArrayList<>();
         SortedMap<PartitionKey, CommittedOffset> accepted = new TreeMap<>();
@@ -53,14 +54,28 @@ final class OffsetDecider {
         }
         List<GroupRecord> records =
                 accepted.isEmpty() ? List.of() : List.of(new OffsetsCommitted(commit.group(), accepted));
-        return new Decision(records, null, failures);
+        return Decision.ofParts(records, failures);
     }
 
-    /** Returns the committing member, or null for a commit without group membership. */
-    static @Nullable Member validate(GroupsState state, GroupRequest.Commit commit) throws FailureException {
+    /** Returns the member that must own the partitions; null without group membership, and in a classic group. */
+    static @Nullable Member validate(GroupsState state, GroupRequest.Commit commit, boolean isTransactional)
+            throws FailureException {
         GroupName.check(commit.group());
         checkSize(commit);
-        return committer(state.group(commit.group()), commit);
+        Group group = state.group(commit.group());
+        if (isTransactional && commit.memberId().isEmpty() && commit.memberEpoch() < 0) {
+            // Kafka producers older than KIP-447 name no member, and rely on their transactional id for fencing.
+            return null;
+        }
+        if (group == null || group.classic() == null || commit.memberId().isEmpty()) {
+            return committer(group, commit);
+        }
+        ClassicDecider.requireGeneration(group, commit.memberId(), commit.instanceId(), commit.memberEpoch());
+        if (!isTransactional && group.requireClassic().phase() == ClassicGroup.Phase.COMPLETING) {
+            // The member has the new generation, but cannot know its partitions yet.
+            throw GroupErrors.rebalancing();
+        }
+        return null;
     }
 
     private static void checkSize(GroupRequest.Commit commit) throws FailureException {
@@ -212,6 +227,9 @@ final class OffsetDecider {
         if (group == null) {
             throw GroupErrors.unknownGroup(remove.group());
         }
+        if (!group.hasKnownSubscriptions()) {
+            throw GroupErrors.notEmpty(group);
+        }
         SortedSet<UUID> subscribed =
                 new TreeSet<>(new Subscriptions(catalog).subscribedTopics(group).keySet());
         List<@Nullable Failure> failures = new ArrayList<>();
@@ -228,7 +246,7 @@ final class OffsetDecider {
                 removed.add(partition);
             }
         }
-        return new Decision(removal(group, removed), null, failures);
+        return Decision.ofParts(removal(group, removed), failures);
     }
 
     static Decision removeGroup(GroupsState state, GroupRequest.RemoveGroup remove) throws FailureException {
@@ -278,7 +296,7 @@ final class OffsetDecider {
 
     Decision expireTopics(GroupsState state, GroupRequest.ExpireTopics request, TopicCatalog catalog) {
         Group group = state.group(request.group());
-        if (group == null || group.members().isEmpty()) {
+        if (group == null || group.members().isEmpty() || !group.hasKnownSubscriptions()) {
             return Decision.NO_OP;
         }
         // A member may have subscribed since the request was queued.

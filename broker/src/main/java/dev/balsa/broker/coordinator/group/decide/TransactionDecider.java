@@ -24,7 +24,7 @@ final class TransactionDecider {
     static Decision commit(GroupsState state, GroupRequest.CommitInTransaction request, TopicCatalog catalog)
             throws FailureException {
         GroupRequest.Commit commit = request.commit();
-        Member member = OffsetDecider.validate(state, commit);
+        Member member = OffsetDecider.validate(state, commit, true);
         SortedMap<PartitionKey, CommittedOffset> accepted = new TreeMap<>();
         for (GroupRequest.Commit.Offset offset : commit.offsets()) {
             try {

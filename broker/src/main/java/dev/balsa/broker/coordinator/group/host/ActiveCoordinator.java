@@ -14,7 +14,9 @@ import dev.balsa.broker.statemachine.StateMachine;
 import dev.balsa.broker.statemachine.StateMachineRuntime;
 import dev.balsa.raft.runtime.RaftGroup;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -34,6 +36,9 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
     private final MemberSessions sessions;
     private final GroupsQuota quota;
     private final DelayedHeartbeats heartbeats = new DelayedHeartbeats();
+    private final ClassicWaiters classicWaiters = new ClassicWaiters();
+    private final ClassicPhases classicPhases;
+    private final OfferedIds offeredIds = new OfferedIds();
     private final AbandonedTopics abandoned;
     private final MarkerWaiters markerWaiters = new MarkerWaiters();
 
@@ -55,6 +60,7 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
         this.termStartMs = termStartMs;
         this.abandoned = new AbandonedTopics(ports.settings().offsetRetentionMs());
         this.quota = new GroupsQuota(ports.settings().maxStateBytes());
+        this.classicPhases = new ClassicPhases(runtime.state());
         this.sessions = new MemberSessions(runtime.state(), ports.clock().nanos());
     }
 
@@ -67,8 +73,19 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
     /** A heartbeat renews the session on arrival, however long it is queued afterwards. */
     @Override
     public void onSubmit(CoordinatorRequest command) {
-        if (command.request() instanceof GroupRequest.Heartbeat beat) {
-            sessions.onHeartbeat(new MemberKey(beat.group(), beat.memberId()), beat.memberEpoch(), runtime.state());
+        GroupsState state = runtime.state();
+        switch (command.request()) {
+            case GroupRequest.Heartbeat beat ->
+                sessions.onHeartbeat(new MemberKey(beat.group(), beat.memberId()), beat.memberEpoch(), state);
+            case GroupRequest.ClassicJoin join -> sessions.renew(new MemberKey(join.group(), join.memberId()));
+            case GroupRequest.ClassicSync sync ->
+                sessions.onClassicRequest(new MemberKey(sync.group(), sync.memberId()), sync.generation(), state);
+            case GroupRequest.ClassicHeartbeat beat ->
+                sessions.onClassicRequest(new MemberKey(beat.group(), beat.memberId()), beat.generation(), state);
+            case GroupRequest.Commit commit ->
+                sessions.onClassicRequest(
+                        new MemberKey(commit.group(), commit.memberId()), commit.memberEpoch(), state);
+            default -> {}
         }
     }
 
@@ -84,12 +101,8 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
                     return _ -> command.complete(List.of());
                 }
                 command.checkNotFenced();
-                DecisionRound.Result result = round.add(command.request());
-                if (command.request() instanceof GroupRequest.Heartbeat beat) {
-                    return committed -> heartbeats.completeOrDelay(
-                            command, beat, committed, ports.clock().nanos());
-                }
-                return _ -> command.complete(result.partFailures());
+                DecisionRound.Result result = round.add(offeredIds.resolve(command.request()));
+                return committed -> respond(command, result, committed);
             }
 
             @Override
@@ -105,6 +118,22 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
         };
     }
 
+    private void respond(CoordinatorRequest command, DecisionRound.Result result, GroupsState committed) {
+        switch (command.request()) {
+            case GroupRequest.Heartbeat beat ->
+                heartbeats.completeOrDelay(
+                        command, beat, committed, ports.clock().nanos());
+            case GroupRequest.ClassicJoin join
+            when join.origin() == GroupRequest.ClassicJoin.IdOrigin.OFFERED && !result.writes() -> {
+                offeredIds.add(join);
+                command.complete(List.of());
+            }
+            case GroupRequest.ClassicJoin join -> classicWaiters.completeOrDelay(command, join, committed);
+            case GroupRequest.ClassicSync sync -> classicWaiters.completeOrDelay(command, sync, committed);
+            default -> command.complete(result.partFailures());
+        }
+    }
+
     /** Whether the member has sent a heartbeat since its expiry was queued. */
     private boolean isObsoleteExpiry(GroupRequest request) {
         return request instanceof GroupRequest.Expire expire
@@ -114,10 +143,19 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
 
     @Override
     public void onCommit(List<GroupRecord> records, GroupsState state) {
+        Set<String> changed = new LinkedHashSet<>();
         for (GroupRecord record : records) {
+            if (record instanceof GroupRecord.Classic || record instanceof GroupRecord.MemberRemoved) {
+                changed.add(record.group());
+            }
+            offeredIds.onApplied(record);
             sessions.onApplied(record, state);
             heartbeats.onApplied(record, state);
             abandoned.onApplied(record);
+        }
+        for (String name : changed) {
+            classicPhases.onChanged(name, state, sessions.elapsedNanos());
+            classicWaiters.onChanged(name, state);
         }
         markerWaiters.onCommit(state);
     }
@@ -129,6 +167,7 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
     @Override
     public void tick(long nowNanos) {
         sessions.tick(nowNanos);
+        classicWaiters.renew(sessions);
         markerWaiters.tick(nowNanos);
         heartbeats.tick(runtime.state(), nowNanos);
         if (pendingInternal > 0) {
@@ -142,6 +181,7 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
         if (elapsedNanos - sessionsCheckedNanos >= SESSION_CHECK_NANOS && group.mayServeReads(nowNanos)) {
             sessionsCheckedNanos = elapsedNanos;
             submit(sessions.overdue(runtime.state()));
+            submit(classicPhases.overdue(runtime.state(), elapsedNanos));
         }
         if (elapsedNanos - offsetsCheckedNanos >= OFFSET_CHECK_NANOS) {
             offsetsCheckedNanos = elapsedNanos;
@@ -197,6 +237,7 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
     @Override
     public void close(Failure redirect) {
         heartbeats.failAll(redirect);
+        classicWaiters.failAll(redirect);
         markerWaiters.releaseAll();
     }
 }

@@ -1,6 +1,7 @@
 package dev.balsa.broker.coordinator.group.host;
 
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
+import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.Member;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
@@ -47,10 +48,14 @@ final class CoordinatorRequest extends Request<CoordinatorReply> {
     }
 
     void complete(List<@Nullable Failure> partFailures) {
-        reply().complete(new CoordinatorReply(null, partFailures));
+        reply().complete(new CoordinatorReply(null, null, partFailures));
     }
 
     void complete(Member member) {
-        reply().complete(new CoordinatorReply(member, List.of()));
+        reply().complete(new CoordinatorReply(member, null, List.of()));
+    }
+
+    void complete(Group group) {
+        reply().complete(new CoordinatorReply(null, group, List.of()));
     }
 }

@@ -44,6 +44,7 @@ final class DelayedHeartbeats {
             case GroupRecord.PartitionsChanged changed -> wake(changed.group(), changed.memberId(), state);
             case GroupRecord.MemberReplaced replaced -> wake(replaced.group(), replaced.replacedId(), state);
             case GroupRecord.MemberRemoved removed -> wake(removed.group(), removed.memberId(), state);
+            case GroupRecord.Classic ignored -> {}
             case GroupRecord.MemberStored ignored -> {}
             case GroupRecord.MemberAway away -> wake(away.group(), away.memberId(), state);
             case GroupRecord.AssignmentMade ignored -> {}

@@ -58,6 +58,19 @@ final class MemberSessions {
         }
     }
 
+    /** Renews the session of a member of a classic group, unless it has missed a generation. */
+    void onClassicRequest(MemberKey key, long generation, GroupsState state) {
+        Member member = member(state, key.group(), key.memberId());
+        if (member != null && member.classic() != null && generation == member.epoch()) {
+            renew(key);
+        }
+    }
+
+    /** Renews the session if there is one. */
+    void renew(MemberKey key) {
+        lastHeartbeatNanos.replace(key, elapsedNanos);
+    }
+
     boolean isExpired(MemberKey key, GroupsState state) {
         Member member = member(state, key.group(), key.memberId());
         return member != null && heartbeatAgeMs(key) >= member.profile().sessionTimeoutMs();
@@ -90,6 +103,12 @@ final class MemberSessions {
                     trackRevocations(new MemberKey(changed.group(), changed.memberId()), member);
                 }
             }
+            case GroupRecord.ClassicMemberStored stored -> {
+                remove(new MemberKey(stored.group(), stored.replacedId()));
+                lastHeartbeatNanos.put(
+                        new MemberKey(stored.group(), stored.profile().id()), elapsedNanos);
+            }
+            case GroupRecord.Classic ignored -> {}
             case GroupRecord.MemberAway ignored -> {}
             case GroupRecord.AssignmentMade ignored -> {}
             case GroupRecord.RebalanceRecorded ignored -> {}

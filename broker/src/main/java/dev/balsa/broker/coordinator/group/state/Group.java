@@ -20,6 +20,7 @@ import org.pcollections.TreePMap;
  * @param members by member id
  * @param history rebalances, newest first, at most {@link #MAX_HISTORY}
  * @param emptySinceMs when the last member left, or the creation time if there never was one
+ * @param classic null unless the current or last members use the classic protocol
  */
 public record Group(
         String name,
@@ -29,7 +30,8 @@ public record Group(
         TreePMap<String, Member> members,
         TreePMap<PartitionKey, CommittedOffset> offsets,
         List<Rebalance> history,
-        long emptySinceMs) {
+        long emptySinceMs,
+        @Nullable ClassicGroup classic) {
     public static final int MAX_HISTORY = 50;
 
     public Group {
@@ -38,7 +40,7 @@ public record Group(
     }
 
     static Group empty(String name, long epoch, long nowMs) {
-        return new Group(name, epoch, "", new TreeMap<>(), TreePMap.empty(), TreePMap.empty(), List.of(), nowMs);
+        return new Group(name, epoch, "", new TreeMap<>(), TreePMap.empty(), TreePMap.empty(), List.of(), nowMs, null);
     }
 
     public @Nullable Member member(String id) {
@@ -68,7 +70,9 @@ public record Group(
 
     /** Whether every member has reached its target assignment. */
     public boolean isReconciled() {
-        return find(member -> !member.isReconciled()) == null;
+        return classic == null
+                ? find(member -> !member.isReconciled()) == null
+                : classic.phase() == ClassicGroup.Phase.STABLE;
     }
 
     /** Whether the latest rebalance has no completion record yet. */
@@ -78,11 +82,44 @@ public record Group(
 
     public Group withMembersAndOffsets(
             TreePMap<String, Member> loadedMembers, TreePMap<PartitionKey, CommittedOffset> loadedOffsets) {
-        return new Group(name, epoch, assignor, topics, loadedMembers, loadedOffsets, history, emptySinceMs);
+        return new Group(name, epoch, assignor, topics, loadedMembers, loadedOffsets, history, emptySinceMs, classic);
+    }
+
+    /** @throws IllegalStateException if this is not a classic group */
+    public ClassicGroup requireClassic() {
+        if (classic == null) {
+            throw new IllegalStateException("the group does not use the classic protocol");
+        }
+        return classic;
+    }
+
+    /** Returns the protocol type of a classic group, or an empty string for any other group. */
+    public String protocolType() {
+        return classic == null ? "" : classic.protocolType();
+    }
+
+    /** Whether the coordinator can tell from the members' subscriptions which topics they read. */
+    public boolean hasKnownSubscriptions() {
+        return classic == null || classic.isConsumer() || members.isEmpty();
+    }
+
+    Group withClassic(@Nullable ClassicGroup changed) {
+        return new Group(name, epoch, assignor, topics, members, offsets, history, emptySinceMs, changed);
+    }
+
+    /** Adds to the latest rebalance the figures that a classic group knows only at its end. */
+    Group withOutcome(int partitions, int moved) {
+        if (!isRebalancing()) {
+            return this;
+        }
+        List<Rebalance> changed = new ArrayList<>(history);
+        changed.set(0, history.getFirst().withOutcome(partitions, moved));
+        return withHistory(changed);
     }
 
     Group withEpoch(long newEpoch) {
-        return new Group(name, Math.max(epoch, newEpoch), assignor, topics, members, offsets, history, emptySinceMs);
+        return new Group(
+                name, Math.max(epoch, newEpoch), assignor, topics, members, offsets, history, emptySinceMs, classic);
     }
 
     Group withMember(Member member) {
@@ -90,19 +127,19 @@ public record Group(
     }
 
     Group withMembers(TreePMap<String, Member> changed) {
-        return new Group(name, epoch, assignor, topics, changed, offsets, history, emptySinceMs);
+        return new Group(name, epoch, assignor, topics, changed, offsets, history, emptySinceMs, classic);
     }
 
     Group emptiedAt(long nowMs) {
-        return new Group(name, epoch, assignor, topics, members, offsets, history, nowMs);
+        return new Group(name, epoch, assignor, topics, members, offsets, history, nowMs, classic);
     }
 
     Group withOffsets(TreePMap<PartitionKey, CommittedOffset> changed) {
-        return new Group(name, epoch, assignor, topics, members, changed, history, emptySinceMs);
+        return new Group(name, epoch, assignor, topics, members, changed, history, emptySinceMs, classic);
     }
 
     Group withAssignment(String usedAssignor, SortedMap<UUID, Integer> coveredTopics) {
-        return new Group(name, epoch, usedAssignor, coveredTopics, members, offsets, history, emptySinceMs);
+        return new Group(name, epoch, usedAssignor, coveredTopics, members, offsets, history, emptySinceMs, classic);
     }
 
     Group withRebalance(Rebalance rebalance) {
@@ -122,6 +159,6 @@ public record Group(
     }
 
     private Group withHistory(List<Rebalance> changed) {
-        return new Group(name, epoch, assignor, topics, members, offsets, changed, emptySinceMs);
+        return new Group(name, epoch, assignor, topics, members, offsets, changed, emptySinceMs, classic);
     }
 }

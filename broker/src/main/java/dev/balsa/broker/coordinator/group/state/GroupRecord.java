@@ -103,4 +103,51 @@ public sealed interface GroupRecord {
             return "";
         }
     }
+
+    /** A record of a group that uses the classic protocol. Needs feature level 7. */
+    sealed interface Classic extends GroupRecord {}
+
+    /**
+     * Adds or updates a member. The first member makes the group a classic one.
+     *
+     * @param replacedId the static member whose place and assignment it takes, or empty
+     */
+    record ClassicMemberStored(
+            String group,
+            String protocolType,
+            String replacedId,
+            MemberProfile profile,
+            List<ClassicMember.Protocol> protocols,
+            boolean hasJoined)
+            implements Classic {
+        public ClassicMemberStored {
+            protocols = List.copyOf(protocols);
+        }
+    }
+
+    /** Asks all members to join again. */
+    record JoinPhaseStarted(String group) implements Classic {}
+
+    /** Ends the join phase. An {@link AssignmentMade} record names the selected protocol. */
+    record GenerationStarted(String group, long generation, String leaderId) implements Classic {}
+
+    /**
+     * Stores the leader's assignment and completes the rebalance.
+     *
+     * @param shares by member id; a missing member receives nothing
+     */
+    record GenerationAssigned(String group, SortedMap<String, Share> shares) implements Classic {
+        /** @param partitions the content of a consumer's assignment, for monitoring only */
+        public record Share(Bytes assignment, SortedSet<PartitionKey> partitions) {
+            static final Share NONE = new Share(Bytes.EMPTY, new TreeSet<>());
+
+            public Share {
+                partitions = Collections.unmodifiableSortedSet(new TreeSet<>(partitions));
+            }
+        }
+
+        public GenerationAssigned {
+            shares = Collections.unmodifiableSortedMap(new TreeMap<>(shares));
+        }
+    }
 }

@@ -76,6 +76,8 @@ public record GroupsState(
                         metadataVersion);
             }
             case MemberStored stored -> with(store(groupOrNew(stored.group(), lastTimeMs), stored));
+            case GroupRecord.Classic classic ->
+                with(ClassicRecords.apply(groupOrNew(classic.group(), lastTimeMs), classic, lastTimeMs));
             case OffsetsCommitted committed -> commit(committed);
             case OffsetsPending added -> addPending(added);
             case TransactionEnded ended -> end(ended);
@@ -123,7 +125,7 @@ public record GroupsState(
         Member known = group.member(stored.profile().id());
         Member member =
                 known == null ? Member.joining(stored.profile(), stored.epoch()) : known.withProfile(stored.profile());
-        return group.withEpoch(stored.epoch()).withMember(member);
+        return group.withEpoch(stored.epoch()).withMember(member).withClassic(null);
     }
 
     private static Group replace(Group group, MemberReplaced replaced) {
@@ -135,6 +137,9 @@ public record GroupsState(
     private Group remove(Group group, MemberRemoved removed) {
         Group left =
                 group.withEpoch(removed.epoch()).withMembers(group.members().minus(removed.memberId()));
+        if (left.members().isEmpty() && left.classic() != null) {
+            left = left.withClassic(left.classic().in(ClassicGroup.Phase.STABLE));
+        }
         return left.members().isEmpty()
                 ? left.withAssignment(left.assignor(), new TreeMap<>()).emptiedAt(lastTimeMs)
                 : left;

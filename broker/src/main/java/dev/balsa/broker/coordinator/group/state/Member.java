@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param revoking partitions it must release, for which it may still commit
  * @param awaited partitions it receives once their owners release them
  * @param released partitions released in the current epoch, which delayed heartbeats may still list
+ * @param classic null unless the group is a classic one; the invariant is then up to the group's leader
  */
 public record Member(
         MemberProfile profile,
@@ -31,7 +32,8 @@ public record Member(
         SortedMap<PartitionKey, Long> assigned,
         SortedMap<PartitionKey, Long> revoking,
         SortedSet<PartitionKey> awaited,
-        SortedSet<PartitionKey> released) {
+        SortedSet<PartitionKey> released,
+        @Nullable ClassicMember classic) {
     public static final int MAX_REPLACED = 16;
 
     public Member {
@@ -52,7 +54,8 @@ public record Member(
                 new TreeMap<>(),
                 new TreeMap<>(),
                 new TreeSet<>(),
-                new TreeSet<>());
+                new TreeSet<>(),
+                null);
     }
 
     public String id() {
@@ -81,12 +84,25 @@ public record Member(
         return target;
     }
 
+    /** @throws IllegalStateException if this is not a member of a classic group */
+    public ClassicMember requireClassic() {
+        if (classic == null) {
+            throw new IllegalStateException("the member does not use the classic protocol");
+        }
+        return classic;
+    }
+
+    Member withClassic(ClassicMember changed) {
+        return new Member(profile, replacedIds, joinEpoch, epoch, away, assigned, revoking, awaited, released, changed);
+    }
+
     Member withProfile(MemberProfile changed) {
-        return new Member(changed, replacedIds, joinEpoch, epoch, false, assigned, revoking, awaited, released);
+        return new Member(
+                changed, replacedIds, joinEpoch, epoch, false, assigned, revoking, awaited, released, classic);
     }
 
     Member withAway() {
-        return new Member(profile, replacedIds, joinEpoch, epoch, true, assigned, revoking, awaited, released);
+        return new Member(profile, replacedIds, joinEpoch, epoch, true, assigned, revoking, awaited, released, classic);
     }
 
     Member withPartitions(
@@ -101,7 +117,16 @@ public record Member(
             nowReleased.removeAll(nowRevoking.keySet());
         }
         return new Member(
-                profile, replacedIds, joinEpoch, changedEpoch, away, nowAssigned, nowRevoking, nowAwaited, nowReleased);
+                profile,
+                replacedIds,
+                joinEpoch,
+                changedEpoch,
+                away,
+                nowAssigned,
+                nowRevoking,
+                nowAwaited,
+                nowReleased,
+                classic);
     }
 
     /** Transfers the assignment to a successor. Pending revocations complete, because the old process is fenced. */
@@ -120,6 +145,7 @@ public record Member(
                 inherited,
                 new TreeMap<>(),
                 awaited,
-                new TreeSet<>());
+                new TreeSet<>(),
+                classic);
     }
 }

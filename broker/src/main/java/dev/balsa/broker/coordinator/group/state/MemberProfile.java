@@ -20,4 +20,17 @@ public record MemberProfile(
     public boolean isStatic() {
         return !instanceId.isEmpty();
     }
+
+    public MemberProfile withInstanceId(String changed) {
+        return new MemberProfile(
+                id,
+                changed,
+                clientId,
+                clientHost,
+                subscription,
+                assignor,
+                sessionTimeoutMs,
+                heartbeatIntervalMs,
+                rebalanceTimeoutMs);
+    }
 }

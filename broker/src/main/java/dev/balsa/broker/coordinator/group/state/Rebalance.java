@@ -30,4 +30,8 @@ public record Rebalance(
     Rebalance completed(long atMs) {
         return new Rebalance(epoch, startedAtMs, atMs, events, moreEvents, members, partitions, moved);
     }
+
+    Rebalance withOutcome(int assigned, int changedOwner) {
+        return new Rebalance(epoch, startedAtMs, completedAtMs, events, moreEvents, members, assigned, changedOwner);
+    }
 }

@@ -1,0 +1,189 @@
+package dev.balsa.broker.coordinator.group.decide;
+
+import dev.balsa.broker.coordinator.group.decide.GroupRequest.ClassicJoin;
+import dev.balsa.broker.coordinator.group.decide.GroupRequest.ClassicJoin.IdOrigin;
+import dev.balsa.broker.coordinator.group.decide.GroupRequest.ClassicSync;
+import dev.balsa.broker.coordinator.group.state.ClassicGroup;
+import dev.balsa.broker.coordinator.group.state.ClassicGroup.Phase;
+import dev.balsa.broker.coordinator.group.state.ClassicMember;
+import dev.balsa.broker.coordinator.group.state.Group;
+import dev.balsa.broker.coordinator.group.state.GroupEvent;
+import dev.balsa.broker.coordinator.group.state.GroupEvent.Cause;
+import dev.balsa.broker.coordinator.group.state.GroupRecord;
+import dev.balsa.broker.coordinator.group.state.GroupRecord.ClassicMemberStored;
+import dev.balsa.broker.coordinator.group.state.GroupRecord.GenerationAssigned;
+import dev.balsa.broker.coordinator.group.state.GroupsState;
+import dev.balsa.broker.coordinator.group.state.Member;
+import dev.balsa.broker.coordinator.group.state.MemberProfile;
+import dev.balsa.broker.coordinator.group.state.PartitionKey;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.FailureException;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Handles the requests of Kafka's classic group protocol. A decision that names a reason to rebalance leaves the change
+ * of phase to {@link ClassicRebalancer}, at the end of the round.
+ */
+final class ClassicDecider {
+    private final GroupSettings settings;
+    private final ClassicValidator validator;
+
+    ClassicDecider(GroupSettings settings) {
+        this.settings = settings;
+        this.validator = new ClassicValidator(settings);
+    }
+
+    Decision join(GroupsState state, ClassicJoin join, long nowMs) throws FailureException {
+        validator.check(join);
+        Group group = state.groupOrNew(join.group(), nowMs);
+        if (group.classic() == null && !group.members().isEmpty()) {
+            throw GroupErrors.otherGroupType(group);
+        }
+        MemberProfile profile = join.profile();
+        Member previous;
+        if (join.origin() == IdOrigin.CLIENT || group.member(profile.id()) != null) {
+            previous = requireMember(group, profile.id(), profile.instanceId());
+        } else {
+            previous = group.instance(profile.instanceId());
+        }
+        ClassicValidator.checkCompatible(group, previous, join);
+        if (previous != null) {
+            return previous.id().equals(profile.id()) ? rejoin(group, previous, join) : replace(group, previous, join);
+        }
+        if (group.members().size() >= settings.maxMembers()) {
+            throw GroupErrors.full(group);
+        }
+        return join.origin() == IdOrigin.OFFERED
+                ? Decision.NO_OP
+                : Decision.of(store(join, profile, "", true), GroupEvent.of(Cause.MEMBER_JOINED, profile, ""));
+    }
+
+    private static Decision rejoin(Group group, Member known, ClassicJoin join) {
+        ClassicGroup classic = group.requireClassic();
+        MemberProfile profile = join.profile().withInstanceId(known.profile().instanceId());
+        if (classic.phase() == Phase.PREPARING) {
+            return Decision.of(store(join, profile, "", true));
+        }
+        if (!known.requireClassic().protocols().equals(join.protocols())
+                || !classic.protocolType().equals(join.protocolType())) {
+            return Decision.of(
+                    store(join, profile, "", true),
+                    GroupEvent.of(Cause.SUBSCRIPTION_CHANGED, profile, "joined with other protocol metadata"));
+        }
+        if (classic.phase() == Phase.STABLE && classic.leaderId().equals(known.id())) {
+            // Only the leader watches the topics of all members, and this is how it reports a change.
+            return Decision.of(
+                    store(join, profile, "", true),
+                    GroupEvent.of(Cause.TOPICS_CHANGED, profile, "the leader asked for a rebalance"));
+        }
+        // The member has missed the response to its last join.
+        return Decision.NO_OP;
+    }
+
+    /** Lets a new process take the place of a static member, if possible without a rebalance (KIP-345). */
+    private static Decision replace(Group group, Member previous, ClassicJoin join) {
+        ClassicGroup classic = group.requireClassic();
+        List<List<ClassicMember.Protocol>> offers = group.members().values().stream()
+                .map(member -> member.id().equals(previous.id())
+                        ? join.protocols()
+                        : member.requireClassic().protocols())
+                .toList();
+        // An assignment that is still being computed would name the previous id.
+        boolean keepsAssignment = classic.phase() == Phase.STABLE
+                && classic.protocolType().equals(join.protocolType())
+                && previous.profile().subscription().equals(join.profile().subscription())
+                && ClassicRebalancer.selectProtocol(offers).equals(group.assignor());
+        return Decision.of(
+                store(join, join.profile(), previous.id(), !keepsAssignment),
+                keepsAssignment
+                        ? null
+                        : GroupEvent.of(
+                                Cause.STATIC_MEMBER_RETURNED, join.profile(), "replaced member " + previous.id()));
+    }
+
+    private static List<GroupRecord> store(
+            ClassicJoin join, MemberProfile profile, String replacedId, boolean hasJoined) {
+        return List.of(new ClassicMemberStored(
+                join.group(), join.protocolType(), replacedId, profile, join.protocols(), hasJoined));
+    }
+
+    static Decision sync(GroupsState state, ClassicSync sync, TopicCatalog catalog) throws FailureException {
+        Group group =
+                requireGeneration(state.group(sync.group()), sync.memberId(), sync.instanceId(), sync.generation());
+        ClassicValidator.check(group, sync);
+        ClassicGroup classic = group.requireClassic();
+        if (classic.phase() == Phase.PREPARING) {
+            throw GroupErrors.rebalancing();
+        }
+        if (classic.phase() == Phase.STABLE || !classic.leaderId().equals(sync.memberId())) {
+            return Decision.NO_OP;
+        }
+        SortedMap<String, GenerationAssigned.Share> shares = new TreeMap<>();
+        sync.assignments().forEach((memberId, assignment) -> {
+            if (group.member(memberId) != null) {
+                shares.put(
+                        memberId,
+                        new GenerationAssigned.Share(
+                                assignment.content(),
+                                classic.isConsumer() ? resolve(assignment.partitions(), catalog) : new TreeSet<>()));
+            }
+        });
+        return Decision.of(List.of(new GenerationAssigned(group.name(), shares)));
+    }
+
+    private static SortedSet<PartitionKey> resolve(Map<String, List<Integer>> partitions, TopicCatalog catalog) {
+        SortedSet<PartitionKey> keys = new TreeSet<>();
+        partitions.forEach((name, numbers) -> {
+            TopicCatalog.Topic topic = catalog.byName(name);
+            for (int number : numbers) {
+                if (topic != null && number >= 0 && number < topic.partitions()) {
+                    keys.add(new PartitionKey(topic.id(), number));
+                }
+            }
+        });
+        return keys;
+    }
+
+    static Decision heartbeat(GroupsState state, GroupRequest.ClassicHeartbeat beat) throws FailureException {
+        Group group =
+                requireGeneration(state.group(beat.group()), beat.memberId(), beat.instanceId(), beat.generation());
+        if (group.requireClassic().phase() == Phase.PREPARING) {
+            throw GroupErrors.rebalancing();
+        }
+        return Decision.NO_OP;
+    }
+
+    /** Returns the classic group after checking that the sender is a member of its current generation. */
+    static Group requireGeneration(@Nullable Group group, String memberId, String instanceId, long generation)
+            throws FailureException {
+        if (group == null || group.classic() == null) {
+            throw GroupErrors.unknownMember(null, memberId);
+        }
+        requireMember(group, memberId, instanceId);
+        long current = group.requireClassic().generation();
+        if (generation != current) {
+            throw GroupErrors.failure(
+                    ErrorReason.ILLEGAL_GENERATION,
+                    "the group is in generation " + current + ", not " + generation
+                            + "; drop all partitions and join again");
+        }
+        return group;
+    }
+
+    private static Member requireMember(Group group, String memberId, String instanceId) throws FailureException {
+        Member member = group.member(memberId);
+        if (member != null
+                && (instanceId.isEmpty() || instanceId.equals(member.profile().instanceId()))) {
+            return member;
+        }
+        throw group.instance(instanceId) != null
+                ? GroupErrors.fencedInstance()
+                : GroupErrors.unknownMember(group, memberId);
+    }
+}
