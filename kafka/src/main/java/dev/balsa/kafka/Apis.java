@@ -7,6 +7,7 @@ import dev.balsa.kafka.cluster.ApiVersionsHandler;
 import dev.balsa.kafka.cluster.MetadataHandlers;
 import dev.balsa.kafka.fetch.FetchHandler;
 import dev.balsa.kafka.fetch.OffsetLookups;
+import dev.balsa.kafka.group.GroupHandlers;
 import dev.balsa.kafka.produce.ProduceHandler;
 import dev.balsa.kafka.protocol.ApiHandler;
 import dev.balsa.kafka.protocol.ApiTable;
@@ -25,6 +26,7 @@ final class Apis {
         handlers.add(ProduceHandler.api());
         handlers.add(FetchHandler.api());
         handlers.addAll(OffsetLookups.all());
+        handlers.addAll(GroupHandlers.all());
         handlers.addAll(TransactionHandlers.all());
         handlers.addAll(TransactionListings.all());
         handlers.addAll(TopicHandlers.all());

@@ -46,6 +46,9 @@ public final class KafkaErrors {
             case FENCED_MEMBER_EPOCH -> Errors.FENCED_MEMBER_EPOCH;
             case STALE_MEMBER_EPOCH, PARTITION_NOT_OWNED -> Errors.STALE_MEMBER_EPOCH;
             case FENCED_INSTANCE_ID -> Errors.FENCED_INSTANCE_ID;
+            case REBALANCE_IN_PROGRESS -> Errors.REBALANCE_IN_PROGRESS;
+            case ILLEGAL_GENERATION -> Errors.ILLEGAL_GENERATION;
+            case INCONSISTENT_GROUP_PROTOCOL -> Errors.INCONSISTENT_GROUP_PROTOCOL;
             case GROUP_FULL -> Errors.GROUP_MAX_SIZE_REACHED;
             case GROUP_NOT_EMPTY -> Errors.NON_EMPTY_GROUP;
             case INVALID_SESSION_TIMEOUT -> Errors.INVALID_SESSION_TIMEOUT;

@@ -1,0 +1,101 @@
+package dev.balsa.kafka.group;
+
+import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.api.GroupApi;
+import dev.balsa.broker.coordinator.group.state.ClassicGroup;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.kafka.protocol.KafkaErrors;
+import dev.balsa.kafka.protocol.KafkaRequest;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.GroupState;
+import org.apache.kafka.common.GroupType;
+import org.apache.kafka.common.message.DeleteGroupsRequestData;
+import org.apache.kafka.common.message.DeleteGroupsResponseData;
+import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupResult;
+import org.apache.kafka.common.message.ListGroupsRequestData;
+import org.apache.kafka.common.message.ListGroupsResponseData;
+import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Serves ListGroups and DeleteGroups. */
+final class GroupAdministration {
+    private GroupAdministration() {}
+
+    /** Lists the groups that this broker coordinates; clients ask every broker. */
+    static CompletableFuture<ListGroupsResponseData> list(KafkaRequest request, ListGroupsRequestData body) {
+        return list(request, body, "", new ListGroupsResponseData());
+    }
+
+    private static CompletableFuture<ListGroupsResponseData> list(
+            KafkaRequest request, ListGroupsRequestData body, String pageToken, ListGroupsResponseData response) {
+        var query = new GroupApi.ListQuery(EnumSet.allOf(GroupApi.State.class), 0, pageToken);
+        return Futures.attempt(() -> request.api().groups().list(request, query, true))
+                .thenCompose(page -> {
+                    if (!page.unreachablePartitions().isEmpty()) {
+                        return CompletableFuture.completedFuture(
+                                new ListGroupsResponseData().setErrorCode(Errors.COORDINATOR_LOAD_IN_PROGRESS.code()));
+                    }
+                    page.groups().stream()
+                            .map(GroupAdministration::listed)
+                            .filter(group -> matches(body.statesFilter(), group.groupState())
+                                    && matches(body.typesFilter(), group.groupType()))
+                            .forEach(response.groups()::add);
+                    return page.nextPageToken().isEmpty()
+                            ? CompletableFuture.completedFuture(response)
+                            : list(request, body, page.nextPageToken(), response);
+                });
+    }
+
+    private static ListedGroup listed(GroupApi.Listing listing) {
+        boolean isClassic = !listing.protocolType().isEmpty();
+        return new ListedGroup()
+                .setGroupId(listing.group())
+                .setProtocolType(isClassic ? listing.protocolType() : ClassicGroup.CONSUMER)
+                .setGroupType((isClassic ? GroupType.CLASSIC : GroupType.CONSUMER)
+                        .toString()
+                        .toLowerCase(Locale.ROOT))
+                .setGroupState(
+                        state(listing.state(), isClassic ? GroupState.PREPARING_REBALANCE : GroupState.RECONCILING));
+    }
+
+    static String state(GroupApi.State state, GroupState whileRebalancing) {
+        return switch (state) {
+            case EMPTY -> GroupState.EMPTY.toString();
+            case STABLE -> GroupState.STABLE.toString();
+            case RECONCILING -> whileRebalancing.toString();
+        };
+    }
+
+    private static boolean matches(List<String> filter, String value) {
+        return filter.isEmpty() || filter.stream().anyMatch(value::equalsIgnoreCase);
+    }
+
+    static CompletableFuture<DeleteGroupsResponseData> delete(KafkaRequest request, DeleteGroupsRequestData body) {
+        return Parts.each(
+                        body.groupsNames(),
+                        name -> request.api()
+                                .groups()
+                                .delete(request, name)
+                                .thenApply(_ -> new DeletableGroupResult().setGroupId(name)),
+                        (name, failure) -> new DeletableGroupResult()
+                                .setGroupId(name)
+                                .setErrorCode(deletionError(failure).code())
+                                .setErrorMessage(failure.message()))
+                .thenApply(results -> {
+                    DeleteGroupsResponseData response = new DeleteGroupsResponseData();
+                    response.results().addAll(results);
+                    return response;
+                });
+    }
+
+    /** Kafka has no error for a deletion that meets an open transaction. With this one, clients retry. */
+    static Errors deletionError(Failure failure) {
+        return failure.reason() == ErrorReason.UNSTABLE_OFFSET
+                ? Errors.COORDINATOR_LOAD_IN_PROGRESS
+                : KafkaErrors.coordinator(failure);
+    }
+}

@@ -1,0 +1,117 @@
+package dev.balsa.kafka.group;
+
+import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.coordinator.group.decide.GroupRequest;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.kafka.protocol.KafkaErrors;
+import dev.balsa.kafka.protocol.KafkaRequest;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.OffsetCommitResponseData;
+import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResponsePartition;
+import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResponseTopic;
+import org.apache.kafka.common.message.OffsetDeleteRequestData;
+import org.apache.kafka.common.message.OffsetDeleteResponseData;
+import org.apache.kafka.common.message.OffsetDeleteResponseData.OffsetDeleteResponsePartition;
+import org.apache.kafka.common.message.OffsetDeleteResponseData.OffsetDeleteResponseTopic;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Serves OffsetCommit and OffsetDelete. */
+final class OffsetCommits {
+    private OffsetCommits() {}
+
+    static CompletableFuture<OffsetCommitResponseData> commit(KafkaRequest request, OffsetCommitRequestData body) {
+        List<GroupRequest.Commit.Offset> offsets = new ArrayList<>();
+        for (OffsetCommitRequestData.OffsetCommitRequestTopic topic : body.topics()) {
+            topic.partitions()
+                    .forEach(partition -> offsets.add(new GroupRequest.Commit.Offset(
+                            topic.name(),
+                            null,
+                            partition.partitionIndex(),
+                            partition.committedOffset(),
+                            partition.committedLeaderEpoch(),
+                            Parts.orEmpty(partition.committedMetadata()))));
+        }
+        int sizeBytes = Parts.BYTES
+                + offsets.stream()
+                        .mapToInt(offset -> Parts.BYTES + offset.metadata().length())
+                        .sum();
+        // A consumer that has left its group keeps sending its member id.
+        String memberId = body.generationIdOrMemberEpoch() < 0 ? "" : body.memberId();
+        var commit = new GroupRequest.Commit(
+                body.groupId(),
+                memberId,
+                Parts.orEmpty(body.groupInstanceId()),
+                body.generationIdOrMemberEpoch(),
+                0,
+                offsets);
+        return Futures.attempt(() -> request.api().offsets().commit(request, commit, sizeBytes))
+                .exceptionally(error -> Collections.nCopies(offsets.size(), Optional.of(Futures.failure(error))))
+                .thenApply(failures -> committed(body, failures.iterator()));
+    }
+
+    private static OffsetCommitResponseData committed(
+            OffsetCommitRequestData body, Iterator<Optional<Failure>> failures) {
+        OffsetCommitResponseData response = new OffsetCommitResponseData();
+        for (OffsetCommitRequestData.OffsetCommitRequestTopic topic : body.topics()) {
+            var results = new OffsetCommitResponseTopic().setName(topic.name());
+            topic.partitions()
+                    .forEach(partition -> results.partitions()
+                            .add(new OffsetCommitResponsePartition()
+                                    .setPartitionIndex(partition.partitionIndex())
+                                    .setErrorCode(failures.next()
+                                            .map(OffsetCommits::commitError)
+                                            .orElse(Errors.NONE)
+                                            .code())));
+            response.topics().add(results);
+        }
+        return response;
+    }
+
+    private static Errors commitError(Failure failure) {
+        return switch (failure.reason()) {
+            case FENCED_MEMBER_EPOCH -> Errors.STALE_MEMBER_EPOCH;
+            case GROUP_FULL -> Errors.INVALID_COMMIT_OFFSET_SIZE;
+            default -> KafkaErrors.coordinator(failure);
+        };
+    }
+
+    static CompletableFuture<OffsetDeleteResponseData> delete(KafkaRequest request, OffsetDeleteRequestData body) {
+        List<PartitionId> partitions = new ArrayList<>();
+        body.topics()
+                .forEach(topic -> topic.partitions()
+                        .forEach(partition ->
+                                partitions.add(new PartitionId(topic.name(), partition.partitionIndex()))));
+        return Futures.attempt(() -> request.api()
+                        .offsets()
+                        .delete(request, body.groupId(), partitions, Parts.BYTES * (1 + partitions.size())))
+                .thenApply(failures -> deleted(body, failures.iterator()))
+                .exceptionally(error -> new OffsetDeleteResponseData()
+                        .setErrorCode(GroupAdministration.deletionError(Futures.failure(error))
+                                .code()));
+    }
+
+    private static OffsetDeleteResponseData deleted(
+            OffsetDeleteRequestData body, Iterator<Optional<Failure>> failures) {
+        OffsetDeleteResponseData response = new OffsetDeleteResponseData();
+        for (OffsetDeleteRequestData.OffsetDeleteRequestTopic topic : body.topics()) {
+            var results = new OffsetDeleteResponseTopic().setName(topic.name());
+            topic.partitions()
+                    .forEach(partition -> results.partitions()
+                            .add(new OffsetDeleteResponsePartition()
+                                    .setPartitionIndex(partition.partitionIndex())
+                                    .setErrorCode(failures.next()
+                                            .map(KafkaErrors::of)
+                                            .orElse(Errors.NONE)
+                                            .code())));
+            response.topics().add(results);
+        }
+        return response;
+    }
+}

@@ -1,0 +1,52 @@
+package dev.balsa.kafka.group;
+
+import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+
+/** Runs the parts of a request that names several groups or members, each of which may fail on its own. */
+final class Parts {
+    /** Estimated size of a request, or of one element of it, in the coordinator's queue. */
+    static final int BYTES = 128;
+
+    /** Keeps one request from filling a coordinator's queue. */
+    private static final int MAX_IN_FLIGHT = 100;
+
+    interface Operation<K, R> {
+        CompletableFuture<R> start(K key) throws FailureException;
+    }
+
+    private Parts() {}
+
+    /** Returns one result per distinct key, in order. */
+    static <K, R> CompletableFuture<List<R>> each(
+            List<K> keys, Operation<K, R> operation, BiFunction<K, Failure, R> onFailure) {
+        List<K> distinct = List.copyOf(new LinkedHashSet<>(keys));
+        List<R> results = new ArrayList<>();
+        CompletableFuture<?> done = CompletableFuture.completedFuture(null);
+        for (int from = 0; from < distinct.size(); from += MAX_IN_FLIGHT) {
+            List<K> chunk = distinct.subList(from, Math.min(distinct.size(), from + MAX_IN_FLIGHT));
+            done = done.thenCompose(_ -> Futures.all(chunk.stream()
+                            .map(key -> Futures.attempt(() -> operation.start(key))
+                                    .exceptionally(error -> onFailure.apply(key, Futures.failure(error))))
+                            .toList()))
+                    .thenAccept(results::addAll);
+        }
+        return done.thenApply(_ -> results);
+    }
+
+    /** Kafka's null strings are empty in the application layer. */
+    static String orEmpty(@Nullable String text) {
+        return text == null ? "" : text;
+    }
+
+    static @Nullable String orNull(String text) {
+        return text.isEmpty() ? null : text;
+    }
+}

@@ -1,0 +1,5 @@
+/** Tests of the Kafka listener, against brokers in this process. */
+@NullMarked
+package dev.balsa.kafka.group;
+
+import org.jspecify.annotations.NullMarked;
