@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import dev.balsa.chaos.cluster.CommandResult;
 import dev.balsa.chaos.cluster.ProcessCluster;
+import dev.balsa.client.admin.BalsaAdmin;
+import dev.balsa.client.admin.ReplicaDescription;
 import dev.balsa.common.record.ProducerStamp;
 import dev.balsa.common.record.RecordBatchBuilder;
 import dev.balsa.proto.v1.PartitionError;
@@ -24,13 +26,12 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -75,13 +76,13 @@ class BadInputTest {
     }
 
     @BeforeEach
-    void rememberTopics() throws IOException {
-        before = topicDirectories();
+    void rememberReplicas() {
+        before = replicas();
     }
 
     @AfterEach
-    void nothingChangedOnDisk() throws IOException {
-        assertEquals(before, topicDirectories());
+    void noReplicaWasCreatedOrDeleted() {
+        assertEquals(before, replicas());
     }
 
     @Test
@@ -250,13 +251,12 @@ class BadInputTest {
         return (int) crc.getValue();
     }
 
-    private static TreeSet<String> topicDirectories() throws IOException {
+    private static TreeSet<String> replicas() {
         TreeSet<String> names = new TreeSet<>();
-        for (int id = 1; id <= cluster.brokers(); id++) {
-            try (Stream<Path> directories =
-                    Files.list(cluster.brokerDirectory(id).resolve("data/topics"))) {
-                for (Path directory : directories.toList()) {
-                    names.add(id + "/" + directory.getFileName());
+        try (BalsaAdmin admin = new BalsaAdmin(Map.of("bootstrap.servers", cluster.bootstrap()))) {
+            for (int id = 1; id <= cluster.brokers(); id++) {
+                for (ReplicaDescription replica : admin.listReplicas(cluster.endpoint(id), "")) {
+                    names.add(id + "/" + replica.partition());
                 }
             }
         }

@@ -36,6 +36,7 @@ final class BackgroundWork {
     private final Scrubber scrubber;
     private final StoreFailure failure;
     private final Runnable wakeJournal;
+    private final boolean preallocatesJournal;
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     private long nextSpareStepNanos;
     private long nextFileCheckNanos;
@@ -51,7 +52,9 @@ final class BackgroundWork {
             Scrubber scrubber,
             StoreFailure failure,
             Runnable wakeJournal,
+            boolean preallocatesJournal,
             long startedNanos) {
+        this.preallocatesJournal = preallocatesJournal;
         this.journal = journal;
         this.segmentWriter = segmentWriter;
         this.checkpointer = checkpointer;
@@ -151,7 +154,7 @@ final class BackgroundWork {
             hasPrepared |= journal.abortPreallocation();
             return SPACE_RETRY_NANOS;
         }
-        if (!journal.lacksSpare()) {
+        if (!journal.lacksSpare() || !(preallocatesJournal || journal.hasDemandForSpare())) {
             return Long.MAX_VALUE;
         }
         if (journal.needsSpareSoon() || nowNanos - nextSpareStepNanos >= 0) {

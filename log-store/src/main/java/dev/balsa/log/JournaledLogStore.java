@@ -117,7 +117,10 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
         this.replicas = new ReplicaRegistry(io, layout, pool, tailBytes, host);
         this.reserve = new SpaceReserve(io, layout.root(), settings.reserveBytes() / 2);
         this.segmentWriter = new SegmentWriter(
-                new SegmentCallbacks(), reserve::isReadOnly, settings.maxDirtyBytes(), settings.maxDirectBytes());
+                new SegmentCallbacks(checkpoints),
+                reserve::isReadOnly,
+                settings.maxDirtyBytes(),
+                settings.maxDirectBytes());
         this.syncs = new SyncGauge(clock);
         this.commit = new GroupCommit(
                 journal,
@@ -144,6 +147,7 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
                 scrubber,
                 failure,
                 this::wakeJournal,
+                settings.preallocatesJournal(),
                 clock.nanos());
         for (RecoveredStore.Group recovered : opened.groups()) {
             GroupReplay replay = recovered.replay();
@@ -156,6 +160,7 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
                     replay.checkpointed(),
                     host);
             replicas.add(group);
+            scrubber.trackCorruption(group);
             if (replay.isReset()) {
                 checkpointer.request(group);
             }
@@ -188,6 +193,22 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
 
     /** Background thread only. */
     private final class SegmentCallbacks implements SegmentWriter.Callbacks {
+        private final ParallelIo threads;
+
+        SegmentCallbacks(ParallelIo threads) {
+            this.threads = threads;
+        }
+
+        @Override
+        public void createDirectory(ReplicaLog group) throws IOException {
+            replicas.createDirectory(group);
+        }
+
+        @Override
+        public void limitOpenFiles() throws IOException {
+            pool.forceExcess(threads);
+        }
+
         @Override
         public void resetSegments(ReplicaLog group, LogPrefix prefix) throws IOException {
             replicas.resetSegments(group, prefix);
@@ -338,6 +359,7 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
     public List<GroupLog> create(List<GroupDescriptor> descriptors) throws IOException {
         synchronized (adminLock) {
             replicas.requireNoConflict(descriptors);
+            requireJournalSpace(descriptors.size());
             List<GroupLog> result = new ArrayList<>();
             CompletableFuture<Void> last = CompletableFuture.completedFuture(null);
             try {
@@ -357,6 +379,14 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
                 throw e;
             }
             return List.copyOf(result);
+        }
+    }
+
+    /** Creation records bypass backpressure, so on a full disk they could use up the space for votes and checkpoints. */
+    private void requireJournalSpace(int groups) throws IOException {
+        if (reserve.isReadOnly()
+                && (long) groups * LogStoreSettings.JOURNAL_BYTES_PER_GROUP > journal.freeBytes() / 2) {
+            throw new IOException(layout.journal() + " cannot grow: No space left on device");
         }
     }
 
@@ -458,10 +488,7 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
 
     /** Logs with known corrupt ranges. Thread-safe. */
     public List<PartitionLog> corruptLogs() {
-        return replicas.groups().stream()
-                .filter(group -> !group.corruption().isEmpty())
-                .map(PartitionLog.class::cast)
-                .toList();
+        return List.copyOf(scrubber.corruptLogs());
     }
 
     /** The cause of the directory's failure, or null while it is healthy. */

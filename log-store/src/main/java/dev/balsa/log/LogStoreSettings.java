@@ -15,6 +15,7 @@ import java.io.IOException;
  * @param memoryBytes limit on entries not yet in segments; above it the journal waits for the segment writer
  * @param reserveBytes reserved disk space: half is a file that is deleted when the disk fills up, half is the
  *     free-space threshold for read-only mode; 0 disables both
+ * @param preallocatesJournal whether all journal files are created at startup; otherwise they are added as data arrives
  */
 public record LogStoreSettings(
         int journalFileBytes,
@@ -22,7 +23,11 @@ public record LogStoreSettings(
         SegmentSettings segments,
         long queueBytes,
         long memoryBytes,
-        long reserveBytes) {
+        long reserveBytes,
+        boolean preallocatesJournal) {
+    /** An upper estimate of the journal space that one idle group occupies after a checkpoint. */
+    static final int JOURNAL_BYTES_PER_GROUP = 512;
+
     private static final long DEFAULT_RESERVE_BYTES = 64L << 20;
     private static final int DIRTY_BYTES_DIVISOR = 8;
     private static final int DIRECT_FRAME_DIVISOR = 64;
@@ -42,9 +47,30 @@ public record LogStoreSettings(
         }
     }
 
+    /** With a preallocated journal. */
+    public LogStoreSettings(
+            int journalFileBytes,
+            int journalFiles,
+            SegmentSettings segments,
+            long queueBytes,
+            long memoryBytes,
+            long reserveBytes) {
+        this(journalFileBytes, journalFiles, segments, queueBytes, memoryBytes, reserveBytes, true);
+    }
+
     /** With a queue of at most 256 MiB, 128 MiB of entries in memory and 64 MiB in reserve. */
     public LogStoreSettings(int journalFileBytes, int journalFiles, SegmentSettings segments) {
         this(journalFileBytes, journalFiles, segments, 256L << 20, 128L << 20, DEFAULT_RESERVE_BYTES);
+    }
+
+    /** The groups that one directory can hold: a checkpoint copies the state of each, which may take a quarter of the journal. */
+    public long maxGroups() {
+        return (long) journalFiles * journalFileBytes / 4 / JOURNAL_BYTES_PER_GROUP;
+    }
+
+    public LogStoreSettings withPreallocatedJournal(boolean enabled) {
+        return new LogStoreSettings(
+                journalFileBytes, journalFiles, segments, queueBytes, memoryBytes, reserveBytes, enabled);
     }
 
     /** Limit on dirty segment data; small relative to the journal, which is delayed while a checkpoint flushes it. */
@@ -76,7 +102,8 @@ public record LogStoreSettings(
                 segments.shareOf(directories),
                 queueBytes,
                 Math.max(1, memoryBytes / directories),
-                reserveBytes);
+                reserveBytes,
+                preallocatesJournal);
     }
 
     JournalSettings journal() {

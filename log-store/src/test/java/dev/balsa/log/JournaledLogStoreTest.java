@@ -11,7 +11,7 @@ import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.crash.DiskOperation;
 import dev.balsa.log.crash.PowerCut;
 import dev.balsa.log.directory.DataDirectory;
-import dev.balsa.log.directory.MetaFile;
+import dev.balsa.log.directory.StoreLayout;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.TestEntries;
 import dev.balsa.log.replica.PartitionLog;
@@ -415,12 +415,13 @@ class JournaledLogStoreTest {
         Path stranger = DIRECTORY.resolve("topics/stranger-0");
         disk.createDirectories(stranger);
         disk.create(stranger.resolve("precious")).close();
-        MetaFile.write(disk, DIRECTORY.resolve("topics/t-0"), descriptor(77, "t", 0));
+        new StoreLayout(DIRECTORY).createDirectory(disk, descriptor(77, "t", 0));
         store = open(SMALL);
         assertEquals(List.of("stranger-0", "t-0"), disk.list(DIRECTORY.resolve("orphans")));
         assertEquals(2, store.recoveryReport().orphans().size());
         assertTrue(disk.exists(DIRECTORY.resolve("orphans/stranger-0/precious")));
-        assertEquals(List.of("meta"), disk.list(DIRECTORY.resolve("topics/t-0")));
+        assertEquals(List.of("meta"), disk.list(DIRECTORY.resolve("orphans/t-0")));
+        assertEquals(List.of(), disk.list(DIRECTORY.resolve("topics")));
         store.close();
     }
 
@@ -540,6 +541,7 @@ class JournaledLogStoreTest {
         JournaledLogStore store = open(SMALL);
         create(store, descriptor(1, "t", 0));
         store.close();
+        new StoreLayout(DIRECTORY).createDirectory(disk, descriptor(1, "t", 0));
         CrashFs intact = disk.afterKill();
         for (String part : List.of("journal", "topics/t-0")) {
             disk = intact.afterKill();

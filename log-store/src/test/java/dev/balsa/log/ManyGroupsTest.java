@@ -31,8 +31,12 @@ class ManyGroupsTest {
             syncs.addAndGet(isParentSync ? 1 : 0);
             return false;
         });
+        // The first entry creates the directory.
+        logs.forEach(log -> fixture.writer().append(log, fixture.write(fixture.data(1, 100))));
+        logs.forEach(log -> log.onCommitted(1));
+        fixture.runUntilIdle();
         for (PartitionLog log : logs) {
-            fixture.fill(log, 1, ENTRIES, 1_000);
+            fixture.fill(log, 2, ENTRIES, 1_000);
         }
         assertTrue(fixture.store().stats().checkpoints() > 0, "the writes exceed the journal's capacity");
         assertEquals(1, syncs.get());

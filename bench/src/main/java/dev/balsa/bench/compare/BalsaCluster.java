@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Three brokers of the built distribution, as {@code balsa up} starts them. */
+/** Three brokers of the built distribution, with a preallocated journal as in production. */
 final class BalsaCluster implements Cluster {
     private static final int BROKERS = 3;
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -19,7 +19,7 @@ final class BalsaCluster implements Cluster {
     private final ProcessCluster processes;
 
     BalsaCluster(Path directory) throws IOException {
-        this.processes = ProcessCluster.in(directory, BROKERS, List.of());
+        this.processes = ProcessCluster.in(directory, BROKERS, List.of("journal.preallocate=true"));
     }
 
     @Override

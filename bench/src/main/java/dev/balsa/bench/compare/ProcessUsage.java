@@ -12,7 +12,7 @@ import java.util.List;
  * @param cpuSeconds user plus system time
  * @param writtenBytes file writes, counted on entering the page cache rather than on reaching the disk
  */
-record ProcessUsage(double cpuSeconds, long writtenBytes) {
+public record ProcessUsage(double cpuSeconds, long writtenBytes) {
     /** USER_HZ, the unit of CPU times in {@code /proc}. */
     private static final double TICKS_PER_SECOND = 100;
 
@@ -21,7 +21,7 @@ record ProcessUsage(double cpuSeconds, long writtenBytes) {
     private static final String WRITTEN = "write_bytes: ";
 
     /** Returns the usage since the processes started. */
-    static ProcessUsage of(List<Long> pids) {
+    public static ProcessUsage of(List<Long> pids) {
         long ticks = 0;
         long bytes = 0;
         for (long pid : pids) {
@@ -35,7 +35,7 @@ record ProcessUsage(double cpuSeconds, long writtenBytes) {
         return new ProcessUsage(ticks / TICKS_PER_SECOND, bytes);
     }
 
-    ProcessUsage since(ProcessUsage before) {
+    public ProcessUsage since(ProcessUsage before) {
         return new ProcessUsage(cpuSeconds - before.cpuSeconds, writtenBytes - before.writtenBytes);
     }
 

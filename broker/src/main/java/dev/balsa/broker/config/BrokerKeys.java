@@ -145,6 +145,13 @@ public final class BrokerKeys {
             ConfigType.number(3, 1_024),
             "16",
             "Number of journal files, which are reused in rotation.");
+    public static final ConfigKey<Boolean> JOURNAL_PREALLOCATE = new ConfigKey<>(
+            "journal.preallocate",
+            ConfigType.flag(),
+            "true",
+            "Create all journal files at startup. If false, the journal starts with one file and grows as data is written:"
+                    + " durability is the same, but a broker whose disk fills up first may stop instead of becoming"
+                    + " read-only. `balsa up` sets false unless it is given another journal option.");
     public static final ConfigKey<Integer> SEGMENT_BYTES = new ConfigKey<>(
             "segment.bytes",
             ConfigType.bytes(1 << 20, 1 << 30),
@@ -300,6 +307,7 @@ public final class BrokerKeys {
             MESSAGE_MAX_BYTES,
             JOURNAL_FILE_BYTES,
             JOURNAL_FILES,
+            JOURNAL_PREALLOCATE,
             SEGMENT_BYTES,
             RETENTION_CHECK_INTERVAL_MS,
             METADATA_SEGMENT_BYTES,

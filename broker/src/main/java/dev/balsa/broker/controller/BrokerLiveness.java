@@ -1,5 +1,6 @@
 package dev.balsa.broker.controller;
 
+import dev.balsa.broker.metadata.BrokerCapacity;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
@@ -10,12 +11,18 @@ import java.util.concurrent.ConcurrentMap;
  */
 public final class BrokerLiveness implements LiveBrokers {
     private final ConcurrentMap<Integer, Long> lastHeartbeatNanos = new ConcurrentHashMap<>();
+    private final ConcurrentMap<Integer, BrokerCapacity> capacities = new ConcurrentHashMap<>();
+    private final BrokerCapacity ownCapacity;
     private final MonotonicClock clock;
     private final long timeoutNanos;
     private volatile long leadingSinceNanos;
 
-    /** @param timeoutNanos a broker without a heartbeat for this long is considered down */
-    public BrokerLiveness(MonotonicClock clock, long timeoutNanos) {
+    /**
+     * @param timeoutNanos a broker without a heartbeat for this long is considered down
+     * @param ownCapacity assumed for brokers that have not reported theirs to this node
+     */
+    public BrokerLiveness(MonotonicClock clock, long timeoutNanos, BrokerCapacity ownCapacity) {
+        this.ownCapacity = ownCapacity;
         this.clock = clock;
         this.timeoutNanos = timeoutNanos;
         this.leadingSinceNanos = clock.nanos() - timeoutNanos;
@@ -31,6 +38,15 @@ public final class BrokerLiveness implements LiveBrokers {
 
     public void onHeartbeat(int brokerId) {
         lastHeartbeatNanos.put(brokerId, clock.nanos());
+    }
+
+    public void onCapacityReported(int brokerId, BrokerCapacity capacity) {
+        capacities.put(brokerId, capacity);
+    }
+
+    @Override
+    public BrokerCapacity capacity(int brokerId) {
+        return capacities.getOrDefault(brokerId, ownCapacity);
     }
 
     @Override

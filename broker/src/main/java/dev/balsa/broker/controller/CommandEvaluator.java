@@ -156,6 +156,7 @@ final class CommandEvaluator {
         }
         Decision decision = newTopic(
                 image, requested.name(), partitions, replicationFactor(image, requested.replicationFactor()), configs);
+        CapacityCheck.require(image, decision.records(), live);
         return requested.validateOnly() ? new Decision(List.of(), decision.result()) : decision;
     }
 
@@ -195,6 +196,7 @@ final class CommandEvaluator {
         PlacementCandidates brokers =
                 PlacementCandidates.select(image, live, unregistered(image), topic.replicationFactor());
         List<MetadataRecord> records = placePartitions(image, brokers, topic, requested.partitions());
+        CapacityCheck.require(image, records, live);
         return new Decision(
                 records, new CommandResult.TopicChanged(topicAfter(image, records, topic.name()), List.of()));
     }

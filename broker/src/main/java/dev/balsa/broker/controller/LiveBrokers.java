@@ -1,9 +1,15 @@
 package dev.balsa.broker.controller;
 
+import dev.balsa.broker.metadata.BrokerCapacity;
+
 /** The active controller's view of which brokers are alive. */
 @FunctionalInterface
 interface LiveBrokers {
     boolean isAlive(int brokerId);
+
+    default BrokerCapacity capacity(int brokerId) {
+        return BrokerCapacity.UNLIMITED;
+    }
 
     /** Returns whether the controller took over so recently that running brokers may not have contacted it yet. */
     default boolean isInGracePeriod() {

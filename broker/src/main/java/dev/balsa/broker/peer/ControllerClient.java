@@ -9,6 +9,7 @@ import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.metadata.BrokerCapacity;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.proto.internal.v1.AllocateProducerIdsRequest;
 import dev.balsa.proto.internal.v1.AutoCreateTopicRequest;
@@ -39,6 +40,7 @@ public final class ControllerClient implements ControllerLink {
     private final ControllerHandler local;
     private final KnownLeaders leaders;
     private final BrokerChannels peers;
+    private final BrokerCapacity capacity;
     private final Supplier<List<Integer>> controllers;
 
     /**
@@ -50,7 +52,9 @@ public final class ControllerClient implements ControllerLink {
             ControllerHandler local,
             KnownLeaders leaders,
             BrokerChannels peers,
-            Supplier<List<Integer>> controllers) {
+            Supplier<List<Integer>> controllers,
+            BrokerCapacity capacity) {
+        this.capacity = capacity;
         this.identity = identity;
         this.local = local;
         this.leaders = leaders;
@@ -85,6 +89,8 @@ public final class ControllerClient implements ControllerLink {
                 .setBrokerId(registration.id())
                 .setIncarnation(registration.incarnation().toString())
                 .setMaxFeatureLevel(registration.features().max())
+                .setMaxReplicas(capacity.maxReplicas())
+                .setMaxPartitions(capacity.maxPartitions())
                 // Controllers that only support feature level 1 derive the cluster status from the disk fields.
                 .setDisk(stats.health())
                 .setDamagedRanges(stats.corruptRanges())

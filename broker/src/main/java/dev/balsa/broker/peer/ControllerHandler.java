@@ -14,6 +14,7 @@ import dev.balsa.broker.controller.ControllerCommand.ReportReplicas;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.BrokerCapacity;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.FeatureRange;
@@ -104,6 +105,10 @@ public final class ControllerHandler {
                     ErrorReason.UNKNOWN_BROKER, "broker " + known.id() + " is registered with other feature levels");
         }
         liveness.onHeartbeat(request.getBrokerId());
+        if (request.getMaxReplicas() > 0) {
+            liveness.onCapacityReported(
+                    known.id(), new BrokerCapacity(request.getMaxReplicas(), request.getMaxPartitions()));
+        }
         observers.accept(known.replicaId());
         BrokerHeartbeatResponse.Builder response =
                 BrokerHeartbeatResponse.newBuilder().setControllerId(identity.brokerId());

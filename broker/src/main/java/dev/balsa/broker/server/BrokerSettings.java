@@ -9,6 +9,7 @@ import dev.balsa.broker.config.ProcessRole;
 import dev.balsa.broker.controller.ControllerSettings;
 import dev.balsa.broker.coordinator.group.decide.GroupSettings;
 import dev.balsa.broker.coordinator.transaction.TransactionSettings;
+import dev.balsa.broker.metadata.BrokerCapacity;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.partition.common.PartitionSettings;
@@ -43,7 +44,7 @@ public final class BrokerSettings {
     private static final int JOURNAL_BLOCK_BYTES = 4 << 10;
     private static final int SEGMENT_INDEX_INTERVAL_BYTES = 16 << 10;
     private static final int MAX_PARTITIONS_PER_TOPIC = 2_000;
-    private static final int MAX_PARTITIONS = 20_000;
+    private static final int MAX_PARTITIONS = 100_000;
     private static final int PRODUCER_ID_BLOCK = 1_000;
     private static final long REGISTRATION_RETRY_MS = 100;
 
@@ -296,6 +297,11 @@ public final class BrokerSettings {
                 FirstAdministrator.read(config, salts));
     }
 
+    BrokerCapacity capacity(long heapBytes) {
+        return BrokerCapacity.of(
+                heapBytes, store().maxGroups() * dataDirectories().size());
+    }
+
     PartitionSettings partition() {
         return PartitionSettings.DEFAULT.withMaxBatchBytes(
                 Math.min(PartitionSettings.MAX_BATCH_BYTES_CAP, config.get(BrokerKeys.JOURNAL_FILE_BYTES) / 2));
@@ -407,11 +413,13 @@ public final class BrokerSettings {
 
     LogStoreSettings store() {
         return new LogStoreSettings(
-                config.get(BrokerKeys.JOURNAL_FILE_BYTES),
-                config.get(BrokerKeys.JOURNAL_FILES),
-                // Ignores the local segment.bytes: all replicas must roll at the same size until a committed entry
-                // changes it.
-                new SegmentSettings(SegmentSettings.DEFAULT.segmentBytes(), SEGMENT_INDEX_INTERVAL_BYTES));
+                        config.get(BrokerKeys.JOURNAL_FILE_BYTES),
+                        config.get(BrokerKeys.JOURNAL_FILES),
+                        // Ignores the local segment.bytes: all replicas must roll at the same size until a committed
+                        // entry
+                        // changes it.
+                        new SegmentSettings(SegmentSettings.DEFAULT.segmentBytes(), SEGMENT_INDEX_INTERVAL_BYTES))
+                .withPreallocatedJournal(config.get(BrokerKeys.JOURNAL_PREALLOCATE));
     }
 
     SessionSettings session() {

@@ -95,7 +95,8 @@ final class ControlPlane {
                 handler,
                 leaders,
                 peerChannels,
-                () -> metadata.image().membership().controllersOr(context.initialControllerIds()));
+                () -> metadata.image().membership().controllersOr(context.initialControllerIds()),
+                context.settings().capacity(context.ports().platform().heapBytes()));
         session = new BrokerSession(
                 identity.brokerId(),
                 registration,

@@ -22,8 +22,8 @@ import java.util.SplittableRandom;
 
 /** Owns the Raft host, the peer transport, and this broker's view of peer addresses and group leaders. */
 final class Replication {
-    private static final int MAX_KNOWN_GROUPS = 100_000;
-    /** One election for each partition of the largest cluster. */
+    private static final int MAX_KNOWN_GROUPS = 200_000;
+
     private static final int MAX_ELECTIONS = 20_000;
 
     final LeadershipTable leaderships;

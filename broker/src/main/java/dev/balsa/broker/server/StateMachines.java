@@ -81,7 +81,10 @@ final class StateMachines {
         topics = new KnownTopics(storage.loaded());
         coordinators = new Coordinators(replication.host, coordinatorPorts());
         transactions = new TransactionCoordinators(replication.host, transactionPorts());
-        liveness = new BrokerLiveness(context.clock(), settings.sessionTimeout().toNanos());
+        liveness = new BrokerLiveness(
+                context.clock(),
+                settings.sessionTimeout().toNanos(),
+                settings.capacity(context.ports().platform().heapBytes()));
         lifecycle = context.resources().add("replica lifecycle", new ReplicaLifecycle(lifecyclePorts()));
 
         // The controller starts last, so that no listener misses a metadata change.

@@ -17,6 +17,7 @@ import dev.balsa.broker.controller.ControllerCommand.RegisterBroker;
 import dev.balsa.broker.controller.ControllerCommand.ReportReplicas;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.BrokerCapacity;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.metadata.ImageBuilder;
@@ -79,6 +80,33 @@ class CommandEvaluatorTest {
         FailureException error = assertThrows(FailureException.class, () -> evaluator.evaluate(image, command));
         assertEquals(reason, error.failure().reason(), error.failure().message());
         assertTrue(error.failure().definitelyNotWritten());
+    }
+
+    @Test
+    void rejectsPartitionsThatABrokerHasNoRoomFor() throws FailureException {
+        BrokerLiveness live = new BrokerLiveness(() -> 0, 1, new BrokerCapacity(100, 200));
+        alive.forEach(live::onHeartbeat);
+        live.onCapacityReported(2, new BrokerCapacity(10, 1_000));
+        CommandEvaluator limited =
+                new CommandEvaluator(ControllerSettings.DEFAULT, live, this::nextId, List.of(1, 2, 3));
+        execute(topic("a", 9, 3));
+
+        limited.evaluate(image, topic("fits", 1, 3));
+        limited.evaluate(image, topic("spread", 3, 1));
+        limited.evaluate(image, new ControllerCommand.CreateInternalTopic("__groups", 16, 3));
+        Map.of(
+                        topic("b", 2, 3),
+                        "broker 2 would host 11 replicas, but its heap and journal hold 10",
+                        new ControllerCommand.AddPartitions("a", 11),
+                        "broker 2 would host 11 replicas",
+                        topic("c", 192, 1),
+                        "the heap of node 1 holds the metadata of 200")
+                .forEach((command, expected) -> {
+                    FailureException error =
+                            assertThrows(FailureException.class, () -> limited.evaluate(image, command));
+                    assertEquals(ErrorReason.INVALID_PARTITIONS, error.failure().reason());
+                    assertTrue(error.failure().message().contains(expected), error.failure()::message);
+                });
     }
 
     @Test
@@ -395,7 +423,7 @@ class CommandEvaluatorTest {
     @Test
     void newControllerGivesBrokersTimeToRegister() throws FailureException {
         AtomicLong nanos = new AtomicLong();
-        BrokerLiveness liveness = new BrokerLiveness(nanos::get, 100);
+        BrokerLiveness liveness = new BrokerLiveness(nanos::get, 100, BrokerCapacity.UNLIMITED);
         liveness.onBecomeLeader();
         assertEquals(ErrorReason.NO_LEADER, rejection(liveness, List.of(4), 1));
         assertEquals(ErrorReason.NO_LEADER, rejection(liveness, List.of(), 4));

@@ -10,6 +10,7 @@ import dev.balsa.broker.controller.ControllerCommand.CreateTopic;
 import dev.balsa.broker.controller.ControllerCommand.DeleteTopic;
 import dev.balsa.broker.controller.ControllerCommand.RegisterBroker;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.BrokerCapacity;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataPublisher;
@@ -99,7 +100,7 @@ class MetadataGroupModelTest {
                     List.of(0, 1, 2),
                     TestState.image(stores[i], groups[i].self),
                     publishers[i],
-                    new BrokerLiveness(() -> 0, 1),
+                    new BrokerLiveness(() -> 0, 1, BrokerCapacity.UNLIMITED),
                     () -> new UUID(seed, ++ids),
                     wallClock,
                     status -> {},

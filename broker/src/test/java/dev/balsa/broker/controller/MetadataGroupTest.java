@@ -11,6 +11,7 @@ import dev.balsa.broker.controller.ControllerCommand.RegisterBroker;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.BrokerCapacity;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.ClusterMembership;
 import dev.balsa.broker.metadata.FeatureRange;
@@ -59,7 +60,7 @@ class MetadataGroupTest {
     private final MemoryStateStore memory = new MemoryStateStore();
     private final MetadataPublisher publisher = new MetadataPublisher(MetadataImage.EMPTY);
     private final List<String> fatal = new ArrayList<>();
-    private final BrokerLiveness liveness = new BrokerLiveness(() -> nowNanos, 3 * SECOND);
+    private final BrokerLiveness liveness = new BrokerLiveness(() -> nowNanos, 3 * SECOND, BrokerCapacity.UNLIMITED);
     private final TestRetention retention = new TestRetention();
     private MetadataGroup controller = start();
 

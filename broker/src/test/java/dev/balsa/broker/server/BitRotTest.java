@@ -8,6 +8,7 @@ import dev.balsa.proto.v1.ClusterBroker;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -51,6 +52,7 @@ class BitRotTest {
         }
         Awaitility.await()
                 .atMost(Duration.ofSeconds(5))
+                .ignoreException(NoSuchFileException.class)
                 .until(() -> segments(1).equals(segments(2))
                         && segments(2).equals(segments(3))
                         && segments(1).values().stream()

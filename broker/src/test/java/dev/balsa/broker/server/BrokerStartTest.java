@@ -140,7 +140,7 @@ class BrokerStartTest {
         try (LocalBrokers brokers = new LocalBrokers(directory, 1, 1)) {
             awaitReady(brokers.start(1));
             brokers.stop(1);
-            for (String part : List.of("journal", "topics")) {
+            for (String part : List.of("journal", "topics", "balsa.replicas")) {
                 delete(brokers.directory(1).resolve(part));
             }
             assertRejected(brokers.options(1), "the metadata log is gone");

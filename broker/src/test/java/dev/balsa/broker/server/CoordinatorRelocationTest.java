@@ -87,8 +87,9 @@ class CoordinatorRelocationTest {
             TransactionalProducer filler = client.init("f".repeat(200), TIMEOUT_MS);
             client.commitOffset(filler, "f".repeat(200), TARGET, 0);
             return INTERNAL.stream()
-                    .noneMatch(
-                            topic -> Files.exists(oldDirectory(brokers, topic).resolve("0".repeat(20) + ".log")));
+                    .map(topic -> oldDirectory(brokers, topic))
+                    .allMatch(files -> Files.exists(files.resolve("manifest"))
+                            && Files.notExists(files.resolve("0".repeat(20) + ".log")));
         });
     }
 

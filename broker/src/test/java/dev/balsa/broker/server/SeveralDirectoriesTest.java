@@ -1,5 +1,6 @@
 package dev.balsa.broker.server;
 
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -73,6 +74,9 @@ class SeveralDirectoriesTest {
     @Test
     void replicasAreSpreadAndKeepTheirDirectoryAcrossRestart() throws Exception {
         List<Path> disks = brokers.directories(1);
+        // A directory appears when the first record reaches a segment.
+        await().until(() ->
+                partitionsIn(disks.get(0)).size() + partitionsIn(disks.get(1)).size() >= PARTITIONS);
         List<String> first = partitionsIn(disks.get(0));
         List<String> second = partitionsIn(disks.get(1));
         assertEquals(PARTITIONS, first.size() + second.size());

@@ -144,11 +144,14 @@ class StateRebuildTest {
             start(brokers, count);
             commit(brokers, "idle", 1);
             produceIdempotently(brokers);
+            String firstSegment = "topics/orders-0/" + "0".repeat(20) + ".log";
+            eventually()
+                    .until(() -> brokers.runningIds().stream()
+                            .allMatch(id -> Files.exists(brokers.directory(id).resolve(firstSegment))));
             alter(brokers, "retention.ms", 1);
             eventually()
                     .until(() -> brokers.runningIds().stream()
-                            .noneMatch(id -> Files.exists(
-                                    brokers.directory(id).resolve("topics/orders-0/" + "0".repeat(20) + ".log"))));
+                            .noneMatch(id -> Files.exists(brokers.directory(id).resolve(firstSegment))));
             truncateLogs(brokers, 20);
             BrokerCalls.create(brokers, 1, "retained", 1, count);
             BrokerCalls.produceWithRetry(brokers, 1, "retained", 0, "value");

@@ -174,6 +174,9 @@ final class LocalCluster {
         lines.add("listener=" + layout.endpoint(brokerId));
         lines.add("peer.listener=" + layout.peerEndpoint(brokerId));
         lines.add("log.dir=" + data.toAbsolutePath());
+        if (configs.keySet().stream().noneMatch(key -> key.startsWith("journal."))) {
+            lines.add("journal.preallocate=false");
+        }
         if (!configs.containsKey(AUTO_CREATE_TOPICS)) {
             lines.add(AUTO_CREATE_TOPICS + "=true");
         }

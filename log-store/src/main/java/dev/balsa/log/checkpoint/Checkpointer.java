@@ -282,11 +282,12 @@ public final class Checkpointer {
             remaining.addLast(group);
             return 0;
         }
-        writeState(group, boundaryLsn, isForced);
-        return 1;
+        // Idle groups need no fsync, so they are not paced.
+        return writeState(group, boundaryLsn, isForced) || isForced ? 1 : 0;
     }
 
-    private void writeState(ReplicaLog group, long copiedBeforeLsn, boolean isForced) throws IOException {
+    /** Returns whether the group had anything to fsync. */
+    private boolean writeState(ReplicaLog group, long copiedBeforeLsn, boolean isForced) throws IOException {
         // Read before the segments: a later log reset makes this state record obsolete.
         int resetCount = group.resetCount();
         // Entries that arrived since the fsync stay in the journal; storing them would need another fsync.
@@ -294,13 +295,15 @@ public final class Checkpointer {
             storeWhatFits(group);
         }
         if (copiedBeforeLsn > 0 && !hasSpaceToCopy(group)) {
-            return;
+            return true;
         }
+        boolean needsSync = !group.segmentState().isDurable();
         replicas.makeDirectoryDurable(group);
         segmentWriter.force(group);
         SegmentPosition position = group.segments().end();
         group.segmentState().pauseForStateRecord();
         submit(new ControlRequest.State(group, position, copiedBeforeLsn, resetCount));
+        return needsSync;
     }
 
     /**

@@ -14,8 +14,9 @@ import java.util.regex.Pattern;
  * <pre>
  * balsa.properties                   directory identity
  * balsa.lock                         held while a broker runs
+ * balsa.replicas                     exists once the journal has held a group
  * journal/&lt;20 digits&gt;.journal
- * topics/&lt;topic&gt;-&lt;partition&gt;/  meta file and segments of a group
+ * topics/&lt;topic&gt;-&lt;partition&gt;/  meta file and segments of a group, unless it is empty
  * orphans/                           directories of no known group; never deleted by Balsa
  * dropped/&lt;group&gt;/             dropped groups pending deletion
  * </pre>
@@ -34,6 +35,11 @@ public record StoreLayout(Path root) {
 
     public Path journal() {
         return root.resolve("journal");
+    }
+
+    /** Reveals a lost journal even if all groups are empty, and therefore have no directory. */
+    public Path replicaMarker() {
+        return root.resolve("balsa.replicas");
     }
 
     public Path topics() {
@@ -75,6 +81,13 @@ public record StoreLayout(Path root) {
                     "the directory name of partition " + partition + " of topic " + topic + " would exceed 255 bytes");
         }
         return name;
+    }
+
+    /** Creates a group's directory and meta file, neither durably. */
+    public void createDirectory(FileIo io, GroupDescriptor descriptor) throws IOException {
+        Path directory = group(descriptor);
+        io.createDirectories(directory);
+        MetaFile.write(io, directory, descriptor);
     }
 
     /** Moves a directory that belongs to no group to {@code orphans} and syncs both parents. */

@@ -21,6 +21,10 @@ public final class Journal implements AutoCloseable {
     /** Once 1/n of the current file is used and spares are low, preallocation is no longer throttled. */
     private static final int URGENT_SPARE_DIVISOR = 4;
 
+    /** A journal that grows on demand allocates this many bytes for each one written. */
+    private static final int GROWTH_FACTOR = 4;
+    /** It needs spares once 1/n of the current file is used: the largest entry takes half, and a quarter is reserved. */
+    private static final int FIRST_SPARE_DIVISOR = 8;
     /** 1/n of the last file is reserved for checkpoints. */
     private static final int CHECKPOINT_RESERVE_DIVISOR = 4;
 
@@ -188,6 +192,17 @@ public final class Journal implements AutoCloseable {
     /** Whether there are fewer files than configured, so that {@link #preallocateSpare} has work. */
     public boolean lacksSpare() {
         return files.needsMoreFiles();
+    }
+
+    /**
+     * Whether the bytes written since startup justify another file, for a journal that grows on demand. It stays far
+     * enough ahead that checkpoints start no earlier than in a preallocated journal.
+     */
+    public boolean hasDemandForSpare() {
+        long fileBytes = (long) files.blocksPerFile() * JournalBlock.BYTES;
+        return files.isPreallocating()
+                || fileCount() <= GROWTH_FACTOR * counters.writtenBytes() / fileBytes
+                || (isLowOnSpares() && usedBlocksInCurrent > files.blocksPerFile() / FIRST_SPARE_DIVISOR);
     }
 
     /** Runs one bounded step of preallocating a spare file; returns the bytes written. */

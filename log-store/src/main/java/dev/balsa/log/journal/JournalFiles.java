@@ -185,6 +185,11 @@ final class JournalFiles {
         return preallocation != null || total() < targetCount;
     }
 
+    /** Background thread only. */
+    boolean isPreallocating() {
+        return preallocation != null;
+    }
+
     /** Runs one bounded preallocation step; returns the bytes written. */
     long preallocateStep() throws IOException {
         if (preallocation == null) {

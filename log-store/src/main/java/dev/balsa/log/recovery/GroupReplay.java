@@ -31,6 +31,12 @@ import org.jspecify.annotations.Nullable;
 public final class GroupReplay {
     private static final long BATCH_BYTES = 1 << 20;
 
+    /** Ensures that the group's directory exists before its first segment is created. */
+    interface DirectoryCreator {
+        void create() throws IOException;
+    }
+
+    private final DirectoryCreator creator;
     private final GroupDescriptor descriptor;
     private final long sinceLsn;
     private final @Nullable LogPrefix reset;
@@ -55,7 +61,9 @@ public final class GroupReplay {
             @Nullable SegmentedLog segments,
             @Nullable LogPrefix reset,
             EntryTail tail,
-            JournalRecovery journal) {
+            JournalRecovery journal,
+            DirectoryCreator creator) {
+        this.creator = creator;
         this.descriptor = state.descriptor();
         this.sinceLsn = state.sinceLsn();
         this.segments = segments;
@@ -154,9 +162,12 @@ public final class GroupReplay {
         if (into == null) {
             return storedEntries;
         }
-        for (EntryTail.Front front = tail.front(commitHint, BATCH_BYTES);
+        for (EntryTail.Front front = tail.front(into, commitHint, BATCH_BYTES);
                 !front.entries().isEmpty();
-                front = tail.front(commitHint, BATCH_BYTES)) {
+                front = tail.front(into, commitHint, BATCH_BYTES)) {
+            if (!into.hasSegments()) {
+                creator.create();
+            }
             front.moveTo(into);
             tail.removeThrough(front.entries().getLast().index());
             storedEntries += front.entries().size();
@@ -229,6 +240,7 @@ public final class GroupReplay {
     /** Replaces the old segments if the log was reset. Call only after the journal is resumed. */
     void applyReset(SegmentPool pool, Path directory) throws IOException {
         if (segments == null) {
+            creator.create();
             segments = SegmentedLog.resetTo(pool, descriptor.group(), directory, resetPrefix());
         }
     }

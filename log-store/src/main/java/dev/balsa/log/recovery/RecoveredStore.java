@@ -44,8 +44,11 @@ public record RecoveredStore(
             ParallelIo directories)
             throws IOException {
         StoreLayout layout = new StoreLayout(directory);
-        long owner = DataDirectory.readIdentity(io, directory).journalOwner();
-        SegmentPool pool = new SegmentPool(io, segments);
+        DataDirectory.Identity identity = DataDirectory.readIdentity(io, directory);
+        long owner = identity.journalOwner();
+        // The other half of the process's descriptors is left for reads and connections.
+        SegmentPool pool = new SegmentPool(
+                io, segments, io.maxOpenFiles() / 2 / identity.directories().size());
         LongAdder tailBytes = new LongAdder();
         try (JournalRecovery journalRecovery =
                 JournalRecovery.open(io, layout.journal(), journalSettings, owner, threads)) {
@@ -59,7 +62,7 @@ public record RecoveredStore(
                     threads,
                     directories);
             try {
-                List<Group> groups = threads.map(recovery.recover(), replay -> new Group(replay, replay.finish()));
+                List<Group> groups = recovery.recover();
                 Journal journal = journalRecovery.resume();
                 finishRecovery(recovery, journal);
                 io.syncDirectory(layout.root());

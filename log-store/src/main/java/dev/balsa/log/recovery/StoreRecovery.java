@@ -18,6 +18,7 @@ import dev.balsa.raft.runtime.GroupDescriptor;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -33,6 +34,8 @@ import org.jspecify.annotations.Nullable;
  * Idempotent across crashes.
  */
 final class StoreRecovery {
+    private static final int SLICE_GROUPS = 64;
+
     private final FileIo io;
     private final StoreLayout layout;
     private final SegmentPool pool;
@@ -50,6 +53,7 @@ final class StoreRecovery {
     private final Map<GroupId, Long> dropped = new TreeMap<>();
 
     private final Map<GroupId, GroupReplay> replays = new TreeMap<>();
+    private final Set<GroupReplay> replayedInChunk = new LinkedHashSet<>();
     private final List<Path> orphans = new ArrayList<>();
     /** Groups with direct-to-segment entries. */
     private final Set<GroupId> withDirectEntries = new TreeSet<>();
@@ -81,14 +85,26 @@ final class StoreRecovery {
     }
 
     /** Replays the journal and returns the groups by id. Nothing may be acknowledged before the journal is resumed. */
-    List<GroupReplay> recover() throws IOException {
+    List<RecoveredStore.Group> recover() throws IOException {
         readCatalog();
         io.createDirectories(layout.topics());
         matchDirectories();
         openAll();
-        List<GroupReplay> all = List.copyOf(replays.values());
-        journal.replay(memoryBytes, this::replay, () -> cpuThreads.map(all, GroupReplay::store));
-        return all;
+        journal.replay(memoryBytes, this::replay, () -> {
+            write(List.copyOf(replayedInChunk), GroupReplay::store);
+            replayedInChunk.clear();
+        });
+        return write(List.copyOf(replays.values()), replay -> new RecoveredStore.Group(replay, replay.finish()));
+    }
+
+    /** Runs a task that writes segments for each group, in slices that bound the number of open files. */
+    private <R> List<R> write(List<GroupReplay> groups, ParallelIo.Task<GroupReplay, R> task) throws IOException {
+        List<R> results = new ArrayList<>();
+        for (int from = 0; from < groups.size(); from += SLICE_GROUPS) {
+            results.addAll(cpuThreads.map(groups.subList(from, Math.min(groups.size(), from + SLICE_GROUPS)), task));
+            pool.forceExcess(ioThreads);
+        }
+        return results;
     }
 
     private void openAll() throws IOException {
@@ -121,8 +137,10 @@ final class StoreRecovery {
     }
 
     private void readCatalog() throws IOException {
-        if (journal.isUnused() && !io.list(layout.topics()).isEmpty()) {
-            throw new IOException(layout.journal() + " holds no journal, but " + layout.topics()
+        if (journal.isUnused()
+                && (io.exists(layout.replicaMarker())
+                        || !io.list(layout.topics()).isEmpty())) {
+            throw new IOException(layout.journal() + " holds no journal, but " + layout.root()
                     + " holds partitions: the journal was removed, and with it votes and acknowledged entries. Put the files back;"
                     + " otherwise start with an empty directory and let the broker join as a new replica.");
         }
@@ -207,6 +225,7 @@ final class StoreRecovery {
     void applyResets() throws IOException {
         for (GroupReplay replay : replays.values()) {
             replay.applyReset(pool, layout.group(replay.descriptor()));
+            pool.forceExcess(ioThreads);
         }
     }
 
@@ -250,16 +269,14 @@ final class StoreRecovery {
         GroupDescriptor descriptor = state.descriptor();
         Path directory = layout.group(descriptor);
         boolean empty = state.position().segmentBaseOffset() < 0;
-        if (!io.exists(directory)) {
-            if (!empty) {
-                throw new IOException(directory + " is missing, but the journal says that " + descriptor.group()
-                        + " has entries up to index " + state.position().lastIndex()
-                        + " there. Put the directory back; otherwise start with an empty data directory and let the broker join as a new"
-                        + " replica.");
-            }
-            io.createDirectories(directory);
+        boolean exists = io.exists(directory);
+        if (!exists && !empty) {
+            throw new IOException(directory + " is missing, but the journal says that " + descriptor.group()
+                    + " has entries up to index " + state.position().lastIndex()
+                    + " there. Put the directory back; otherwise start with an empty data directory and let the broker join as a new"
+                    + " replica.");
         }
-        if (!withMetaFile.contains(descriptor.group())) {
+        if (exists && !withMetaFile.contains(descriptor.group())) {
             MetaFile.write(io, directory, descriptor);
         }
         LogPrefix reset = resets.get(descriptor.group());
@@ -270,13 +287,19 @@ final class StoreRecovery {
                 segments.keepDirectEntries();
             }
         }
-        return new GroupReplay(state, segments, reset, new EntryTail(tailBytes), journal);
+        GroupReplay.DirectoryCreator creator = () -> {
+            if (!exists) {
+                layout.createDirectory(io, descriptor);
+            }
+        };
+        return new GroupReplay(state, segments, reset, new EntryTail(tailBytes), journal, creator);
     }
 
     private void replay(long lsn, JournalRecord record) throws IOException {
         GroupReplay group = replays.get(record.group());
         if (group != null) {
             group.replay(lsn, record);
+            replayedInChunk.add(group);
         } else if (!(record instanceof JournalRecord.Checkpoint) && !dropped.containsKey(record.group())) {
             throw journal.inconsistency(
                     "frame " + lsn + " has records of " + record.group() + ", which has no creation record");

@@ -2,6 +2,7 @@ package dev.balsa.log.replica;
 
 import dev.balsa.log.segment.SegmentedLog;
 import dev.balsa.raft.log.Entry;
+import dev.balsa.raft.log.EntryKind;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -37,7 +38,13 @@ public final class EntryTail {
         }
     }
 
-    private final Deque<Slot> slots = new ArrayDeque<>();
+    /**
+     * The no-op entries that a log may hold before it needs a segment. Every election appends one, so an empty partition
+     * has no files until it has had this many leaders.
+     */
+    private static final int MAX_ENTRIES_WITHOUT_SEGMENT = 8;
+
+    private final Deque<Slot> slots = new ArrayDeque<>(1);
     /** A LongAdder avoids cache-line contention between the two threads that update it on every write. */
     private final LongAdder total;
     /** Set with the lock, read without it. */
@@ -78,13 +85,29 @@ public final class EntryTail {
         truncate(0);
     }
 
-    /** Entries from the front up to {@code toIndex}, up to {@code maxBytes} but at least one if there is one. */
-    public synchronized Front front(long toIndex, long maxBytes) {
+    /**
+     * The next entries for these segments: from the front up to {@code toIndex}, up to {@code maxBytes} but at least one
+     * if there is one. None while the log is too small to need a segment.
+     */
+    public synchronized Front front(SegmentedLog segments, long toIndex, long maxBytes) {
         Slot first = slots.peekFirst();
-        if (first == null) {
+        if (first == null || !(segments.hasSegments() || needsSegment(toIndex))) {
             return Front.NONE;
         }
         return new Front(select(0, toIndex, maxBytes, slot -> slot.isDirect() == first.isDirect()), first.isDirect());
+    }
+
+    private boolean needsSegment(long toIndex) {
+        int count = 0;
+        for (Slot slot : slots) {
+            if (slot.entry().index() > toIndex) {
+                break;
+            }
+            if (slot.entry().kind() != EntryKind.NOOP || ++count > MAX_ENTRIES_WITHOUT_SEGMENT) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Entries from {@code fromIndex} on, up to {@code maxBytes} but at least one if there is one. */

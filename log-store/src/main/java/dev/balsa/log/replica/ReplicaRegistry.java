@@ -14,9 +14,9 @@ import dev.balsa.raft.runtime.GroupDescriptor;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +33,16 @@ public final class ReplicaRegistry {
     private final ReplicaLog.Host host;
     private final Map<GroupId, ReplicaLog> groups = new ConcurrentSkipListMap<>();
     private final Map<GroupId, ReplicaLog> droppedGroups = new ConcurrentSkipListMap<>();
+
+    private final Map<DirectoryName, ReplicaLog> owners = new ConcurrentHashMap<>();
+    private boolean areNamesDurable;
+    private boolean isMarked;
+
+    private record DirectoryName(String topic, int partition) {
+        DirectoryName(GroupDescriptor descriptor) {
+            this(descriptor.topic(), descriptor.partition());
+        }
+    }
 
     public ReplicaRegistry(FileIo io, StoreLayout layout, SegmentPool pool, LongAdder tailBytes, ReplicaLog.Host host) {
         this.io = io;
@@ -58,12 +68,12 @@ public final class ReplicaRegistry {
 
     public void add(ReplicaLog group) {
         groups.put(group.descriptor().group(), group);
+        owners.put(new DirectoryName(group.descriptor()), group);
     }
 
     /** Rejects a descriptor that differs from its group's existing one, or whose directory another group owns. */
     public void requireNoConflict(List<GroupDescriptor> descriptors) throws IOException {
-        Map<Path, ReplicaLog> owners = new HashMap<>();
-        groups.values().forEach(group -> owners.put(layout.group(group.descriptor()), group));
+
         for (GroupDescriptor descriptor : descriptors) {
             ReplicaLog existing = groups.get(descriptor.group());
             if (existing != null && !existing.descriptor().equals(descriptor)) {
@@ -71,7 +81,7 @@ public final class ReplicaRegistry {
                         descriptor.group() + " already exists as " + existing.descriptor() + ", not as " + descriptor);
             }
             Path directory = layout.group(descriptor);
-            ReplicaLog owner = owners.get(directory);
+            ReplicaLog owner = owners.get(new DirectoryName(descriptor));
             if (owner != null && owner != existing) {
                 throw new IOException("the directory " + directory.getFileName() + " belongs to "
                         + owner.descriptor().group() + "; drop that group before " + descriptor.group()
@@ -80,17 +90,14 @@ public final class ReplicaRegistry {
         }
     }
 
-    /**
-     * Creates the files before the journal record, so that a failure leaves no record; a crash in between leaves an
-     * orphan directory.
-     */
+    /** Creates an empty log, which has no files before {@link #createDirectory}. The journal record must follow. */
     public ReplicaLog createLog(GroupDescriptor descriptor) throws IOException {
+        mark();
         Path directory = layout.group(descriptor);
         if (io.exists(directory)) {
             StoreLayout.moveAside(io, directory, layout.orphans());
         }
-        io.createDirectories(directory);
-        MetaFile.write(io, directory, descriptor);
+
         SegmentedLog segments = SegmentedLog.open(pool, descriptor.group(), directory, SegmentPosition.EMPTY);
         return new ReplicaLog(
                 descriptor,
@@ -102,8 +109,27 @@ public final class ReplicaRegistry {
                 host);
     }
 
+    private void mark() throws IOException {
+        if (!isMarked) {
+            if (!io.exists(layout.replicaMarker())) {
+                io.create(layout.replicaMarker()).close();
+            }
+            io.syncDirectory(layout.root());
+            isMarked = true;
+        }
+    }
+
+    /** Creates the directory of a group that is about to get its first segment; otherwise does nothing. */
+    public void createDirectory(ReplicaLog group) throws IOException {
+        if (!group.segments().hasSegments()) {
+            areNamesDurable = false;
+            layout.createDirectory(io, group.descriptor());
+        }
+    }
+
     /** Replaces the group's segments by an empty log that follows the prefix. */
     public void resetSegments(ReplicaLog group, LogPrefix prefix) throws IOException {
+        createDirectory(group);
         group.segments().close();
         GroupDescriptor descriptor = group.descriptor();
         group.segmentState()
@@ -115,6 +141,7 @@ public final class ReplicaRegistry {
     public void drop(ReplicaLog group) {
         droppedGroups.put(group.descriptor().group(), group);
         groups.remove(group.descriptor().group());
+        owners.remove(new DirectoryName(group.descriptor()), group);
         group.drop();
     }
 
@@ -127,20 +154,22 @@ public final class ReplicaRegistry {
         droppedGroups.remove(id);
     }
 
-    /** Fsyncs the directory and meta file of a group, unless they are already durable. */
+    /** Fsyncs the directory and meta file of a group, unless they are already durable or not needed yet. */
     public void makeDirectoryDurable(ReplicaLog group) throws IOException {
-        if (!group.segmentState().directoryDurable) {
-            makeNamesDurable(List.of(group));
-            forceMeta(group);
-        }
+        makeDirectoriesDurable(List.of(group), ParallelIo.sequential());
     }
 
     /** As {@link #makeDirectoryDurable}, with the fsyncs in parallel. */
     public void makeDirectoriesDurable(List<ReplicaLog> batch, ParallelIo syncs) throws IOException {
         List<ReplicaLog> created = batch.stream()
-                .filter(group -> !group.segmentState().directoryDurable)
+                .filter(group -> group.segmentState().needsDirectorySync())
                 .toList();
-        makeNamesDurable(created);
+        // Once for all new directories: a topic can add a thousand, and every extra fsync delays the journal.
+        if (!created.isEmpty() && !areNamesDurable) {
+            io.syncDirectory(layout.topics());
+            io.syncDirectory(layout.root());
+            areNamesDurable = true;
+        }
         syncs.map(created, this::forceMeta);
     }
 
@@ -148,20 +177,5 @@ public final class ReplicaRegistry {
         MetaFile.force(io, layout.group(group.descriptor()));
         group.segmentState().directoryDurable = true;
         return group;
-    }
-
-    /**
-     * Syncs the parent directories once for all existing groups. A new topic can add a thousand groups, and every extra
-     * fsync delays the journal.
-     */
-    private void makeNamesDurable(List<ReplicaLog> created) throws IOException {
-        if (created.stream().allMatch(group -> group.segmentState().nameDurable)) {
-            return;
-        }
-        // Copied before the fsync; a group is registered only after its directory exists.
-        List<ReplicaLog> existing = List.copyOf(groups.values());
-        io.syncDirectory(layout.topics());
-        io.syncDirectory(layout.root());
-        existing.forEach(group -> group.segmentState().nameDurable = true);
     }
 }

@@ -19,14 +19,13 @@ public final class SegmentState {
     private long directBytes;
     private boolean paused;
 
-    /** The parent directories are synced; the contents may not be. */
-    boolean nameDurable;
-
-    /** The meta file is synced too. */
+    /** The directory, its name and its meta file are synced. */
     boolean directoryDurable;
 
     SegmentState(ReplicaLog log, RecoveredLog recovered) {
         this.log = log;
+        // A checkpoint names a segment only after its directory is durable.
+        this.directoryDurable = log.checkpointed.baseOffset() >= 0;
         this.reportedIndex = recovered.storedIndex();
         this.reportedStartIndex = recovered.baseId().index();
     }
@@ -37,7 +36,7 @@ public final class SegmentState {
         if (log.pendingTruncations.get() > 0 || log.pendingReset.get() != null) {
             return EntryTail.Front.NONE;
         }
-        return log.tail.front(commitIndex, maxBytes);
+        return log.tail.front(log.segments, commitIndex, maxBytes);
     }
 
     public void onStored(long index) {
@@ -103,6 +102,15 @@ public final class SegmentState {
 
     public void addUnforcedBytes(long bytes) {
         unforcedBytes += bytes;
+    }
+
+    /** Whether a state record could be written without an fsync. */
+    public boolean isDurable() {
+        return log.segments.isForced() && !needsDirectorySync();
+    }
+
+    boolean needsDirectorySync() {
+        return !directoryDurable && log.segments.hasSegments();
     }
 
     public void force() throws IOException {

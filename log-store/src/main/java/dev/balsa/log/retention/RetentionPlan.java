@@ -13,8 +13,6 @@ import java.util.List;
 public record RetentionPlan(long rollSegmentBytes, long logStartOffset) {
     public static final long NONE = -1;
 
-    private static final RetentionPlan NOTHING = new RetentionPlan(NONE, NONE);
-
     public boolean rolls() {
         return rollSegmentBytes != NONE;
     }
@@ -34,7 +32,8 @@ public record RetentionPlan(long rollSegmentBytes, long logStartOffset) {
             long effectiveSegmentBytes,
             long nowMs) {
         if (extents.isEmpty()) {
-            return NOTHING;
+            return new RetentionPlan(
+                    policy.segmentBytes() != effectiveSegmentBytes ? policy.segmentBytes() : NONE, NONE);
         }
         SegmentExtent active = extents.getLast();
         boolean isAged = active.holdsRecord()

@@ -1,14 +1,20 @@
 package dev.balsa.log.scrub;
 
 import dev.balsa.log.replica.ReplicaLog;
+import dev.balsa.raft.GroupId;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
@@ -24,6 +30,10 @@ public final class Scrubber {
     /** Rate for logs with a failed read, where a reader is waiting for the repair. */
     private static final long URGENT_BYTES_PER_SECOND = 64 << 20;
 
+    private static final int LOGS_PER_FILE_CHECK = 256;
+    /** Opening a file counts as reading this much, which throttles a pass over many small logs. */
+    private static final long MIN_STEP_BYTES = 8 << 10;
+
     private static final long PASS_NANOS = TimeUnit.HOURS.toNanos(1);
 
     private final Supplier<Collection<ReplicaLog>> groups;
@@ -34,6 +44,8 @@ public final class Scrubber {
 
     private final AtomicLong readBytes = new AtomicLong();
     private final AtomicLong passes = new AtomicLong();
+    private final Map<GroupId, ReplicaLog> corrupt = new ConcurrentSkipListMap<>();
+    private Iterator<ReplicaLog> unchecked = Collections.emptyIterator();
     private long nextNanos;
     private boolean passStarted;
 
@@ -47,15 +59,39 @@ public final class Scrubber {
         suspects.add(group);
     }
 
-    /** Gives priority to logs that have lost a segment file, which the next pass would find up to an hour later. */
+    /**
+     * Gives priority to logs that have lost a segment file, which the next pass would find up to an hour later. Each call
+     * checks a bounded number of logs, and the next continues after them.
+     */
     public void findDeletedSegments() throws IOException {
-        for (ReplicaLog group : groups.get()) {
+        corrupt.values().removeIf(group -> !isCorrupt(group));
+        if (!unchecked.hasNext()) {
+            unchecked = groups.get().iterator();
+        }
+        for (int i = 0; i < LOGS_PER_FILE_CHECK && unchecked.hasNext(); i++) {
+            ReplicaLog group = unchecked.next();
             if (!group.isDropped()
                     && group.pendingReset() == null
                     && group.segments().hasUnreportedMissingFile()) {
                 suspects.add(group);
             }
         }
+    }
+
+    /** Adds the log to {@link #corruptLogs} if it has corrupt ranges. Only recovery and scrubbing find new ones. */
+    public void trackCorruption(ReplicaLog group) {
+        if (isCorrupt(group)) {
+            corrupt.put(group.descriptor().group(), group);
+        }
+    }
+
+    /** The logs with unrepaired ranges, by group id. Thread-safe. */
+    public List<ReplicaLog> corruptLogs() {
+        return corrupt.values().stream().filter(Scrubber::isCorrupt).toList();
+    }
+
+    private static boolean isCorrupt(ReplicaLog group) {
+        return !group.isDropped() && !group.corruption().isEmpty();
     }
 
     /** Bytes scrubbed since the store was opened. Thread-safe. */
@@ -87,7 +123,7 @@ public final class Scrubber {
         }
         if (pass.isEmpty() && !passStarted) {
             passStarted = true;
-            pass.addAll(groups.get());
+            groups.get().stream().filter(one -> one.segments().hasSegments()).forEach(pass::add);
         }
         ReplicaLog group = pass.peekFirst();
         if (group == null) {
@@ -96,9 +132,7 @@ public final class Scrubber {
             nextNanos = nowNanos + PASS_NANOS;
             return PASS_NANOS;
         }
-        long bytes = group.isDropped() || group.pendingReset() != null
-                ? 0
-                : group.segments().scrub(STEP_BYTES);
+        long bytes = scrub(group);
         readBytes.addAndGet(bytes);
         if (bytes == 0) {
             pass.removeFirst();
@@ -106,7 +140,19 @@ public final class Scrubber {
             urgent.remove(group);
         }
         long bytesPerSecond = urgent.contains(group) ? URGENT_BYTES_PER_SECOND : BYTES_PER_SECOND;
-        nextNanos = nowNanos + bytes * TimeUnit.SECONDS.toNanos(1) / bytesPerSecond;
+        long chargedBytes = bytes == 0 ? 0 : Math.max(MIN_STEP_BYTES, bytes);
+        nextNanos = nowNanos + chargedBytes * TimeUnit.SECONDS.toNanos(1) / bytesPerSecond;
         return Math.max(0, nextNanos - nowNanos);
+    }
+
+    private long scrub(ReplicaLog group) throws IOException {
+        if (group.isDropped() || group.pendingReset() != null) {
+            return 0;
+        }
+        try {
+            return group.segments().scrub(STEP_BYTES);
+        } finally {
+            trackCorruption(group);
+        }
     }
 }

@@ -165,6 +165,10 @@ final class ActiveSegment {
         }
     }
 
+    boolean isForced() {
+        return unforced == null;
+    }
+
     /** Releases the file. Unsynced bytes may be lost. */
     void close() throws IOException {
         if (unforced != null) {

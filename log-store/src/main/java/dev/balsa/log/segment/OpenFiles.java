@@ -5,10 +5,12 @@ import dev.balsa.log.io.FileIo;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedSet;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,9 +24,11 @@ final class OpenFiles {
     /** @param direct opened with {@link FileIo#openDirect}, which needs a separate descriptor */
     private record Key(SegmentDirectory owner, Path path, boolean direct) {}
 
-    private final Map<Key, OpenFile> files = new LinkedHashMap<>(16, 0.75f, true);
-    /** Number of cached files without a lease; eviction is skipped when it is 0. */
-    private int idle;
+    private final Map<Key, OpenFile> files = new HashMap<>();
+    /** Lets a log close without visiting the files of all others. */
+    private final Map<SegmentDirectory, Set<OpenFile>> byOwner = new HashMap<>();
+    /** The cached files without a lease, least recently used first. */
+    private final SequencedSet<OpenFile> idle = new LinkedHashSet<>();
 
     OpenFiles(FileIo io, int maxOpen) {
         this.io = io;
@@ -60,11 +64,13 @@ final class OpenFiles {
     }
 
     private static final class OpenFile {
+        final Key key;
         final FileHandle handle;
         int leases;
         boolean invalidated;
 
-        OpenFile(FileHandle handle) {
+        OpenFile(Key key, FileHandle handle) {
+            this.key = key;
             this.handle = handle;
         }
     }
@@ -96,7 +102,7 @@ final class OpenFiles {
         List<FileHandle> unused = new ArrayList<>();
         synchronized (files) {
             for (boolean direct : new boolean[] {false, true}) {
-                OpenFile file = files.remove(new Key(owner, path, direct));
+                OpenFile file = files.get(new Key(owner, path, direct));
                 if (file != null) {
                     invalidate(file, unused);
                 }
@@ -109,13 +115,7 @@ final class OpenFiles {
     void invalidateAll(SegmentDirectory owner) throws IOException {
         List<FileHandle> unused = new ArrayList<>();
         synchronized (files) {
-            for (Iterator<Map.Entry<Key, OpenFile>> each = files.entrySet().iterator(); each.hasNext(); ) {
-                Map.Entry<Key, OpenFile> entry = each.next();
-                if (entry.getKey().owner == owner) {
-                    each.remove();
-                    invalidate(entry.getValue(), unused);
-                }
-            }
+            List.copyOf(byOwner.getOrDefault(owner, Set.of())).forEach(file -> invalidate(file, unused));
         }
         closeAll(unused);
     }
@@ -123,8 +123,7 @@ final class OpenFiles {
     void close() throws IOException {
         List<FileHandle> unused = new ArrayList<>();
         synchronized (files) {
-            files.values().forEach(file -> invalidate(file, unused));
-            files.clear();
+            List.copyOf(files.values()).forEach(file -> invalidate(file, unused));
         }
         closeAll(unused);
     }
@@ -146,9 +145,9 @@ final class OpenFiles {
             OpenFile file = files.get(key);
             boolean first = file == null;
             if (file == null) {
-                file = new OpenFile(opened);
+                file = new OpenFile(key, opened);
                 files.put(key, file);
-                idle++;
+                byOwner.computeIfAbsent(key.owner, _ -> new LinkedHashSet<>()).add(file);
             }
             lease = acquire(file);
             unused = first ? evict() : List.of(opened);
@@ -159,7 +158,7 @@ final class OpenFiles {
 
     private Lease acquire(OpenFile file) {
         if (file.leases++ == 0) {
-            idle--;
+            idle.remove(file);
         }
         return new Lease(file);
     }
@@ -168,28 +167,24 @@ final class OpenFiles {
         if (file.invalidated) {
             return List.of(file.handle);
         }
-        idle++;
+        idle.add(file);
         return evict();
     }
 
     private List<FileHandle> evict() {
         List<FileHandle> unused = new ArrayList<>();
-        Iterator<OpenFile> each = files.values().iterator();
-        while (files.size() > maxOpen && idle > 0) {
-            OpenFile file = each.next();
-            if (file.leases == 0) {
-                each.remove();
-                idle--;
-                unused.add(file.handle);
-            }
+        while (files.size() > maxOpen && !idle.isEmpty()) {
+            invalidate(idle.getFirst(), unused);
         }
         return unused;
     }
 
     private void invalidate(OpenFile file, List<FileHandle> unused) {
         file.invalidated = true;
+        files.remove(file.key);
+        byOwner.computeIfPresent(file.key.owner, (_, owned) -> owned.remove(file) && owned.isEmpty() ? null : owned);
         if (file.leases == 0) {
-            idle--;
+            idle.remove(file);
             unused.add(file.handle);
         }
     }

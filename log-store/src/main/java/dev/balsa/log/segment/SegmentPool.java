@@ -1,6 +1,7 @@
 package dev.balsa.log.segment;
 
 import dev.balsa.log.io.FileIo;
+import dev.balsa.log.io.ParallelIo;
 import java.io.IOException;
 
 /**
@@ -30,13 +31,30 @@ public final class SegmentPool implements AutoCloseable {
 
     final BufferPool writeBuffers;
 
+    final UnforcedLogs unforced;
+
+    /** Creates a pool in which any number of logs may have unsynced bytes. */
     public SegmentPool(FileIo io, SegmentSettings settings) {
+        this(io, settings, Long.MAX_VALUE);
+    }
+
+    /** @param maxUnforcedLogs the number of logs with unsynced bytes above which {@link #forceExcess} acts */
+    public SegmentPool(FileIo io, SegmentSettings settings, long maxUnforcedLogs) {
         this.io = io;
+        this.unforced = new UnforcedLogs(maxUnforcedLogs);
         this.settings = settings;
         int writeBytes = Math.clamp(settings.segmentBytes(), MIN_WRITE_BUFFER_BYTES, MAX_WRITE_BUFFER_BYTES);
         this.writeBuffers = BufferPool.direct(writeBytes & -FileIo.BLOCK_BYTES, SPARE_WRITE_BUFFERS);
         this.files = new OpenFiles(io, settings.maxOpenFiles());
         this.indexes = new IndexCache(settings.indexCacheBytes());
+    }
+
+    /**
+     * Frees file descriptors by syncing the least recently written logs, if too many have unsynced bytes. No other thread
+     * may be writing to a log of this pool.
+     */
+    public void forceExcess(ParallelIo syncs) throws IOException {
+        unforced.forceExcess(syncs);
     }
 
     /** Closes every file. Close the pool's logs first. */

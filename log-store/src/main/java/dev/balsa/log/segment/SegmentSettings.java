@@ -5,7 +5,8 @@ package dev.balsa.log.segment;
  *
  * @param segmentBytes a segment with at least one record rolls before it would exceed this size
  * @param indexIntervalBytes minimum distance between sparse index rows
- * @param maxOpenFiles open files cached per pool; files being read or awaiting fsync may exceed it
+ * @param maxOpenFiles open files cached per pool; files being read or awaiting fsync may exceed it, the latter up
+ *     to half of the process's limit
  * @param indexCacheBytes memory per pool for the indexes of closed segments
  * @param indexFlushBytes growth of the active segment after which its index file is rewritten; bounds the recovery scan
  */

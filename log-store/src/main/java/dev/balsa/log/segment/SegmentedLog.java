@@ -53,10 +53,11 @@ public final class SegmentedLog implements AutoCloseable {
     }
 
     /**
-     * Opens the segments in an existing directory and discards all data beyond {@code checkpoint}, the last position
+     * Opens the segments in a directory and discards all data beyond {@code checkpoint}, the last position
      * known to be durable. Earlier corruption is reported by {@link #corruption}, not truncated.
      *
-     * @param checkpoint {@link SegmentPosition#EMPTY} for a log that has never been forced
+     * @param checkpoint {@link SegmentPosition#EMPTY} for a log that has never been forced; its directory must
+     *     exist before the first append
      * @throws IOException if the files are unreadable or belong to another group
      */
     public static SegmentedLog open(SegmentPool pool, GroupId group, Path directory, SegmentPosition checkpoint)
@@ -87,7 +88,9 @@ public final class SegmentedLog implements AutoCloseable {
         files.leftovers.delete();
         ActiveSegment active = ActiveSegment.create(files, new SegmentHeader(group, prefix));
         SegmentLoader.Result opened = new SegmentLoader.Result(List.of(), active, List.of(), true, true);
-        return new SegmentedLog(files, group, opened, active.end());
+        SegmentedLog log = new SegmentedLog(files, group, opened, active.end());
+        pool.unforced.onWritten(log);
+        return log;
     }
 
     /**
@@ -112,6 +115,7 @@ public final class SegmentedLog implements AutoCloseable {
     private void add(List<Entry> entries, Appender appender) throws IOException {
         requireUsable();
         view.requireContinuation(entries, directory.path());
+        directory.pool.unforced.onWritten(this);
         int from = 0;
         while (from < entries.size()) {
             ActiveSegment segment = active;
@@ -145,6 +149,9 @@ public final class SegmentedLog implements AutoCloseable {
     public void endReplay() throws IOException {
         if (active != null) {
             active.truncateLeftovers();
+            if (!active.isForced()) {
+                directory.pool.unforced.onWritten(this);
+            }
         }
         directoryChanged |= directory.leftovers.delete();
     }
@@ -192,7 +199,30 @@ public final class SegmentedLog implements AutoCloseable {
             forceDirectory();
             directoryChanged = false;
         }
+        directory.pool.unforced.forget(this);
         directoryChanged = deleteRetired();
+    }
+
+    /** Fsyncs and releases the files with unsynced bytes. Unlike {@link #force}, it leaves their names unsynced. */
+    void forceOpenFiles() throws IOException {
+        requireUsable();
+        for (ActiveSegment segment : rolled) {
+            segment.force(this::forceFile);
+        }
+        if (active != null) {
+            active.force(this::forceFile);
+        }
+        directory.pool.unforced.forget(this);
+    }
+
+    /** Whether the log has not changed since {@link #force}. Writer only. */
+    public boolean isForced() {
+        return rolled.isEmpty() && (active == null || active.isForced()) && !directoryChanged && !manifestStale;
+    }
+
+    /** Whether a segment exists. Until then the log needs no directory. */
+    public boolean hasSegments() {
+        return view.active() != null;
     }
 
     /**
@@ -474,6 +504,7 @@ public final class SegmentedLog implements AutoCloseable {
         if (active != null) {
             active.close();
         }
+        directory.pool.unforced.forget(this);
         directory.close();
     }
 

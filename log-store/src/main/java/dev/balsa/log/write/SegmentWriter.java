@@ -32,6 +32,12 @@ public final class SegmentWriter {
 
     /** Follow-up work that the store performs for the segment writer. */
     public interface Callbacks {
+        /** Creates the group's directory unless it has segments. */
+        void createDirectory(ReplicaLog group) throws IOException;
+
+        /** Fsyncs other groups if too many keep a file open for their unsynced bytes. */
+        void limitOpenFiles() throws IOException;
+
         /** Replaces the group's segments by an empty log that follows the prefix. */
         void resetSegments(ReplicaLog group, LogPrefix prefix) throws IOException;
 
@@ -173,6 +179,7 @@ public final class SegmentWriter {
         if (state.awaitsCheckpointToRetire() || needsCheckpointForDirectWrites(group)) {
             callbacks.requestCheckpoint(group);
         }
+        callbacks.limitOpenFiles();
     }
 
     /**
@@ -187,6 +194,7 @@ public final class SegmentWriter {
     }
 
     private void move(ReplicaLog group, EntryTail.Front front) throws IOException {
+        callbacks.createDirectory(group);
         try {
             front.moveTo(group.segments());
         } finally {

@@ -64,6 +64,11 @@ final class Mutants {
                                     "segmentWriter.force(group);",
                                     "if (!isForced) {\n            segmentWriter.force(group);\n        }"))),
             new Mutant(
+                    "checkpoint-before-the-directory-is-durable",
+                    LOG + "replica/ReplicaRegistry.java",
+                    HistoryProbe.class,
+                    List.of(new Edit("areNamesDurable = false;", ""))),
+            new Mutant(
                     "generation-outside-the-checksum",
                     JOURNAL + "JournalBlock.java",
                     ClassifierProbe.class,

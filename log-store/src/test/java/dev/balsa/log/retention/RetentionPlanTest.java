@@ -29,6 +29,13 @@ class RetentionPlanTest {
         assertFalse(plan.advancesLogStart());
         assertEquals(
                 new RetentionPlan(NONE, NONE),
+                RetentionPlan.of(List.of(), new RetentionPolicy(0, 0, 1_000, 1), 0, 1_000, 5_000));
+    }
+
+    @Test
+    void aLogWithoutSegmentsAdoptsTheSegmentSizeBeforeItsFirstRecord() {
+        assertEquals(
+                new RetentionPlan(1, NONE),
                 RetentionPlan.of(List.of(), new RetentionPolicy(0, 0, 1, 1), 0, 1_000, 5_000));
     }
 

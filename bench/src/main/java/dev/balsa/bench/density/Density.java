@@ -1,0 +1,79 @@
+package dev.balsa.bench.density;
+
+import dev.balsa.bench.WorkDirectory;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The entry point of {@code bench/density}, which describes the arguments. */
+@Command(name = "bench/density")
+public final class Density implements Callable<Integer> {
+    private static final String THIS_BUILD = "this";
+    private static final String KAFKA = "kafka";
+
+    @Option(names = "--partitions")
+    private int partitions;
+
+    @Option(names = "--survival")
+    private boolean isSurvival;
+
+    @Parameters
+    private List<String> subjects = new ArrayList<>();
+
+    private Density() {}
+
+    public static void main(String[] arguments) {
+        System.exit(new CommandLine(new Density()).execute(arguments));
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        if (partitions < 0 || partitions == 1 || (isSurvival && subjects.contains(KAFKA))) {
+            System.err.println("error: --partitions needs at least 2, and --survival runs only Balsa");
+            return CommandLine.ExitCode.USAGE;
+        }
+        Topics topics = Topics.of(partitions > 0 ? partitions : isSurvival ? 50_000 : 10_000);
+        Report report = new Report();
+        try {
+            for (String name : subjects.isEmpty() ? List.of(THIS_BUILD) : subjects) {
+                report.begin(name);
+                report.add("Partitions", topics.partitions());
+                measure(name, topics, report);
+            }
+        } finally {
+            System.out.print(report.table());
+        }
+        return CommandLine.ExitCode.OK;
+    }
+
+    private void measure(String name, Topics topics, Report report) throws IOException {
+        try (WorkDirectory work = WorkDirectory.temporary("balsa-density");
+                Subject subject = subject(name, work.path().resolve("brokers"))) {
+            if (isSurvival && subject instanceof BalsaSubject balsa) {
+                new SurvivalRun(balsa, topics, report).run();
+            } else {
+                new IdleRun(subject, topics, report).run();
+            }
+        }
+    }
+
+    private static Subject subject(String name, Path directory) throws IOException {
+        return switch (name) {
+            case KAFKA ->
+                new KafkaSubject(Files.readString(property("kafka.classpath")).strip(), directory);
+            case THIS_BUILD -> new BalsaSubject(property("balsa.distribution"), directory);
+            default -> new BalsaSubject(Path.of(name).toAbsolutePath(), directory);
+        };
+    }
+
+    private static Path property(String name) {
+        return Path.of(System.getProperty(name, ""));
+    }
+}
