@@ -60,7 +60,7 @@ class TransactionRelocationTest {
             long startOffset = 1 + FILLERS;
             assertEquals(0, fetch(brokers, 0).getLastStableOffset());
 
-            eventually(
+            TransactionCalls.eventually(
                     () -> Files.exists(partitionDirectory(brokers, 1)) || Files.exists(partitionDirectory(brokers, 2)));
             int from = Files.exists(partitionDirectory(brokers, 1)) ? 1 : 2;
             int to = 3 - from;

@@ -7,6 +7,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.ObjIntConsumer;
 import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 
@@ -29,7 +30,15 @@ final class VirtualNetwork {
     private final Set<Integer> withoutPower = new LinkedHashSet<>();
     private final Set<VirtualConnection> connections = new LinkedHashSet<>();
 
+    private final ObjIntConsumer<String> observer;
+
     VirtualNetwork(VirtualWorld world) {
+        this(world, (_, _) -> {});
+    }
+
+    /** @param observer receives the method and the size in bytes of each delivered message */
+    VirtualNetwork(VirtualWorld world, ObjIntConsumer<String> observer) {
+        this.observer = observer;
         this.world = world;
         this.random = world.random("network");
     }
@@ -89,6 +98,7 @@ final class VirtualNetwork {
 
     /** Adds a received message to the trace, which must be identical for two runs of a seed. */
     void traceMessage(int host, String what, byte[] content) {
+        observer.accept(what, content.length);
         CRC32 digest = new CRC32();
         digest.update(content);
         world.trace().count(host, what, digest.getValue());
