@@ -6,7 +6,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -14,7 +13,7 @@ import picocli.CommandLine.Parameters;
 
 /** The entry point of {@code bench/density}, which describes the arguments. */
 @Command(name = "bench/density")
-public final class Density implements Callable<Integer> {
+public final class Density {
     private static final String THIS_BUILD = "this";
     private static final String KAFKA = "kafka";
 
@@ -29,15 +28,13 @@ public final class Density implements Callable<Integer> {
 
     private Density() {}
 
-    public static void main(String[] arguments) {
-        System.exit(new CommandLine(new Density()).execute(arguments));
+    public static void main(String[] arguments) throws IOException {
+        CommandLine.populateCommand(new Density(), arguments).run();
     }
 
-    @Override
-    public Integer call() throws IOException {
+    private void run() throws IOException {
         if (partitions < 0 || partitions == 1 || (isSurvival && subjects.contains(KAFKA))) {
-            System.err.println("error: --partitions needs at least 2, and --survival runs only Balsa");
-            return CommandLine.ExitCode.USAGE;
+            throw new IllegalArgumentException("--partitions needs at least 2, and --survival runs only Balsa");
         }
         Topics topics = Topics.of(partitions > 0 ? partitions : isSurvival ? 50_000 : 10_000);
         Report report = new Report();
@@ -50,7 +47,6 @@ public final class Density implements Callable<Integer> {
         } finally {
             System.out.print(report.table());
         }
-        return CommandLine.ExitCode.OK;
     }
 
     private void measure(String name, Topics topics, Report report) throws IOException {
