@@ -44,6 +44,7 @@
 
     <archunit.version>1.5.0</archunit.version>
     <awaitility.version>4.3.0</awaitility.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
     <errorprone.version>2.50.0</errorprone.version>
     <grpc.version>1.85.1</grpc.version>
     <!-- The generator is older than grpc.version; its output is compatible with that runtime. -->
@@ -62,6 +63,7 @@
     <lz4.version>1.13.0</lz4.version>
     <nats.version>2.26.4</nats.version>
     <nullaway.version>0.14.3</nullaway.version>
+    <nimbus.version>10.10</nimbus.version>
     <palantir.version>2.103.0</palantir.version>
     <pcollections.version>5.0.0</pcollections.version>
     <picocli.version>4.7.7</picocli.version>
@@ -223,6 +225,16 @@
         <groupId>gg.jte</groupId>
         <artifactId>jte-runtime</artifactId>
         <version>${jte.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.nimbusds</groupId>
+        <artifactId>nimbus-jose-jwt</artifactId>
+        <version>${nimbus.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.bouncycastle</groupId>
+        <artifactId>bcpkix-jdk18on</artifactId>
+        <version>${bouncycastle.version}</version>
       </dependency>
       <dependency>
         <groupId>com.google.re2j</groupId>

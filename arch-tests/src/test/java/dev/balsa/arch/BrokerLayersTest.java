@@ -19,6 +19,7 @@ class BrokerLayersTest {
     private static final String PEER = "dev.balsa.broker.peer";
     private static final String TRANSPORT = "dev.balsa.broker.peer.transport";
     private static final String PROTOCOL = "dev.balsa.broker.protocol..";
+    private static final String SECURITY = "dev.balsa.broker.security";
     private static final String HTTP = "dev.balsa.broker.http";
     private static final String LISTENER = "dev.balsa.broker.listener";
     private static final String METRICS = "dev.balsa.broker.metrics";
@@ -164,7 +165,7 @@ class BrokerLayersTest {
         DescribedPredicate<JavaClass> components = JavaClass.Predicates.resideInAnyPackage(
                         Product.BROKER, "dev.balsa.raft..", "dev.balsa.log..")
                 .and(JavaClass.Predicates.resideOutsideOfPackages(
-                        API, GRPC, PEER, PROTOCOL, "dev.balsa.broker.error..", "dev.balsa.broker.fault.."))
+                        API, GRPC, PEER, PROTOCOL, SECURITY, "dev.balsa.broker.error..", "dev.balsa.broker.fault.."))
                 .and(DescribedPredicate.describe("are components", BrokerLayersTest::isComponent));
         noClasses()
                 .that()

@@ -10,6 +10,8 @@ import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.metadata.TopicOption;
 import dev.balsa.broker.metrics.Metric;
 import dev.balsa.client.admin.AdminOptions;
+import dev.balsa.client.config.OptionTable;
+import dev.balsa.client.config.SecurityOptions;
 import dev.balsa.client.consumer.ConsumerConfig;
 import dev.balsa.client.producer.ProducerConfig;
 import dev.balsa.common.config.ConfigKey;
@@ -34,9 +36,16 @@ class ReferenceDocsTest {
     @Test
     void brokerAndClientOptionsAreCurrent() throws IOException {
         check(CONFIGURATION, "broker", options(BrokerKeys.ALL));
-        check(CONFIGURATION, "producer", options(ProducerConfig.TABLE.options()));
-        check(CONFIGURATION, "consumer", options(ConsumerConfig.TABLE.options()));
-        check(CONFIGURATION, "admin", options(AdminOptions.TABLE.options()));
+        check(CONFIGURATION, "producer", options(withoutSecurity(ProducerConfig.TABLE)));
+        check(CONFIGURATION, "consumer", options(withoutSecurity(ConsumerConfig.TABLE)));
+        check(CONFIGURATION, "client-security", options(SecurityOptions.KEYS));
+        check(CONFIGURATION, "admin", options(withoutSecurity(AdminOptions.TABLE)));
+    }
+
+    private static List<ConfigKey<?>> withoutSecurity(OptionTable table) {
+        return table.options().stream()
+                .filter(key -> !SecurityOptions.KEYS.contains(key))
+                .toList();
     }
 
     @Test

@@ -1,5 +1,6 @@
 package dev.balsa.cli;
 
+import dev.balsa.cli.certificate.CertificateCommand;
 import dev.balsa.cli.cluster.ClusterCommand;
 import dev.balsa.cli.group.GroupCommand;
 import dev.balsa.cli.local.DownCommand;
@@ -37,6 +38,7 @@ import picocli.CommandLine.HelpCommand;
             ClusterCommand.class,
             BrokerCommand.class,
             ControllerCommand.class,
+            CertificateCommand.class,
             PerfCommand.class,
             ServerCommand.class,
             LogCommand.class,

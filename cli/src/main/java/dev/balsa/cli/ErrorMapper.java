@@ -89,6 +89,12 @@ public final class ErrorMapper {
             case "UNSUPPORTED_VERSION" ->
                 "again after upgrading every broker and raising the level with balsa cluster features";
             case "WRONG_CLUSTER" -> "another --bootstrap";
+            case "CREDENTIALS_MISSING" -> "--cert FILE, --user NAME, --token-file FILE or --profile FILE";
+            case "CREDENTIALS_INVALID", "TOO_MANY_FAILED_LOGINS" -> "again with the correct credentials";
+            case "CREDENTIALS_EXPIRED" -> "again with a new certificate or token";
+            case "TLS_REQUIRED" -> "--ca FILE, or a --profile FILE that sets security.protocol";
+            case "TLS_HANDSHAKE_FAILED" ->
+                "another --ca FILE or --bootstrap; for a broker without TLS, -X security.protocol=PLAINTEXT";
             default -> "balsa cluster health";
         };
     }

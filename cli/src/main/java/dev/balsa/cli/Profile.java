@@ -1,5 +1,6 @@
 package dev.balsa.cli;
 
+import dev.balsa.client.config.SecurityOptions;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.Writer;
@@ -7,13 +8,17 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Properties;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The default cluster for commands without an address, written by {@code balsa up}. Stored in {@code $BALSA_PROFILE},
- * else in {@code $BALSA_STATE/profile.properties}.
+ * else in {@code $BALSA_STATE/profile.properties}. It may hold any client options.
  */
 public final class Profile {
+    /** Holds the CA and certificates of a secure local cluster, below its directory. */
+    public static final String SECURITY_DIRECTORY = "security";
+
     private static final String BOOTSTRAP = "bootstrap.servers";
     private static final String CLUSTER_DIR = "cluster.dir";
 
@@ -27,7 +32,10 @@ public final class Profile {
 
     /** Loads the profile; a missing file yields an empty one. */
     public static Profile load(Map<String, String> environment) throws IOException {
-        Path file = file(environment);
+        return load(file(environment));
+    }
+
+    static Profile load(Path file) throws IOException {
         Properties values = new Properties();
         if (Files.exists(file)) {
             try (Reader in = Files.newBufferedReader(file)) {
@@ -59,7 +67,22 @@ public final class Profile {
         return directory == null ? null : Path.of(directory);
     }
 
-    public void save(String bootstrap, Path clusterDirectory) throws IOException {
+    /** Returns the client options, including {@code bootstrap.servers}. */
+    Map<String, String> clientOptions() {
+        Map<String, String> options = new TreeMap<>();
+        values.stringPropertyNames().forEach(name -> options.put(name, values.getProperty(name)));
+        options.remove(CLUSTER_DIR);
+        return options;
+    }
+
+    /** @param security replaces the security options, unless the profile is already for this cluster and has some */
+    public void save(String bootstrap, Path clusterDirectory, Map<String, String> security) throws IOException {
+        if (security.isEmpty()
+                || !clusterDirectory.equals(clusterDirectory())
+                || !values.containsKey(SecurityOptions.SECURITY_PROTOCOL)) {
+            SecurityOptions.KEYS.forEach(key -> values.remove(key.name()));
+            values.putAll(security);
+        }
         values.setProperty(BOOTSTRAP, bootstrap);
         values.setProperty(CLUSTER_DIR, clusterDirectory.toString());
         Path parent = file.toAbsolutePath().getParent();

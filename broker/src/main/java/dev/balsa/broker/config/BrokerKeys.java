@@ -5,6 +5,7 @@ import dev.balsa.common.config.ConfigType;
 import dev.balsa.common.net.Endpoint;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Defines all broker configuration options. */
 public final class BrokerKeys {
@@ -279,7 +280,7 @@ public final class BrokerKeys {
             "Allows any client to inject temporary faults with balsa chaos fault. For testing only.");
 
     /** All options, in display order. */
-    public static final List<ConfigKey<?>> ALL = List.of(
+    public static final List<ConfigKey<?>> ALL = withTls(
             NODE_ID,
             CLUSTER_ID,
             PROCESS_ROLES,
@@ -333,4 +334,8 @@ public final class BrokerKeys {
             FAULT_INJECTION_ENABLE);
 
     private BrokerKeys() {}
+
+    private static List<ConfigKey<?>> withTls(ConfigKey<?>... keys) {
+        return Stream.concat(Stream.of(keys), TlsKeys.ALL.stream()).toList();
+    }
 }

@@ -6,7 +6,9 @@ import dev.balsa.broker.grpc.limits.ConnectionLimiter;
 import dev.balsa.broker.grpc.limits.ForwardedCalls;
 import dev.balsa.broker.grpc.limits.RequestDecoder;
 import dev.balsa.broker.peer.transport.EventLoops;
-import dev.balsa.common.net.FrameAlignedAllocator;
+import dev.balsa.broker.security.BrokerSecurity;
+import dev.balsa.broker.security.BrokerTls;
+import dev.balsa.broker.security.ListenerTransport;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
 import io.grpc.Metadata;
@@ -20,6 +22,7 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.ReflectiveChannelFactory;
 import io.grpc.netty.shaded.io.netty.channel.ServerChannel;
 import io.grpc.netty.shaded.io.netty.channel.WriteBufferWaterMark;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import java.net.InetSocketAddress;
 import java.util.Set;
 import java.util.concurrent.Executor;
@@ -58,26 +61,31 @@ public final class ClientListeners {
     /** @param executor runs all handlers except produce and fetch, which only decode and enqueue */
     public static NettyServerBuilder builder(
             InetSocketAddress address,
+            BrokerSecurity security,
             EventLoops loops,
             Executor executor,
             ClientConnections connections,
             int maxConnections,
             int maxCallsPerConnection) {
-        ConnectionLimiter limiter = new ConnectionLimiter(connections, loops.group(), maxConnections);
+        BrokerTls certificates = security.tls();
+        SslContext tls = certificates == null ? null : certificates.grpcListenerContext();
+        CallAuthentication authentication = new CallAuthentication(security.authenticator(), loops.group());
+        ConnectionLimiter limiter = new ConnectionLimiter(connections, loops.group(), maxConnections, tls);
         ChannelFactory<? extends ServerChannel> listeners = new ReflectiveChannelFactory<>(loops.serverType());
-        return NettyServerBuilder.forAddress(address)
+        ChannelFactory<ServerChannel> limited = () -> {
+            ServerChannel listener = listeners.newChannel();
+            listener.pipeline().addLast(limiter);
+            return listener;
+        };
+        return ListenerTransport.builder(address, tls, limited, MAX_FRAMES_PER_READ)
                 .bossEventLoopGroup(loops.group())
                 .workerEventLoopGroup(loops.group())
-                .channelFactory(() -> {
-                    ServerChannel listener = listeners.newChannel();
-                    listener.pipeline().addLast(limiter);
-                    return listener;
-                })
                 .withChildOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WRITE_BYTES)
-                .withChildOption(
-                        ChannelOption.RECVBUF_ALLOCATOR, FrameAlignedAllocator.fromClients(MAX_FRAMES_PER_READ))
                 .addTransportFilter(limiter.filter())
                 .addStreamTracerFactory(connections.tracers())
+                .addTransportFilter(authentication.filter())
+                // The later interceptor runs first, so a call that waits for its login is already charged.
+                .intercept(authentication)
                 .intercept(new CallLimiter(HotCallsOnEventLoop.HOT))
                 // Method lookup runs on the event loop; the call executor then picks the thread for the handler.
                 .directExecutor()

@@ -2,6 +2,7 @@ package dev.balsa.broker.http;
 
 import dev.balsa.broker.http.ReadOnlyHandler.Reply;
 import dev.balsa.broker.metrics.NodeMetrics;
+import dev.balsa.broker.security.BrokerTls;
 import dev.balsa.common.net.Endpoint;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -12,7 +13,6 @@ import java.util.function.Predicate;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.HttpConfiguration;
-import org.eclipse.jetty.server.HttpConnectionFactory;
 import org.eclipse.jetty.server.NetworkConnectionLimit;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
@@ -22,6 +22,7 @@ import org.eclipse.jetty.server.handler.SizeLimitHandler;
 import org.eclipse.jetty.util.component.LifeCycle;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.eclipse.jetty.util.thread.ScheduledExecutorScheduler;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A Jetty server with a limit on every resource that a client can use. It shares no thread with the broker, and scrapes
@@ -50,9 +51,23 @@ public final class HttpListener {
         this.server = server;
     }
 
-    /** @throws IOException with a remedy, if the address cannot be bound */
+    /** Starts a plaintext listener. */
     public static HttpListener start(
             Endpoint endpoint, NodeAccess node, NodeMetrics metrics, List<HttpExtension> extensions)
+            throws IOException {
+        return start(endpoint, null, node, metrics, extensions);
+    }
+
+    /**
+     * @param tls null for plaintext
+     * @throws IOException with a remedy, if the address cannot be bound
+     */
+    public static HttpListener start(
+            Endpoint endpoint,
+            @Nullable BrokerTls tls,
+            NodeAccess node,
+            NodeMetrics metrics,
+            List<HttpExtension> extensions)
             throws IOException {
         QueuedThreadPool threads = new QueuedThreadPool(MAX_THREADS, 2);
         threads.setName("balsa-http");
@@ -63,7 +78,7 @@ public final class HttpListener {
 
         HttpConfiguration http = new HttpConfiguration();
         http.setSendServerVersion(false);
-        ServerConnector connector = new ServerConnector(server, 0, 1, new HttpConnectionFactory(http));
+        ServerConnector connector = new ServerConnector(server, 0, 1, TlsConnectors.factories(http, tls));
         connector.setHost(endpoint.host());
         connector.setPort(endpoint.port());
         connector.setIdleTimeout(IDLE_TIMEOUT.toMillis());

@@ -1,6 +1,7 @@
 package dev.balsa.broker.peer;
 
 import dev.balsa.broker.peer.transport.EventLoops;
+import dev.balsa.common.net.ChannelSecurity;
 import dev.balsa.common.net.GrpcChannels;
 import io.grpc.ManagedChannel;
 import java.util.concurrent.TimeUnit;
@@ -12,14 +13,16 @@ public final class NettyCallChannels implements CallChannels {
     private static final int FLOW_CONTROL_WINDOW_BYTES = 2 << 20;
 
     private final EventLoops loops;
+    private final ChannelSecurity security;
 
-    public NettyCallChannels(EventLoops loops) {
+    public NettyCallChannels(EventLoops loops, ChannelSecurity security) {
+        this.security = security;
         this.loops = loops;
     }
 
     @Override
     public ManagedChannel open(String endpoint) {
-        return GrpcChannels.builder(endpoint)
+        return GrpcChannels.builder(endpoint, security)
                 .eventLoopGroup(loops.group())
                 .channelType(loops.clientType())
                 .directExecutor()

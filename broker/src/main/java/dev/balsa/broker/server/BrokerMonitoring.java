@@ -107,7 +107,7 @@ final class BrokerMonitoring {
         List<Probe> probes = new ArrayList<>();
         probes.add(new Probe(Component.EVENT_LOOP, "a Raft event loop", host::probeLoops));
         probes.add(threadProbe("the control thread", context.threads().control()));
-        if (context.network() instanceof NettyNetwork(EventLoops loops)) {
+        if (context.network() instanceof NettyNetwork(EventLoops loops, var _)) {
             loops.group().forEach(loop -> probes.add(threadProbe("a network event loop", loop)));
         }
         return probes;

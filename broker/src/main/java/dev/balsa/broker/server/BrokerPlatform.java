@@ -1,5 +1,6 @@
 package dev.balsa.broker.server;
 
+import dev.balsa.broker.security.BrokerSecurity;
 import dev.balsa.broker.store.StateStore;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.log.LogStoreSettings;
@@ -43,7 +44,7 @@ public interface BrokerPlatform {
      */
     MultiRaftHost host(HostSettings settings, HostPorts ports, BrokerNetwork network);
 
-    BrokerNetwork network();
+    BrokerNetwork network(BrokerSecurity security);
 
     /** The maximum heap size, to which memory budgets are scaled. */
     long heapBytes();

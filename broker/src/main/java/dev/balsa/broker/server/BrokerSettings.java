@@ -17,6 +17,7 @@ import dev.balsa.broker.partition.retention.TopicPolicies;
 import dev.balsa.broker.retention.RetentionClock;
 import dev.balsa.broker.retention.RetentionPorts;
 import dev.balsa.broker.retention.RetentionSettings;
+import dev.balsa.broker.security.SecuritySettings;
 import dev.balsa.common.config.ConfigKey;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.log.LogStoreSettings;
@@ -49,9 +50,11 @@ public final class BrokerSettings {
     private static final long REGISTRATION_RETRY_MS = 100;
 
     private final BrokerConfig config;
+    private final SecuritySettings security;
     private final Map<Integer, Endpoint> controllerAddresses;
 
-    private BrokerSettings(BrokerConfig config, Map<Integer, Endpoint> controllerAddresses) {
+    private BrokerSettings(BrokerConfig config, Map<Integer, Endpoint> controllerAddresses, SecuritySettings security) {
+        this.security = security;
         this.config = config;
         this.controllerAddresses = controllerAddresses;
     }
@@ -89,10 +92,14 @@ public final class BrokerSettings {
         if (!config.get(BrokerKeys.QUORUM_VOTERS).isEmpty()) {
             addresses = addresses(config, BrokerKeys.QUORUM_VOTERS, problems);
         }
+        SecuritySettings security = SecuritySettings.of(config, problems);
+        if (security.tls() != null && config.get(BrokerKeys.KAFKA_LISTENER).isPresent()) {
+            problems.add("kafka.listener does not support TLS; remove it, or ssl.certificate.location");
+        }
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);
         }
-        return new BrokerSettings(config, addresses);
+        return new BrokerSettings(config, addresses, security);
     }
 
     private static Map<Integer, Endpoint> addresses(
@@ -210,8 +217,19 @@ public final class BrokerSettings {
         List<Endpoint> endpoints = new ArrayList<>(List.of(listener(), peerListener()));
         httpListener().ifPresent(endpoints::add);
         kafkaListener().ifPresent(endpoints::add);
+        SecuritySettings.Tls tls = security.tls();
+        if (tls != null && security.allowsAnonymous() && !listener().isLoopback()) {
+            warnings.add("NO AUTHENTICATION: " + listener()
+                    + " serves clients without credentials; remove anonymous from authentication.methods");
+        }
+        if (tls != null && !tls.coversHttp()) {
+            httpListener()
+                    .filter(http -> !http.isLoopback())
+                    .ifPresent(http -> warnings.add("NO TLS: passwords sent to " + http
+                            + " can be read on the network; remove http.ssl.enable, or use a proxy that adds TLS"));
+        }
         for (Endpoint endpoint : endpoints) {
-            if (!endpoint.isLoopback()) {
+            if (tls == null && !endpoint.isLoopback()) {
                 warnings.add("NO SECURITY: anyone who can reach " + endpoint
                         + " can read, write and delete everything; use it in a trusted network only");
             }
@@ -221,6 +239,10 @@ public final class BrokerSettings {
                     + " can break this broker; remove fault.injection.enable in production");
         }
         return warnings;
+    }
+
+    SecuritySettings security() {
+        return security;
     }
 
     boolean isFaultInjectionEnabled() {

@@ -9,27 +9,36 @@ import dev.balsa.broker.peer.transport.NettyRaftChannels;
 import dev.balsa.broker.peer.transport.PeerListeners;
 import dev.balsa.broker.peer.transport.RaftChannels;
 import dev.balsa.broker.peer.transport.TransportSettings;
+import dev.balsa.broker.security.BrokerSecurity;
+import dev.balsa.broker.security.BrokerTls;
+import dev.balsa.common.net.ChannelSecurity;
 import dev.balsa.common.net.Endpoint;
 import io.grpc.ServerBuilder;
 import java.io.IOException;
 import java.util.concurrent.Executor;
 
 /** The production network: Netty sockets on one shared event loop group. */
-record NettyNetwork(EventLoops loops) implements BrokerNetwork {
+record NettyNetwork(EventLoops loops, BrokerSecurity security) implements BrokerNetwork {
     @Override
     public RaftChannels raftChannels(TransportSettings settings) {
-        return new NettyRaftChannels(settings, loops);
+        return new NettyRaftChannels(settings, loops, peerChannels());
     }
 
     @Override
     public CallChannels calls() {
-        return new NettyCallChannels(loops);
+        return new NettyCallChannels(loops, peerChannels());
     }
 
     @Override
     public ServerBuilder<?> peerListener(Endpoint endpoint, TransportSettings settings, Executor executor)
             throws IOException {
-        return PeerListeners.builder(GrpcServers.address(endpoint), settings, loops, executor);
+        BrokerTls tls = security.tls();
+        return PeerListeners.builder(
+                GrpcServers.address(endpoint),
+                tls == null ? null : tls.peerListenerContext(),
+                settings,
+                loops,
+                executor);
     }
 
     @Override
@@ -38,11 +47,17 @@ record NettyNetwork(EventLoops loops) implements BrokerNetwork {
             throws IOException {
         return ClientListeners.builder(
                 GrpcServers.address(endpoint),
+                security,
                 loops,
                 executor,
                 connections,
                 limits.connections(),
                 limits.callsPerConnection());
+    }
+
+    private ChannelSecurity peerChannels() {
+        BrokerTls tls = security.tls();
+        return tls == null ? ChannelSecurity.PLAINTEXT : tls.peerChannels();
     }
 
     @Override

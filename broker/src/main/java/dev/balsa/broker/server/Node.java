@@ -10,6 +10,7 @@ import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.peer.transport.DiscoveryService;
 import dev.balsa.broker.peer.transport.TransportSettings;
+import dev.balsa.broker.security.BrokerSecurity;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.log.directory.DataDirectory;
 import dev.balsa.log.directory.Provisioning;
@@ -44,12 +45,14 @@ import org.slf4j.LoggerFactory;
 public final class Node implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Node.class);
     private static final int TICKS_PER_SECOND = 1_000 / Prober.TICK_MS;
+    private static final int MAX_WAITING_LOGINS = 256;
 
     private final BrokerSettings settings;
     private final BrokerPorts ports;
     private final Consumer<String> end;
     private final ResourceStack opened = new ResourceStack();
     private final Provisioning directories;
+    private final BrokerSecurity security;
     private final BrokerNetwork network;
     private final ScheduledExecutorService thread;
     private final Prober prober;
@@ -70,7 +73,7 @@ public final class Node implements AutoCloseable {
     private volatile String waitingFor = "";
     private volatile List<String> divergences = List.of();
 
-    private Node(BrokerSettings settings, BrokerPorts ports, Consumer<String> end) {
+    private Node(BrokerSettings settings, BrokerPorts ports, Consumer<String> end) throws IOException {
         this.settings = settings;
         this.ports = ports;
         // A failing disk stops both the broker and the node's own thread.
@@ -81,7 +84,15 @@ public final class Node implements AutoCloseable {
         };
         createdNanos = ports.clock().nanos();
         directories = new Provisioning(ports.files(), settings.dataDirectories(), ports.ids());
-        network = opened.add("network threads", ports.platform().network());
+        BrokerPlatform platform = ports.platform();
+        BrokerSecurity.Ports threads = new BrokerSecurity.Ports(
+                ports.clock()::nanos,
+                ports.wallClock(),
+                platform::timer,
+                name -> platform.workers(name, 1, MAX_WAITING_LOGINS));
+        security =
+                opened.add("security threads", BrokerSecurity.start(settings.security(), new NodeUsers(this), threads));
+        network = opened.add("network threads", platform.network(security));
         thread = ports.platform().timer("balsa-node");
         opened.onClose("node thread", thread::shutdown);
         prober = opened.add("probes", new Prober(network.calls()::open, this::submit));
@@ -92,7 +103,7 @@ public final class Node implements AutoCloseable {
      * Recovers formatted directories and binds the peer listener. Does not wait for other nodes.
      *
      * @param end called once, on a thread of its own if the node cannot continue; it must then close the node
-     * @throws IOException if a directory or the peer listener cannot be used
+     * @throws IOException if a directory, a TLS file or the peer listener cannot be used
      * @throws ConfigException if the configuration does not fit the directories
      */
     public static Node start(BrokerSettings settings, BrokerPorts ports, Consumer<String> end)
@@ -162,6 +173,10 @@ public final class Node implements AutoCloseable {
             }
         });
         return fenced;
+    }
+
+    public BrokerSecurity security() {
+        return security;
     }
 
     BrokerNetwork network() {

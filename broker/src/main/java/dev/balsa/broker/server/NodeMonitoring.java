@@ -8,6 +8,7 @@ import dev.balsa.broker.http.NodeAccess;
 import dev.balsa.broker.http.NodeStatus;
 import dev.balsa.broker.metrics.NodeMetrics;
 import dev.balsa.broker.metrics.Samples;
+import dev.balsa.broker.security.BrokerTls;
 import dev.balsa.common.net.Endpoint;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -43,8 +44,13 @@ final class NodeMonitoring implements NodeAccess {
                 .map(ServiceLoader.Provider::get)
                 .toList();
         NodeMonitoring access = new NodeMonitoring(node, config);
-        HttpListener listener = HttpListener.start(endpoint, access, access.metrics, extensions);
-        LOG.info("Serving /metrics, /healthz and /readyz at http://{}", endpoint.withPort(listener.port()));
+        BrokerTls tls = node.security().tls();
+        BrokerTls https = tls != null && tls.coversHttp() ? tls : null;
+        HttpListener listener = HttpListener.start(endpoint, https, access, access.metrics, extensions);
+        LOG.info(
+                "Serving /metrics, /healthz and /readyz at {}://{}",
+                https == null ? "http" : "https",
+                endpoint.withPort(listener.port()));
         return listener;
     }
 

@@ -1,6 +1,7 @@
 package dev.balsa.broker.server;
 
 import dev.balsa.broker.peer.transport.EventLoops;
+import dev.balsa.broker.security.BrokerSecurity;
 import dev.balsa.broker.store.RocksStateStore;
 import dev.balsa.broker.store.StateStore;
 import dev.balsa.log.LogDirectories;
@@ -67,15 +68,15 @@ final class SystemPlatform implements BrokerPlatform {
      */
     @Override
     public MultiRaftHost host(HostSettings settings, HostPorts ports, BrokerNetwork network) {
-        if (settings.loops() == 1 && network instanceof NettyNetwork(EventLoops loops) && loops.isOneThread()) {
+        if (settings.loops() == 1 && network instanceof NettyNetwork(EventLoops loops, var _) && loops.isOneThread()) {
             return MultiRaftHost.sharing(loops.group().next(), settings, ports);
         }
         return MultiRaftHost.threaded(settings, ports);
     }
 
     @Override
-    public BrokerNetwork network() {
-        return new NettyNetwork(EventLoops.forCores(Runtime.getRuntime().availableProcessors()));
+    public BrokerNetwork network(BrokerSecurity security) {
+        return new NettyNetwork(EventLoops.forCores(Runtime.getRuntime().availableProcessors()), security);
     }
 
     @Override

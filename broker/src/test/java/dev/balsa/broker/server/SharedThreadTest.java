@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.peer.transport.EventLoops;
+import dev.balsa.broker.security.BrokerSecurity;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.log.LogStoreSettings;
 import dev.balsa.log.crash.CrashFs;
@@ -134,7 +135,8 @@ class SharedThreadTest {
                 clock::nanos);
         HostPorts ports =
                 new HostPorts(store, new NoPeers(), clock, _ -> new Random(1), Runnable::run, Assertions::fail);
-        return new SystemPlatform().host(HostSettings.DEFAULT.withLoops(loops), ports, new NettyNetwork(network));
+        return new SystemPlatform()
+                .host(HostSettings.DEFAULT.withLoops(loops), ports, new NettyNetwork(network, BrokerSecurity.none()));
     }
 
     private static final class NoPeers implements PeerTransport {

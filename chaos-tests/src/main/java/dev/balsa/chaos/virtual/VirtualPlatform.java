@@ -1,5 +1,6 @@
 package dev.balsa.chaos.virtual;
 
+import dev.balsa.broker.security.BrokerSecurity;
 import dev.balsa.broker.server.BrokerNetwork;
 import dev.balsa.broker.server.BrokerPlatform;
 import dev.balsa.broker.store.StateStore;
@@ -108,7 +109,7 @@ final class VirtualPlatform implements BrokerPlatform {
     }
 
     @Override
-    public BrokerNetwork network() {
+    public BrokerNetwork network(BrokerSecurity security) {
         return new VirtualBrokerNetwork(network, process);
     }
 

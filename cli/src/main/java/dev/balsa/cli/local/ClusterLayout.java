@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Properties;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -20,8 +21,9 @@ import org.jspecify.annotations.Nullable;
  * @param port client port of broker 1; further brokers use consecutive ports, peer ports are 100 higher, HTTP ports
  *     200 and Kafka ports 300
  * @param controllers the controller voters, as {@code id@host:port}
+ * @param secure whether the brokers use TLS and authentication
  */
-record ClusterLayout(Path directory, int brokers, int port, List<String> controllers) {
+record ClusterLayout(Path directory, int brokers, int port, List<String> controllers, boolean secure) {
     static final int DEFAULT_BROKERS = 3;
     static final int DEFAULT_PORT = 9092;
     static final int MAX_BROKERS = 32;
@@ -47,7 +49,8 @@ record ClusterLayout(Path directory, int brokers, int port, List<String> control
                 // Earlier versions appended an incarnation to each controller.
                 List.of(text(values, "controllers", file)
                         .replaceAll(":[0-9a-f-]{36}", "")
-                        .split(",")));
+                        .split(",")),
+                Boolean.parseBoolean(values.getProperty("secure")));
     }
 
     void save() throws IOException {
@@ -56,6 +59,7 @@ record ClusterLayout(Path directory, int brokers, int port, List<String> control
         values.setProperty("brokers", Integer.toString(brokers));
         values.setProperty("port", Integer.toString(port));
         values.setProperty("controllers", String.join(",", controllers));
+        values.setProperty("secure", Boolean.toString(secure));
         StringWriter text = new StringWriter();
         values.store(text, "A local cluster, see: balsa up --help");
         DurableFile.write(directory.resolve(FILE), text.toString());
@@ -67,7 +71,16 @@ record ClusterLayout(Path directory, int brokers, int port, List<String> control
     }
 
     ClusterLayout withBrokers(int count) {
-        return new ClusterLayout(directory, count, port, controllers);
+        return new ClusterLayout(directory, count, port, controllers, secure);
+    }
+
+    LocalSecurity security() {
+        return new LocalSecurity(directory);
+    }
+
+    /** The security options of a client; empty for plaintext. */
+    Map<String, String> clientOptions() {
+        return secure ? security().adminOptions() : Map.of();
     }
 
     List<Integer> brokerIds() {

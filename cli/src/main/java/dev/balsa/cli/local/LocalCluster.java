@@ -14,6 +14,7 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -36,8 +37,9 @@ final class LocalCluster {
      * @param brokers 0 for the existing count or the default
      * @param port 0 for the existing port or the default
      * @param configs options for newly created brokers
+     * @param secure false for the existing choice or plaintext
      */
-    record Spec(int brokers, int port, Map<String, String> configs) {}
+    record Spec(int brokers, int port, Map<String, String> configs, boolean secure) {}
 
     private final ClusterLayout layout;
 
@@ -64,11 +66,13 @@ final class LocalCluster {
         List<String> controllers = IntStream.rangeClosed(1, ClusterLayout.controllersFor(count))
                 .mapToObj(id -> id + "@" + ClusterLayout.peerEndpoint(firstPort, id))
                 .toList();
-        ClusterLayout layout = new ClusterLayout(directory, count, firstPort, controllers);
+        ClusterLayout layout = new ClusterLayout(directory, count, firstPort, controllers, spec.secure());
         requireFreePorts(layout.allPorts());
         Files.createDirectories(directory);
+        if (layout.secure()) {
+            layout.security().create(List.of("localhost", "127.0.0.1", "::1"), layout.bootstrap());
+        }
         for (int id : layout.brokerIds()) {
-
             prepare(layout, id, spec.configs());
         }
         // Last, so that an interrupted creation is repeated.
@@ -78,6 +82,12 @@ final class LocalCluster {
 
     private static LocalCluster extend(ClusterLayout layout, Spec spec) throws IOException {
         int brokers = spec.brokers();
+        if (spec.secure() && !layout.secure()) {
+            throw new CommandFailure(
+                    ExitCode.CONFLICT,
+                    "the cluster in " + layout.directory() + " was created without --secure",
+                    "choose another --dir for a secure cluster");
+        }
         if (spec.port() != 0 && spec.port() != layout.port()) {
             throw new CommandFailure(
                     ExitCode.CONFLICT,
@@ -183,10 +193,13 @@ final class LocalCluster {
         if (!configs.containsKey(HTTP_LISTENER)) {
             lines.add(HTTP_LISTENER + "=" + layout.httpEndpoint(brokerId));
         }
-        if (!configs.containsKey(KAFKA_LISTENER)) {
+        if (!configs.containsKey(KAFKA_LISTENER) && !layout.secure()) {
             lines.add(KAFKA_LISTENER + "=" + layout.kafkaEndpoint(brokerId));
         }
-        configs.forEach((key, value) -> lines.add(key + "=" + value));
+        Map<String, String> options =
+                new LinkedHashMap<>(layout.secure() ? layout.security().brokerOptions() : Map.of());
+        options.putAll(configs);
+        options.forEach((key, value) -> lines.add(key + "=" + value));
         DurableFile.write(home.resolve("broker.properties"), String.join("\n", lines) + "\n");
     }
 
@@ -231,7 +244,8 @@ final class LocalCluster {
         for (int id : members()) {
             String endpoint = httpListener(id);
             if (endpoint != null && !endpoint.isBlank()) {
-                urls.add("http://" + endpoint.strip());
+                boolean isTls = layout.secure() && !"false".equals(options(id).getProperty("http.ssl.enable"));
+                urls.add((isTls ? "https://" : "http://") + endpoint.strip());
             }
         }
         return urls;

@@ -3,6 +3,7 @@ package dev.balsa.cli.local;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Terminal;
+import dev.balsa.client.net.ClientSecurity;
 import dev.balsa.common.net.GrpcChannels;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
@@ -50,7 +51,9 @@ final class ReadinessWaiter {
             checkProgress(brokerId, deadlineNanos);
             LockSupport.parkNanos(POLL_NANOS);
         }
-        ManagedChannel channel = GrpcChannels.builder(cluster.layout().endpoint(brokerId))
+        ManagedChannel channel = GrpcChannels.builder(
+                        cluster.layout().endpoint(brokerId),
+                        ClientSecurity.of(cluster.layout().clientOptions()))
                 .disableRetry()
                 .build();
         try {

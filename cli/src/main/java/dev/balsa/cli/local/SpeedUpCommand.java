@@ -72,7 +72,8 @@ public final class SpeedUpCommand implements Callable<Integer> {
     private void record(Path directory, int firstPort, Path serverCache, Path cliCache) throws IOException {
         LocalCluster cluster = LocalCluster.openOrCreate(
                 directory.resolve("cluster"),
-                new LocalCluster.Spec(BROKERS, firstPort, Map.of("journal.file.bytes", "4MiB", "journal.files", "4")));
+                new LocalCluster.Spec(
+                        BROKERS, firstPort, Map.of("journal.file.bytes", "4MiB", "journal.files", "4"), false));
         try {
             List<String> command = new ArrayList<>(JvmCommandLine.CLI.recording(cliCache));
             command.addAll(List.of("server", "rehearse", directory.toString(), serverCache.toString()));

@@ -23,7 +23,13 @@ import picocli.CommandLine.Option;
             "Starts a local cluster.",
             "If the cluster already exists, starts only the brokers that are not running."
         },
-        footer = {"", "Examples:", "  balsa up", "  balsa up --brokers 4 --port 19092 --dir /tmp/four"})
+        footer = {
+            "",
+            "Examples:",
+            "  balsa up",
+            "  balsa up --secure",
+            "  balsa up --brokers 4 --port 19092 --dir /tmp/four"
+        })
 public final class UpCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
@@ -55,6 +61,13 @@ public final class UpCommand implements Callable<Integer> {
             description = "Option for newly created brokers, see: balsa server check-config --help.")
     private Map<String, String> configs = new LinkedHashMap<>();
 
+    @Option(
+            names = "--secure",
+            description =
+                    "Create the cluster with TLS, authentication and ACLs. Its CA and certificates go to security/"
+                            + " in its directory, and further commands run as the administrator.")
+    private boolean secure;
+
     @Override
     public Integer call() throws IOException {
         if (brokers < 0 || brokers > ClusterLayout.MAX_BROKERS) {
@@ -67,7 +80,7 @@ public final class UpCommand implements Callable<Integer> {
         Path chosen = directory != null
                 ? directory.toAbsolutePath().normalize()
                 : Profile.stateDirectory(System.getenv()).resolve("cluster");
-        LocalCluster cluster = LocalCluster.openOrCreate(chosen, new LocalCluster.Spec(brokers, port, configs));
+        LocalCluster cluster = LocalCluster.openOrCreate(chosen, new LocalCluster.Spec(brokers, port, configs, secure));
         ClusterLayout layout = cluster.layout();
         for (String option : cluster.ignoredOptions(configs)) {
             terminal.progress("warning: --config " + option + " is ignored, because the brokers exist already; run"
@@ -80,7 +93,7 @@ public final class UpCommand implements Callable<Integer> {
             }
         }
         Profile profile = Profile.load(System.getenv());
-        profile.save(layout.bootstrap(), chosen);
+        profile.save(layout.bootstrap(), chosen, layout.clientOptions());
         new ReadinessWaiter(cluster, terminal, launcher).await(TIMEOUT);
         report(layout, cluster.members(), launcher, cluster.httpUrls(), cluster.kafkaEndpoints());
         return ExitCode.OK;
@@ -104,6 +117,10 @@ public final class UpCommand implements Callable<Integer> {
             terminal.line("Kafka clients: " + String.join(",", kafka));
         }
         terminal.line("data and logs: " + layout.directory());
+        if (layout.secure()) {
+            terminal.line("CA and certificates (commands run as User:admin): "
+                    + layout.security().directory());
+        }
         terminal.line("");
         terminal.line("Try next:");
         String balsa = System.getProperty("balsa.called", "balsa");

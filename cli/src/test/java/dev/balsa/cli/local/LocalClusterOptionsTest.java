@@ -17,7 +17,7 @@ class LocalClusterOptionsTest {
     @Test
     void reportsOptionsThatReachNoBroker() throws IOException {
         // An existing layout, since creating one requires its ports to be free.
-        new ClusterLayout(directory, 1, 9092, List.of("1@127.0.0.1:9192")).save();
+        new ClusterLayout(directory, 1, 9092, List.of("1@127.0.0.1:9192"), false).save();
         Path first = directory.resolve("broker-1");
         Files.createDirectories(first);
         Files.writeString(first.resolve("broker.properties"), "broker.rack=a\n");
@@ -30,7 +30,7 @@ class LocalClusterOptionsTest {
     }
 
     private List<String> ignored(int brokers, Map<String, String> options) throws IOException {
-        return LocalCluster.openOrCreate(directory, new LocalCluster.Spec(brokers, 0, options))
+        return LocalCluster.openOrCreate(directory, new LocalCluster.Spec(brokers, 0, options, false))
                 .ignoredOptions(options);
     }
 }

@@ -21,12 +21,14 @@ public final class AdminOptions {
     public static final String RETRY_BACKOFF_MAX_MS = "retry.backoff.max.ms";
 
     public static final OptionTable TABLE = new OptionTable(List.of(
-            requiredList(BOOTSTRAP_SERVERS, "comma-separated host:port list of brokers for the initial connection"),
-            label(CLIENT_ID, "name of this client in the brokers' logs"),
-            count(REQUEST_TIMEOUT_MS, 30_000, 1, "timeout of a single request, in milliseconds"),
-            count(DEFAULT_API_TIMEOUT_MS, 60_000, 1, "timeout of a call including retries, in milliseconds"),
-            range(RETRY_BACKOFF_MS, 100, 0, Long.MAX_VALUE, "initial retry backoff, in milliseconds"),
-            range(RETRY_BACKOFF_MAX_MS, 1_000, 0, Long.MAX_VALUE, "maximum retry backoff, in milliseconds")));
+                    requiredList(
+                            BOOTSTRAP_SERVERS, "comma-separated host:port list of brokers for the initial connection"),
+                    label(CLIENT_ID, "name of this client in the brokers' logs"),
+                    count(REQUEST_TIMEOUT_MS, 30_000, 1, "timeout of a single request, in milliseconds"),
+                    count(DEFAULT_API_TIMEOUT_MS, 60_000, 1, "timeout of a call including retries, in milliseconds"),
+                    range(RETRY_BACKOFF_MS, 100, 0, Long.MAX_VALUE, "initial retry backoff, in milliseconds"),
+                    range(RETRY_BACKOFF_MAX_MS, 1_000, 0, Long.MAX_VALUE, "maximum retry backoff, in milliseconds")))
+            .withSecurity();
 
     private AdminOptions() {}
 

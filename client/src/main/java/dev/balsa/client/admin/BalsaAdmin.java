@@ -7,6 +7,7 @@ import dev.balsa.client.config.OptionValues;
 import dev.balsa.client.net.BootstrapServers;
 import dev.balsa.client.net.BrokerFailure;
 import dev.balsa.client.net.ChannelFactory;
+import dev.balsa.client.net.ClientSecurity;
 import dev.balsa.client.net.IsolationLevels;
 import dev.balsa.client.net.NettyChannelFactory;
 import dev.balsa.proto.v1.AddPartitionsRequest;
@@ -61,7 +62,7 @@ public final class BalsaAdmin implements AutoCloseable {
 
     /** @param options see {@link AdminOptions}; unknown keys are logged and ignored */
     public BalsaAdmin(Map<?, ?> options) {
-        this(options, new NettyChannelFactory(MAX_RESPONSE_BYTES), new Random());
+        this(options, new NettyChannelFactory(MAX_RESPONSE_BYTES, ClientSecurity.of(options)), new Random());
     }
 
     BalsaAdmin(Map<?, ?> options, ChannelFactory channels, RandomGenerator random) {

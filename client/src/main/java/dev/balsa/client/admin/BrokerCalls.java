@@ -227,7 +227,7 @@ final class BrokerCalls implements AutoCloseable {
             return ClientCalls.blockingUnaryCall(channel, method, options, request);
         } catch (StatusRuntimeException e) {
             BrokerFailure failure = BrokerFailure.of(e);
-            if (failure.isConnectionLoss()) {
+            if (failure.needsNewConnection()) {
                 channels.discard(endpoint, channel);
             }
             // Nothing was sent if the connect failed, which gRPC reveals only through the cause.
@@ -271,6 +271,12 @@ final class BrokerCalls implements AutoCloseable {
                     REASON_UNSUPPORTED_VERSION,
                     REASON_WRONG_CLUSTER,
                     REASON_FAULT_INJECTION_OFF,
+                    REASON_CREDENTIALS_MISSING,
+                    REASON_CREDENTIALS_EXPIRED,
+                    REASON_TOO_MANY_FAILED_LOGINS,
+                    REASON_TLS_REQUIRED,
+                    REASON_TLS_HANDSHAKE_FAILED,
+                    REASON_AUTHENTICATION_UNAVAILABLE,
                     REASON_CREDENTIALS_INVALID,
                     REASON_TOPIC_AUTHORIZATION_FAILED,
                     REASON_GROUP_AUTHORIZATION_FAILED,

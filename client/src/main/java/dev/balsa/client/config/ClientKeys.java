@@ -81,7 +81,7 @@ public final class ClientKeys {
             return address;
         }
         if (prefix.group().matches("(?i).*(ssl|sasl|tls|https).*")) {
-            throw new IllegalArgumentException("this client supports only PLAINTEXT, not " + prefix.group());
+            throw new IllegalArgumentException("remove " + prefix.group() + ", and set security.protocol instead");
         }
         return address.substring(prefix.end());
     }

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The option definitions of one client type, in documentation order. */
@@ -27,6 +28,15 @@ public final class OptionTable {
                 throw new IllegalArgumentException("option " + option.name() + " is defined twice");
             }
         }
+    }
+
+    /** Returns a table that also has the {@link SecurityOptions}. */
+    public OptionTable withSecurity() {
+        return new OptionTable(
+                Stream.concat(options.values().stream(), SecurityOptions.KEYS.stream())
+                        .toList(),
+                Stream.concat(unsupported.stream(), SecurityOptions.UNSUPPORTED.stream())
+                        .toList());
     }
 
     public List<ConfigKey<?>> options() {

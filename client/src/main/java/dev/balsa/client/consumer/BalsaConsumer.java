@@ -12,6 +12,7 @@ import dev.balsa.client.net.BootstrapServers;
 import dev.balsa.client.net.BrokerChannels;
 import dev.balsa.client.net.ChannelFactory;
 import dev.balsa.client.net.ClientClock;
+import dev.balsa.client.net.ClientSecurity;
 import dev.balsa.client.net.Inbox;
 import dev.balsa.client.net.MetadataCache;
 import dev.balsa.client.net.MetadataRefresher;
@@ -111,7 +112,7 @@ public final class BalsaConsumer<K, V> implements Consumer<K, V> {
                 validateBootstrap(ConsumerConfig.TABLE.read(options)),
                 keyDeserializer,
                 valueDeserializer,
-                new NettyChannelFactory(MAX_INBOUND_BYTES),
+                new NettyChannelFactory(MAX_INBOUND_BYTES, ClientSecurity.of(options)),
                 ClientClock.SYSTEM,
                 new Random());
     }

@@ -74,10 +74,11 @@ public final class ConsumerConfig {
     private static final String USE_ALL_DNS_IPS = "use_all_dns_ips";
 
     public static final OptionTable TABLE = new OptionTable(
-            Stream.of(connection(), groups(), positions(), fetching(), failures())
-                    .flatMap(List::stream)
-                    .toList(),
-            KafkaOnlyOptions.LIST);
+                    Stream.of(connection(), groups(), positions(), fetching(), failures())
+                            .flatMap(List::stream)
+                            .toList(),
+                    KafkaOnlyOptions.LIST)
+            .withSecurity();
 
     private ConsumerConfig() {}
 

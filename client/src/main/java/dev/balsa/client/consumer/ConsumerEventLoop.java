@@ -70,6 +70,7 @@ final class ConsumerEventLoop {
      * @throws WakeupException if {@link #wakeup} was called
      * @throws InterruptedClientException if the thread is interrupted
      * @throws dev.balsa.client.BalsaException {@code WRONG_CLUSTER} if the cluster was replaced
+     * @throws dev.balsa.client.AuthenticationException if no broker accepts this client
      */
     boolean await(Duration timeout, BooleanSupplier condition) {
         return runUntil(timeout, () -> {
@@ -77,6 +78,10 @@ final class ConsumerEventLoop {
             BrokerFailure mismatch = cluster.mismatch();
             if (mismatch != null) {
                 throw mismatch.toException(true);
+            }
+            BrokerFailure rejection = refresher.takeAuthenticationFailure();
+            if (rejection != null) {
+                throw rejection.toException(true);
             }
             return condition.getAsBoolean();
         });

@@ -11,14 +11,9 @@ import java.util.Set;
 final class KafkaOnlyOptions {
     private static final String CONNECTIONS = "connections stay open and are monitored by keepalive pings";
     private static final String METRICS = "use the consumer's metrics() method";
-    private static final String SECURITY = "this client supports only PLAINTEXT";
     private static final String ENCODING = "it applies only to a StringDeserializer that is configured by class name";
 
     static final List<UnsupportedOption> LIST = List.of(
-            rejected("security.protocol", Set.of("plaintext"), SECURITY),
-            ignored("ssl.", SECURITY),
-            ignored("sasl.", SECURITY),
-            ignored("security.providers", SECURITY),
             rejected(
                     "interceptor.classes",
                     Set.of("", "[]"),

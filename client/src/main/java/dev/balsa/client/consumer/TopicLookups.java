@@ -36,6 +36,12 @@ final class TopicLookups implements ConsumerEventLoop.Task {
         private @Nullable GetMetadataResponse response;
         private @Nullable BrokerFailure lastFailure;
 
+        private void throwIfRejected() {
+            if (lastFailure != null && lastFailure.isAuthentication()) {
+                throw lastFailure.toException(true);
+            }
+        }
+
         private Lookup(List<String> topics) {
             this.request = GetMetadataRequest.newBuilder().addAllTopics(topics).build();
         }
@@ -43,6 +49,9 @@ final class TopicLookups implements ConsumerEventLoop.Task {
         /** Returns null until a broker has responded. */
         @Nullable
         GetMetadataResponse response() {
+            if (response == null) {
+                throwIfRejected();
+            }
             return response;
         }
     }
@@ -79,7 +88,7 @@ final class TopicLookups implements ConsumerEventLoop.Task {
     Map<String, List<PartitionInfo>> describe(List<String> topics, Duration timeout) {
         Lookup lookup = start(topics);
         try {
-            loop.await(timeout, () -> lookup.response != null);
+            loop.await(timeout, () -> lookup.response() != null);
         } finally {
             cancel(lookup);
         }

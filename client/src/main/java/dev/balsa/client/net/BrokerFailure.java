@@ -1,5 +1,6 @@
 package dev.balsa.client.net;
 
+import dev.balsa.client.AuthenticationException;
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.ClientTimeoutException;
 import dev.balsa.client.GroupIdNotFoundException;
@@ -21,6 +22,7 @@ import dev.balsa.client.TransactionAbortedException;
 import dev.balsa.client.TransactionalIdNotFoundException;
 import dev.balsa.client.UnknownTopicOrPartitionException;
 import dev.balsa.client.UnsupportedVersionException;
+import dev.balsa.common.tls.HandshakeErrors;
 import dev.balsa.proto.v1.LeaderHint;
 import dev.balsa.proto.v1.PartitionError;
 import dev.balsa.proto.v1.Reason;
@@ -69,6 +71,16 @@ public record BrokerFailure(
     /** Converts the error that ended a call or stream. */
     public static BrokerFailure of(Throwable error) {
         Status status = Status.fromThrowable(error);
+        String handshake = HandshakeErrors.describe(status.getCause());
+        if (handshake != null) {
+            return new BrokerFailure(
+                    Reason.REASON_TLS_HANDSHAKE_FAILED,
+                    Status.Code.UNAUTHENTICATED,
+                    handshake + "; check security.protocol, the trusted CAs and the broker's address",
+                    false,
+                    null,
+                    0);
+        }
         Metadata trailers = Status.trailersFromThrowable(error);
         String reason = trailers == null ? null : trailers.get(REASON_TRAILER);
         String leader = trailers == null ? null : trailers.get(LEADER_TRAILER);
@@ -121,6 +133,16 @@ public record BrokerFailure(
         return isTransport() && code == Status.Code.UNAVAILABLE;
     }
 
+    /** Returns whether the client and the broker failed to establish each other's identity. */
+    public boolean isAuthentication() {
+        return code == Status.Code.UNAUTHENTICATED;
+    }
+
+    /** A rejected certificate may have been replaced on disk, which only a new connection picks up. */
+    public boolean needsNewConnection() {
+        return isConnectionLoss() || isAuthentication();
+    }
+
     /** Returns whether a retry may succeed, possibly on another broker. The producer applies additional rules. */
     public boolean isRetriable() {
         return switch (reason) {
@@ -134,6 +156,7 @@ public record BrokerFailure(
                     REASON_LEADERSHIP_LOST,
                     REASON_STREAM_PARTITION_FAILED,
                     REASON_THROTTLED,
+                    REASON_AUTHENTICATION_UNAVAILABLE,
                     REASON_DISK_FULL,
                     REASON_UNSTABLE_OFFSET,
                     // New topics propagate to brokers asynchronously.
@@ -162,6 +185,11 @@ public record BrokerFailure(
                     REASON_UNSUPPORTED_VERSION,
                     REASON_WRONG_CLUSTER,
                     REASON_FAULT_INJECTION_OFF,
+                    REASON_CREDENTIALS_MISSING,
+                    REASON_CREDENTIALS_EXPIRED,
+                    REASON_TOO_MANY_FAILED_LOGINS,
+                    REASON_TLS_REQUIRED,
+                    REASON_TLS_HANDSHAKE_FAILED,
                     REASON_CREDENTIALS_INVALID,
                     REASON_TOPIC_AUTHORIZATION_FAILED,
                     REASON_GROUP_AUTHORIZATION_FAILED,
@@ -221,6 +249,9 @@ public record BrokerFailure(
     /** Returns the exception, of the type that Kafka's client throws for this error where one exists. */
     public BalsaException toException(boolean notWritten) {
         String name = reasonName();
+        if (isAuthentication()) {
+            return new AuthenticationException(name, message, notWritten);
+        }
         return switch (name) {
             case "INVALID_NAME" -> new InvalidTopicException(message, notWritten);
             case "TOPIC_EXISTS" -> new TopicExistsException(message, notWritten);

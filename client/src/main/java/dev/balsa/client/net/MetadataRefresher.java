@@ -9,6 +9,7 @@ import dev.balsa.proto.v1.MetadataServiceGrpc;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -55,6 +56,9 @@ public final class MetadataRefresher {
     private volatile long refreshedAtMs;
     private int consecutiveAttempts;
     private volatile @Nullable BrokerFailure lastFailure;
+    private final Set<String> failedSinceResponse = new HashSet<>();
+    /** The first authentication failure since the last response. */
+    private @Nullable BrokerFailure rejection;
 
     /** @param onChange called on the owner thread after every response, with the partitions whose leader changed */
     public MetadataRefresher(
@@ -122,6 +126,20 @@ public final class MetadataRefresher {
         return lastFailure;
     }
 
+    /**
+     * Returns and clears an authentication failure once no other broker has responded either; else null. A single
+     * broker may have a bad certificate, or lag behind a change of password.
+     */
+    public @Nullable BrokerFailure takeAuthenticationFailure() {
+        BrokerFailure taken = rejection;
+        if (taken == null || !failedSinceResponse.containsAll(brokers())) {
+            return null;
+        }
+        rejection = null;
+        failedSinceResponse.clear();
+        return taken;
+    }
+
     /** Sends a request if one is due. Returns the next wakeup time. */
     public long poll(long nowMs, Collection<String> topics) {
         if (topics.isEmpty()) {
@@ -167,6 +185,9 @@ public final class MetadataRefresher {
     private @Nullable String choose() {
         Set<String> candidates = brokers();
         candidates.removeAll(inFlight);
+        if (rejection != null) {
+            candidates.removeAll(failedSinceResponse);
+        }
         List<String> best = new ArrayList<>();
         long oldest = Long.MAX_VALUE;
         for (String candidate : candidates) {
@@ -188,6 +209,10 @@ public final class MetadataRefresher {
             onResponse(endpoint, sentAtMs, response.value());
         } else if (outcome instanceof Outcome.Failed<GetMetadataResponse> failed) {
             lastFailure = failed.failure();
+            failedSinceResponse.add(endpoint);
+            if (rejection == null && failed.failure().isAuthentication()) {
+                rejection = failed.failure();
+            }
             deprioritize(endpoint, sentAtMs);
             // Fail over immediately; back off only when all brokers have failed.
             notBeforeMs = failedAtMs.keySet().containsAll(brokers()) ? sentAtMs + backoffMs() : sentAtMs;
@@ -206,6 +231,8 @@ public final class MetadataRefresher {
 
     private void onResponse(String endpoint, long sentAtMs, GetMetadataResponse response) {
         lastFailure = null;
+        rejection = null;
+        failedSinceResponse.clear();
         failedAtMs.remove(endpoint);
         Set<TopicPartition> changed = cache.update(response);
         consecutiveAttempts = changed.isEmpty() ? consecutiveAttempts + 1 : 0;

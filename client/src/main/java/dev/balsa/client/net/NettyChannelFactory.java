@@ -1,5 +1,6 @@
 package dev.balsa.client.net;
 
+import dev.balsa.common.net.ChannelSecurity;
 import dev.balsa.common.net.FrameAlignedAllocator;
 import dev.balsa.common.net.GrpcChannels;
 import io.grpc.ManagedChannel;
@@ -9,7 +10,7 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.util.ResourceLeakDetector;
 import java.util.concurrent.TimeUnit;
 
-/** Creates plaintext TCP channels. */
+/** Creates TCP channels. */
 public final class NettyChannelFactory implements ChannelFactory {
     /** The default of 1 MiB throttles a stream of 256 KiB frames. */
     private static final int FLOW_CONTROL_WINDOW_BYTES = 2 << 20;
@@ -51,8 +52,10 @@ public final class NettyChannelFactory implements ChannelFactory {
     private static final String LEAK_DETECTION = "io.grpc.netty.shaded.io.netty.leakDetection.level";
 
     private final int maxInboundMessageBytes;
+    private final ChannelSecurity security;
 
-    public NettyChannelFactory(int maxInboundMessageBytes) {
+    public NettyChannelFactory(int maxInboundMessageBytes, ChannelSecurity security) {
+        this.security = security;
         this.maxInboundMessageBytes = maxInboundMessageBytes;
         if (System.getProperty(LEAK_DETECTION) == null) {
             ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED);
@@ -70,14 +73,17 @@ public final class NettyChannelFactory implements ChannelFactory {
     }
 
     private NettyChannelBuilder builder(String endpoint) {
-
-        return GrpcChannels.builder(endpoint)
+        return GrpcChannels.builder(endpoint, security)
                 // gRPC's retries buffer sent messages and are unaware of leaders and sequence numbers.
                 .disableRetry()
                 .flowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
                 .maxInboundMessageSize(maxInboundMessageBytes)
                 .withOption(ChannelOption.ALLOCATOR, ALLOCATOR)
-                .withOption(ChannelOption.RECVBUF_ALLOCATOR, FrameAlignedAllocator.fromServers(MAX_FRAMES_PER_READ))
+                .withOption(
+                        ChannelOption.RECVBUF_ALLOCATOR,
+                        security.isEncrypted()
+                                ? FrameAlignedAllocator.forTls(MAX_FRAMES_PER_READ)
+                                : FrameAlignedAllocator.fromServers(MAX_FRAMES_PER_READ))
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MS)
                 .keepAliveTime(KEEPALIVE_TIME_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTimeout(KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)

@@ -81,7 +81,7 @@ public final class UnaryCalls {
         @Override
         public void onError(Throwable error) {
             BrokerFailure failure = BrokerFailure.of(error);
-            if (failure.isConnectionLoss()) {
+            if (failure.needsNewConnection()) {
                 channels.discard(endpoint, channel);
             }
             owner.execute(() -> receiver.onComplete(new Outcome.Failed<>(failure)));

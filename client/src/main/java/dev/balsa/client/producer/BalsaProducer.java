@@ -15,6 +15,7 @@ import dev.balsa.client.net.BrokerChannels;
 import dev.balsa.client.net.BrokerFailure;
 import dev.balsa.client.net.ChannelFactory;
 import dev.balsa.client.net.ClientClock;
+import dev.balsa.client.net.ClientSecurity;
 import dev.balsa.client.net.Inbox;
 import dev.balsa.client.net.MetadataCache;
 import dev.balsa.client.net.NettyChannelFactory;
@@ -92,7 +93,7 @@ public final class BalsaProducer<K, V> implements Producer<K, V> {
                 validateBootstrap(ProducerConfig.TABLE.read(options)),
                 keySerializer,
                 valueSerializer,
-                new NettyChannelFactory(MAX_INBOUND_BYTES),
+                new NettyChannelFactory(MAX_INBOUND_BYTES, ClientSecurity.of(options)),
                 ClientClock.SYSTEM,
                 new Random());
     }

@@ -298,8 +298,12 @@ final class BrokerSender implements ProduceStream.Listener {
             return;
         }
         long nowMs = context.clock().nowMs();
-        if (failure.isConnectionLoss() && channel != null) {
+        if (failure.needsNewConnection() && channel != null) {
             channels.discard(endpoint, channel);
+        }
+        if (failure.isAuthentication()) {
+            // The refresh fails the producer if the other brokers reject it too.
+            context.refresher().requestUpdate(nowMs);
         }
         reset(failure, nowMs);
         if (FailureAction.of(failure, context.settings().idempotent()) == FailureAction.FATAL) {

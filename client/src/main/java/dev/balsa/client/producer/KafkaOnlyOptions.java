@@ -13,13 +13,8 @@ final class KafkaOnlyOptions {
     private static final String ENCODING = "it applies only to a StringSerializer that is configured by class name";
     private static final String METRICS = "use the producer's metrics() method";
     private static final String RACKS = "placement is not rack-aware";
-    private static final String SECURITY = "this client supports only PLAINTEXT";
 
     static final List<UnsupportedOption> LIST = List.of(
-            rejected("security.protocol", Set.of("plaintext"), SECURITY),
-            ignored("ssl.", SECURITY),
-            ignored("sasl.", SECURITY),
-            ignored("security.providers", SECURITY),
             rejected(
                     "transaction.two.phase.commit.enable",
                     Set.of("false"),

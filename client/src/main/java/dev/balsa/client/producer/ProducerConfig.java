@@ -64,10 +64,11 @@ public final class ProducerConfig {
     private static final String USE_ALL_DNS_IPS = "use_all_dns_ips";
 
     public static final OptionTable TABLE = new OptionTable(
-            Stream.of(connection(), batching(), failures(), records())
-                    .flatMap(List::stream)
-                    .toList(),
-            KafkaOnlyOptions.LIST);
+                    Stream.of(connection(), batching(), failures(), records())
+                            .flatMap(List::stream)
+                            .toList(),
+                    KafkaOnlyOptions.LIST)
+            .withSecurity();
 
     private ProducerConfig() {}
 

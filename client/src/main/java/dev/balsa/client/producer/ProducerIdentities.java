@@ -86,6 +86,9 @@ final class ProducerIdentities {
             onChange.run();
         } else if (outcome instanceof Outcome.Failed<InitProducerResponse> failed) {
             lastFailure = failed.failure();
+            if (failed.failure().isAuthentication()) {
+                metadata.requestUpdate(sentAtMs);
+            }
             failures++;
             brokerIndex++;
             notBeforeMs = sentAtMs + backoff.delayMs(failures);

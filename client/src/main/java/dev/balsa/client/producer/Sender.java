@@ -134,6 +134,10 @@ final class Sender implements SenderContext.Coordination {
         // unread.
         long lastIoMs = clock.nowMs();
         inbox.drain();
+        BrokerFailure rejection = refresher.takeAuthenticationFailure();
+        if (rejection != null) {
+            onFatalError(rejection);
+        }
         BrokerFailure failure = fatalError.get();
         if (failure != null) {
             abort(failure);

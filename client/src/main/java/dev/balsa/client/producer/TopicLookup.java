@@ -82,6 +82,10 @@ final class TopicLookup {
         if (count > partition) {
             return count;
         }
+        BrokerFailure fatal = sender.fatalError();
+        if (fatal != null && fatal.isAuthentication()) {
+            throw fatal.toException(true);
+        }
         if (refused != null) {
             throw refused.toException(true);
         }

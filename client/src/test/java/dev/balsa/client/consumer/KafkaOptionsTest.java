@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.client.config.ConfigException;
 import dev.balsa.client.config.OptionValues;
+import dev.balsa.client.config.SecurityOptions;
 import dev.balsa.client.group.MemberOptions;
 import dev.balsa.common.config.ConfigKey;
 import java.util.HashMap;
@@ -202,6 +203,7 @@ class KafkaOptionsTest {
         Set<String> rows = new TreeSet<>(rows().map(Row::name).toList());
         Set<String> options = new TreeSet<>(
                 ConsumerConfig.TABLE.options().stream().map(ConfigKey::name).toList());
+        SecurityOptions.KEYS.forEach(key -> options.remove(key.name()));
         assertEquals(options, rows);
     }
 
@@ -249,7 +251,7 @@ class KafkaOptionsTest {
     @Test
     void rejectsUnsupportedDataAndSecurityOptions() {
         for (Map.Entry<String, String> option : Map.of(
-                        "security.protocol", "SSL",
+                        "security.protocol", "SASL_PLAINTEXT",
                         "interceptor.classes", "org.example.Masking",
                         "config.providers", "file",
                         "exclude.internal.topics", "false")

@@ -3,6 +3,7 @@ package dev.balsa.client.fake;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.net.ChannelFactory;
 import dev.balsa.client.net.NettyChannelFactory;
+import dev.balsa.common.net.ChannelSecurity;
 import dev.balsa.proto.v1.BrokerMetadata;
 import dev.balsa.proto.v1.GetMetadataRequest;
 import dev.balsa.proto.v1.GetMetadataResponse;
@@ -79,7 +80,7 @@ public final class FakeCluster implements AutoCloseable {
 
     public ChannelFactory channels() {
         return tcp
-                ? new NettyChannelFactory(16 << 20)
+                ? new NettyChannelFactory(16 << 20, ChannelSecurity.PLAINTEXT)
                 : endpoint ->
                         InProcessChannelBuilder.forName(name + "-" + endpoint).build();
     }

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.client.config.ConfigException;
 import dev.balsa.client.config.OptionValues;
+import dev.balsa.client.config.SecurityOptions;
 import dev.balsa.client.net.BootstrapServers;
 import dev.balsa.common.config.ConfigKey;
 import java.util.HashMap;
@@ -178,6 +179,7 @@ class KafkaOptionsTest {
         Set<String> rows = new TreeSet<>(rows().map(Row::name).toList());
         Set<String> options = new TreeSet<>(
                 ProducerConfig.TABLE.options().stream().map(ConfigKey::name).toList());
+        SecurityOptions.KEYS.forEach(key -> options.remove(key.name()));
         assertEquals(options, rows);
     }
 
@@ -224,7 +226,7 @@ class KafkaOptionsTest {
     @Test
     void rejectsUnsupportedDataAndSecurityOptions() {
         for (Map.Entry<String, String> option : Map.of(
-                        "security.protocol", "SSL",
+                        "security.protocol", "SASL_PLAINTEXT",
                         "interceptor.classes", "org.example.Masking",
                         "config.providers", "file",
                         "transaction.two.phase.commit.enable", "true")

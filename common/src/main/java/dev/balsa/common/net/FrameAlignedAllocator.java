@@ -3,6 +3,7 @@ package dev.balsa.common.net;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBufAllocator;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
+import io.grpc.netty.shaded.io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.DefaultMaxMessagesRecvByteBufAllocator;
 import io.grpc.netty.shaded.io.netty.channel.RecvByteBufAllocator;
@@ -45,6 +46,11 @@ public final class FrameAlignedAllocator extends DefaultMaxMessagesRecvByteBufAl
     /** Creates an allocator for clients; see {@link #fromClients(int)}. */
     public static FrameAlignedAllocator fromServers(int maxFrames) {
         return new FrameAlignedAllocator(false, maxFrames);
+    }
+
+    /** Creates an allocator with the same read sizes but no alignment, for either side of a TLS connection. */
+    public static RecvByteBufAllocator forTls(int maxFrames) {
+        return new AdaptiveRecvByteBufAllocator(MIN_READ_BYTES, FIRST_READ_BYTES, maxFrames * FRAME_BYTES);
     }
 
     @Override

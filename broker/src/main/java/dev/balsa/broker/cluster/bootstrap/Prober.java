@@ -1,6 +1,7 @@
 package dev.balsa.broker.cluster.bootstrap;
 
 import dev.balsa.broker.peer.transport.DiscoveryService;
+import dev.balsa.common.tls.HandshakeErrors;
 import dev.balsa.proto.internal.v1.NodeState;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
@@ -181,10 +182,9 @@ public final class Prober implements AutoCloseable {
                             discovery.onFailure(id, Discovery.ProbeFailure.UNSUPPORTED);
                         } else {
                             Throwable cause = status.getCause();
-                            failed(
-                                    id,
-                                    peer,
-                                    String.valueOf(cause == null ? status.getDescription() : cause.getMessage()));
+                            String problem =
+                                    String.valueOf(cause == null ? status.getDescription() : cause.getMessage());
+                            failed(id, peer, Objects.requireNonNullElse(HandshakeErrors.describe(cause), problem));
                             discovery.onFailure(id, Discovery.ProbeFailure.ERROR);
                         }
                     }

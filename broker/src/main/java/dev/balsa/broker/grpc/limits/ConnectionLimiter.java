@@ -11,6 +11,8 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
 import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.socket.DuplexChannel;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Error;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
 import io.grpc.netty.shaded.io.netty.util.ReferenceCountUtil;
 import java.net.SocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -18,6 +20,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,12 +41,18 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
     private final ClientConnections connections;
     private final EventLoopGroup loops;
     private final int maxConnections;
+    private final @Nullable SslContext tls;
     private final AtomicInteger open = new AtomicInteger();
     private final AtomicInteger rejecting = new AtomicInteger();
     private final Map<SocketAddress, ClientConnection> byAddress = new ConcurrentHashMap<>();
 
-    /** @param loops the event loops for rejected connections */
-    public ConnectionLimiter(ClientConnections connections, EventLoopGroup loops, int maxConnections) {
+    /**
+     * @param loops the event loops for rejected connections
+     * @param tls encrypts the rejections; null for plaintext
+     */
+    public ConnectionLimiter(
+            ClientConnections connections, EventLoopGroup loops, int maxConnections, @Nullable SslContext tls) {
+        this.tls = tls;
         this.connections = connections;
         this.loops = loops;
         this.maxConnections = maxConnections;
@@ -106,6 +115,9 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
                     maxConnections);
         }
         client.closeFuture().addListener(closed -> rejecting.decrementAndGet());
+        if (tls != null) {
+            client.pipeline().addLast(new SslHandler(tls.newEngine(client.alloc())));
+        }
         client.pipeline().addLast(new Rejection());
         loops.register(client);
     }

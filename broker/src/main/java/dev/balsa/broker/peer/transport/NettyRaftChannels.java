@@ -1,5 +1,6 @@
 package dev.balsa.broker.peer.transport;
 
+import dev.balsa.common.net.ChannelSecurity;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.common.net.GrpcChannels;
 import io.grpc.ManagedChannel;
@@ -13,15 +14,17 @@ public final class NettyRaftChannels implements RaftChannels {
 
     private final TransportSettings settings;
     private final EventLoops loops;
+    private final ChannelSecurity security;
 
-    public NettyRaftChannels(TransportSettings settings, EventLoops loops) {
+    public NettyRaftChannels(TransportSettings settings, EventLoops loops, ChannelSecurity security) {
+        this.security = security;
         this.settings = settings;
         this.loops = loops;
     }
 
     @Override
     public ManagedChannel open(Endpoint address) {
-        return GrpcChannels.builder(address)
+        return GrpcChannels.builder(address, security)
                 .eventLoopGroup(loops.group())
                 .channelType(loops.clientType())
                 .directExecutor()

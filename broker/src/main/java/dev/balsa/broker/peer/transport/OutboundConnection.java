@@ -2,6 +2,7 @@ package dev.balsa.broker.peer.transport;
 
 import dev.balsa.common.net.Backoff;
 import dev.balsa.common.net.Endpoint;
+import dev.balsa.common.tls.HandshakeErrors;
 import dev.balsa.proto.internal.v1.PeerFrame;
 import dev.balsa.proto.internal.v1.PeerHello;
 import dev.balsa.raft.GroupId;
@@ -268,7 +269,8 @@ final class OutboundConnection implements PeerStream.Listener {
 
     private void onFailure(Status status) {
         DisconnectReason cause = DisconnectReason.of(status);
-        String description = status.getCode() + ": " + status.getDescription();
+        String description = Objects.requireNonNullElse(
+                HandshakeErrors.describe(status.getCause()), status.getCode() + ": " + status.getDescription());
         if (cause == DisconnectReason.REJECTED && !description.equals(lastRejection)) {
             lastRejection = description;
             LOG.log(Level.WARNING, () -> "broker " + peerId + " at " + address + " cannot be a peer: " + description);

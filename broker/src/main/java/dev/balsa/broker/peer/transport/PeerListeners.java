@@ -1,6 +1,6 @@
 package dev.balsa.broker.peer.transport;
 
-import dev.balsa.common.net.FrameAlignedAllocator;
+import dev.balsa.broker.security.ListenerTransport;
 import dev.balsa.proto.internal.v1.PeerServiceGrpc;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
@@ -9,7 +9,8 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallExecutorSupplier;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
-import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
+import io.grpc.netty.shaded.io.netty.channel.ReflectiveChannelFactory;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import java.net.InetSocketAddress;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -30,17 +31,22 @@ public final class PeerListeners {
 
     private PeerListeners() {}
 
-    /** @param executor runs all handlers except those of the Raft streams, produce and fetch, which only decode and enqueue */
+    /**
+     * @param tls null for plaintext
+     * @param executor runs all handlers except those of the Raft streams, produce and fetch, which only decode and enqueue
+     */
     public static NettyServerBuilder builder(
-            InetSocketAddress address, TransportSettings settings, EventLoops loops, Executor executor) {
-        return NettyServerBuilder.forAddress(address)
+            InetSocketAddress address,
+            @Nullable SslContext tls,
+            TransportSettings settings,
+            EventLoops loops,
+            Executor executor) {
+        return ListenerTransport.builder(
+                        address, tls, new ReflectiveChannelFactory<>(loops.serverType()), MAX_FRAMES_PER_READ)
                 .bossEventLoopGroup(loops.group())
                 .workerEventLoopGroup(loops.group())
-                .channelType(loops.serverType())
                 .executor(executor)
                 .callExecutor(new DataPathOnEventLoop())
-                .withChildOption(
-                        ChannelOption.RECVBUF_ALLOCATOR, FrameAlignedAllocator.fromClients(MAX_FRAMES_PER_READ))
                 .flowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
                 .maxInboundMessageSize(settings.inboundMaxBytes())
                 .maxInboundMetadataSize(MAX_METADATA_BYTES)

@@ -2,6 +2,7 @@ package dev.balsa.broker.peer.transport;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.balsa.common.net.ChannelSecurity;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.proto.internal.v1.PeerHello;
 import io.grpc.Status;
@@ -38,7 +39,7 @@ class DisconnectReasonTest {
     }
 
     private PeerStream connect(int port) {
-        RaftChannels channels = new NettyRaftChannels(TransportSettings.DEFAULT, loops);
+        RaftChannels channels = new NettyRaftChannels(TransportSettings.DEFAULT, loops, ChannelSecurity.PLAINTEXT);
         PeerStream connection =
                 new PeerStream(channels.open(new Endpoint("127.0.0.1", port)), new PeerStream.Listener() {
                     @Override
@@ -87,7 +88,7 @@ class DisconnectReasonTest {
         try (TestBroker broker = new TestBroker(2, 0);
                 ServerSocket socket = listen()) {
             CompletableFuture<PeerHello> response = new CompletableFuture<>();
-            RaftChannels channels = new NettyRaftChannels(TransportSettings.DEFAULT, loops);
+            RaftChannels channels = new NettyRaftChannels(TransportSettings.DEFAULT, loops, ChannelSecurity.PLAINTEXT);
             PeerStream connection = new PeerStream(
                     channels.open(new Endpoint("127.0.0.1", socket.getLocalPort())), new PeerStream.Listener() {
                         @Override

@@ -1,6 +1,7 @@
 package dev.balsa.broker.peer.transport;
 
 import dev.balsa.broker.cluster.leadership.LeadershipTable;
+import dev.balsa.common.net.ChannelSecurity;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
@@ -58,7 +59,7 @@ final class TestBroker implements PeerListener, AutoCloseable {
                 () -> Map.copyOf(addresses),
                 _ -> true,
                 leaderships,
-                new NettyRaftChannels(settings, loops),
+                new NettyRaftChannels(settings, loops, ChannelSecurity.PLAINTEXT),
                 Executors.newSingleThreadScheduledExecutor(
                         Thread.ofPlatform().daemon().factory()),
                 settings,
@@ -66,7 +67,7 @@ final class TestBroker implements PeerListener, AutoCloseable {
                 new Random(id));
         InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
         try {
-            server = PeerListeners.builder(address, settings, loops, Runnable::run)
+            server = PeerListeners.builder(address, null, settings, loops, Runnable::run)
                     .addService(transport.start(this))
                     .build()
                     .start();

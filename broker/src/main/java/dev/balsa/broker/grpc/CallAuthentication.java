@@ -1,0 +1,92 @@
+package dev.balsa.broker.grpc;
+
+import dev.balsa.broker.protocol.CallPrincipal;
+import dev.balsa.broker.protocol.GrpcErrors;
+import dev.balsa.broker.security.Authenticator;
+import dev.balsa.broker.security.BrokerTls;
+import dev.balsa.broker.security.Login;
+import dev.balsa.broker.security.LoginSession;
+import dev.balsa.common.net.ChannelSecurity;
+import io.grpc.Attributes;
+import io.grpc.Context;
+import io.grpc.Contexts;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor.MethodType;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerTransportFilter;
+import io.grpc.Status;
+import io.grpc.health.v1.HealthGrpc;
+import java.net.InetSocketAddress;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ScheduledExecutorService;
+
+/** Authenticates every call on the client listener, except health checks, before any of its messages is parsed. */
+final class CallAuthentication implements ServerInterceptor {
+    private static final Attributes.Key<LoginSession> SESSION = Attributes.Key.create("login-session");
+
+    private final Authenticator authenticator;
+    private final ScheduledExecutorService timer;
+
+    /** @param timer ends the streams whose token expires */
+    CallAuthentication(Authenticator authenticator, ScheduledExecutorService timer) {
+        this.authenticator = authenticator;
+        this.timer = timer;
+    }
+
+    /** Returns the filter that gives each connection its session. */
+    ServerTransportFilter filter() {
+        return new ServerTransportFilter() {
+            @Override
+            public Attributes transportReady(Attributes connection) {
+                String host = connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) instanceof InetSocketAddress address
+                        ? address.getAddress().getHostAddress()
+                        : "";
+                LoginSession session = authenticator.newSession(
+                        "grpc", host, BrokerTls.certificates(connection.get(Grpc.TRANSPORT_ATTR_SSL_SESSION)));
+                return connection.toBuilder().set(SESSION, session).build();
+            }
+        };
+    }
+
+    @Override
+    public <Q, R> ServerCall.Listener<Q> interceptCall(
+            ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+        if (!authenticator.isEnabled()
+                || HealthGrpc.SERVICE_NAME.equals(call.getMethodDescriptor().getServiceName())) {
+            return next.startCall(call, headers);
+        }
+        LoginSession session = Objects.requireNonNull(call.getAttributes().get(SESSION));
+        CompletableFuture<Login> login = session.authenticate(headers.get(ChannelSecurity.AUTHORIZATION));
+        headers.discardAll(ChannelSecurity.AUTHORIZATION);
+        if (login.isDone()) {
+            return start(login, call, headers, next);
+        }
+        DeferredListener<Q> deferred = new DeferredListener<>(call);
+        var _ = login.whenComplete((_, _) -> deferred.start(() -> start(login, call, headers, next)));
+        return deferred;
+    }
+
+    private <Q, R> ServerCall.Listener<Q> start(
+            CompletableFuture<Login> result, ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+        if (result.isCompletedExceptionally()) {
+            Throwable error = GrpcErrors.toException(result.exceptionNow());
+            call.close(
+                    Status.fromThrowable(error),
+                    Objects.requireNonNullElseGet(Status.trailersFromThrowable(error), Metadata::new));
+            return new ServerCall.Listener<>() {};
+        }
+        Login login = result.resultNow();
+        Context context = Context.current().withValue(CallPrincipal.KEY, login.principal());
+        boolean isUnary = call.getMethodDescriptor().getType() == MethodType.UNARY;
+        if (isUnary || login.expiresAtMs() == Login.NEVER) {
+            return Contexts.interceptCall(context, call, headers, next);
+        }
+        ExpiringCall<Q, R> expiring = new ExpiringCall<>(call);
+        return expiring.listen(
+                Contexts.interceptCall(context, expiring, headers, next), timer, authenticator.remainingMs(login));
+    }
+}

@@ -1,0 +1,76 @@
+package dev.balsa.broker.http;
+
+import dev.balsa.broker.security.BrokerTls;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import javax.net.ssl.SSLEngine;
+import org.eclipse.jetty.http.HttpException;
+import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.http.HttpVersion;
+import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.server.ConnectionFactory;
+import org.eclipse.jetty.server.DetectorConnectionFactory;
+import org.eclipse.jetty.server.HttpConfiguration;
+import org.eclipse.jetty.server.HttpConnectionFactory;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.SecureRequestCustomizer;
+import org.eclipse.jetty.server.SslConnectionFactory;
+import org.eclipse.jetty.util.ssl.SslContextFactory;
+import org.jspecify.annotations.Nullable;
+
+/** Adds TLS to the HTTP listener. */
+final class TlsConnectors {
+    private TlsConnectors() {}
+
+    /** @param tls null for plaintext */
+    static ConnectionFactory[] factories(HttpConfiguration http, @Nullable BrokerTls tls) {
+        if (tls == null) {
+            return new ConnectionFactory[] {new HttpConnectionFactory(http)};
+        }
+        // Plaintext is parsed only to tell the client what is wrong.
+        http.addCustomizer((request, _) -> {
+            if (session(request) == null) {
+                throw new HttpException.RuntimeException(
+                        HttpStatus.BAD_REQUEST_400, "this port requires TLS; use https://");
+            }
+            return request;
+        });
+        // Probes and scrapers connect by IP address, which the certificate need not name.
+        http.addCustomizer(new SecureRequestCustomizer(false));
+        SslConnectionFactory ssl = new SslConnectionFactory(new CurrentEngines(tls), HttpVersion.HTTP_1_1.asString());
+        return new ConnectionFactory[] {new DetectorConnectionFactory(ssl), new HttpConnectionFactory(http)};
+    }
+
+    /** Returns the chain that the client has presented, which is not validated yet; empty if there is none. */
+    static List<X509Certificate> certificates(Request request) {
+        EndPoint.SslSessionData session = session(request);
+        return BrokerTls.certificates(session == null ? null : session.sslSession());
+    }
+
+    private static EndPoint.@Nullable SslSessionData session(Request request) {
+        return request.getConnectionMetaData().getConnection().getEndPoint().getSslSessionData();
+    }
+
+    /** Creates each connection's engine from the latest certificate. */
+    private static final class CurrentEngines extends SslContextFactory.Server {
+        private final BrokerTls tls;
+
+        CurrentEngines(BrokerTls tls) {
+            this.tls = tls;
+            setSslContext(tls.serverContext());
+            setRenegotiationAllowed(false);
+        }
+
+        @Override
+        public SSLEngine newSSLEngine() {
+            SSLEngine engine = tls.newServerEngine();
+            engine.setEnabledCipherSuites(getSelectedCipherSuites());
+            return engine;
+        }
+
+        @Override
+        public SSLEngine newSSLEngine(String host, int port) {
+            return newSSLEngine();
+        }
+    }
+}

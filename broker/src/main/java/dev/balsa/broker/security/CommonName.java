@@ -1,0 +1,26 @@
+package dev.balsa.broker.security;
+
+import java.security.cert.X509Certificate;
+import javax.naming.InvalidNameException;
+import javax.naming.ldap.LdapName;
+import javax.naming.ldap.Rdn;
+
+/** Extracts the name by which a certificate is known in ACLs and options. */
+final class CommonName {
+    private CommonName() {}
+
+    /** Returns the most specific CN of the subject, or the whole subject (RFC 2253) if it has none. */
+    static String of(X509Certificate certificate) {
+        String subject = certificate.getSubjectX500Principal().getName();
+        try {
+            for (Rdn part : new LdapName(subject).getRdns().reversed()) {
+                if (part.getType().equalsIgnoreCase("CN") && part.getValue() instanceof String name) {
+                    return name;
+                }
+            }
+            return subject;
+        } catch (InvalidNameException e) {
+            throw new IllegalStateException("the JDK cannot parse a name that it has formatted", e);
+        }
+    }
+}

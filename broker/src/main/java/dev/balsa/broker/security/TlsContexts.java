@@ -1,0 +1,113 @@
+package dev.balsa.broker.security;
+
+import dev.balsa.common.tls.HandshakeErrors;
+import dev.balsa.common.tls.Pem;
+import dev.balsa.common.tls.TlsIdentity;
+import dev.balsa.common.tls.Trust;
+import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
+import io.grpc.netty.shaded.io.netty.handler.ssl.ClientAuth;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import java.util.function.Consumer;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
+import javax.net.ssl.X509ExtendedTrustManager;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The TLS contexts that result from one consistent state of the PEM files.
+ *
+ * @param clientCa null if there is none
+ * @param expiry when the first of this node's certificates expires
+ */
+record TlsContexts(
+        SslContext grpcListener,
+        SslContext listener,
+        SSLContext httpListener,
+        SslContext peerListener,
+        SslContext peerChannels,
+        @Nullable X509ExtendedTrustManager clientCa,
+        Instant expiry) {
+    static final List<String> PROTOCOLS = List.of("TLSv1.3", "TLSv1.2");
+
+    /** @throws IOException if a file is unusable, or the other brokers would reject this one */
+    static TlsContexts load(SecuritySettings.Tls files, boolean wantsClientCertificates, Consumer<String> onRejected)
+            throws IOException {
+        TlsIdentity own = TlsIdentity.read(files.certificate(), files.key());
+        TlsIdentity peer = TlsIdentity.read(files.peerCertificate(), files.peerKey());
+        Path clientCaFile = files.clientCa();
+        List<X509Certificate> clientCas =
+                clientCaFile == null ? List.of() : Pem.read(clientCaFile).certificates();
+        X509ExtendedTrustManager clientCa = clientCas.isEmpty() ? null : Trust.of(clientCas);
+        PeerTrust peers = new PeerTrust(
+                Trust.of(Pem.read(files.peerCa()).certificates()), clientCa, files.peerNames(), onRejected);
+        checkUsable(files, own, peer, peers);
+
+        ClientAuth clientAuth = wantsClientCertificates ? ClientAuth.OPTIONAL : ClientAuth.NONE;
+        DeferredTrust clients = new DeferredTrust(List.of());
+        return new TlsContexts(
+                GrpcSslContexts.configure(server(own, clients, clientAuth)).build(),
+                server(own, clients, clientAuth).build(),
+                // With the CAs advertised, a browser prompts only if it has a matching certificate.
+                jdkServer(own, new DeferredTrust(clientCas)),
+                GrpcSslContexts.configure(server(peer, peers, ClientAuth.REQUIRE))
+                        .build(),
+                GrpcSslContexts.forClient()
+                        .keyManager(peer.keyManagers())
+                        .trustManager(peers)
+                        .protocols(PROTOCOLS)
+                        .endpointIdentificationAlgorithm("HTTPS")
+                        .build(),
+                clientCa,
+                Collections.min(List.of(expiry(own), expiry(peer))));
+    }
+
+    private static void checkUsable(SecuritySettings.Tls files, TlsIdentity own, TlsIdentity peer, PeerTrust peers)
+            throws IOException {
+        try {
+            own.certificate().checkValidity();
+        } catch (CertificateException e) {
+            throw new IOException(
+                    "the certificate in " + files.certificate() + " " + HandshakeErrors.describeCertificate(e), e);
+        }
+        try {
+            peers.checkClientTrusted(
+                    peer.chain().toArray(X509Certificate[]::new), peer.key().getAlgorithm());
+        } catch (CertificateException e) {
+            throw new IOException(
+                    "other brokers would reject this one: the certificate in " + files.peerCertificate() + " "
+                            + HandshakeErrors.describeCertificate(e),
+                    e);
+        }
+    }
+
+    private static Instant expiry(TlsIdentity identity) {
+        return identity.certificate().getNotAfter().toInstant();
+    }
+
+    private static SslContextBuilder server(TlsIdentity identity, TrustManager trust, ClientAuth clientAuth)
+            throws IOException {
+        return SslContextBuilder.forServer(identity.keyManagers())
+                .trustManager(trust)
+                .clientAuth(clientAuth)
+                .protocols(PROTOCOLS);
+    }
+
+    private static SSLContext jdkServer(TlsIdentity identity, TrustManager trust) throws IOException {
+        try {
+            SSLContext context = SSLContext.getInstance("TLS");
+            context.init(identity.keyManagers().getKeyManagers(), new TrustManager[] {trust}, null);
+            return context;
+        } catch (GeneralSecurityException e) {
+            throw new IOException("cannot use the certificate of " + identity + ": " + e.getMessage(), e);
+        }
+    }
+}
