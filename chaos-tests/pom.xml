@@ -40,6 +40,10 @@
       <artifactId>balsa-simulation</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-clients</artifactId>
+    </dependency>
+    <dependency>
       <groupId>dev.balsa</groupId>
       <artifactId>balsa-log-store</artifactId>
       <version>${project.version}</version>

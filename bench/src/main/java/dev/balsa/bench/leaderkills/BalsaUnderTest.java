@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
+import org.jspecify.annotations.Nullable;
 
 /** Brokers of the built distribution, as {@code balsa up} starts them. */
 final class BalsaUnderTest implements ClusterUnderTest {
@@ -26,9 +27,12 @@ final class BalsaUnderTest implements ClusterUnderTest {
     private final ProcessCluster processes;
     private final BalsaAdmin admin;
     private final BalsaProducer<byte[], byte[]> producer;
+    private final @Nullable KafkaSender kafka;
 
-    BalsaUnderTest(Path directory) throws IOException {
+    /** @param usesKafkaClient whether to write with Kafka's producer, through the Kafka listener */
+    BalsaUnderTest(Path directory, boolean usesKafkaClient) throws IOException {
         this.processes = ProcessCluster.in(directory, BROKERS, List.of(ProcessCluster.NO_LEADER_BALANCING));
+        this.kafka = usesKafkaClient ? new KafkaSender(processes.kafkaBootstrap()) : null;
         this.admin = new BalsaAdmin(Map.of("bootstrap.servers", processes.bootstrap()));
         this.producer = new BalsaProducer<>(
                 Map.of("bootstrap.servers", processes.bootstrap(), "acks", "all"),
@@ -38,7 +42,7 @@ final class BalsaUnderTest implements ClusterUnderTest {
 
     @Override
     public String name() {
-        return "Balsa";
+        return kafka == null ? "Balsa" : "Balsa, Kafka's client";
     }
 
     @Override
@@ -50,6 +54,10 @@ final class BalsaUnderTest implements ClusterUnderTest {
 
     @Override
     public void send(int partition, byte[] value) throws IOException, InterruptedException {
+        if (kafka != null) {
+            kafka.send(partition, value);
+            return;
+        }
         try {
             producer.send(new ProducerRecord<>(TOPIC, partition, null, value)).get();
         } catch (ExecutionException | BalsaException e) {
@@ -147,6 +155,9 @@ final class BalsaUnderTest implements ClusterUnderTest {
 
     @Override
     public void close() throws IOException {
+        if (kafka != null) {
+            kafka.close();
+        }
         producer.close(Duration.ZERO);
         admin.close();
         processes.close();

@@ -2,7 +2,6 @@ package dev.balsa.bench.leaderkills;
 
 import dev.balsa.bench.compare.KafkaCluster;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -10,23 +9,16 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.producer.KafkaProducer;
-import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.KafkaFuture;
-import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /** Kafka in KRaft mode with its own defaults, each process a broker and a controller. */
 final class KafkaUnderTest implements ClusterUnderTest {
     private final KafkaCluster cluster;
-    private final KafkaProducer<byte[], byte[]> producer;
+    private final KafkaSender producer;
 
     KafkaUnderTest(KafkaCluster cluster) {
         this.cluster = cluster;
-        this.producer = new KafkaProducer<>(
-                new HashMap<>(Map.of("bootstrap.servers", cluster.bootstrap(), "acks", "all")),
-                new ByteArraySerializer(),
-                new ByteArraySerializer());
+        this.producer = new KafkaSender(cluster.bootstrap());
     }
 
     @Override
@@ -42,11 +34,7 @@ final class KafkaUnderTest implements ClusterUnderTest {
 
     @Override
     public void send(int partition, byte[] value) throws IOException, InterruptedException {
-        try {
-            producer.send(new ProducerRecord<>(TOPIC, partition, null, value)).get();
-        } catch (ExecutionException | KafkaException e) {
-            throw new IOException(e);
-        }
+        producer.send(partition, value);
     }
 
     @Override
@@ -113,7 +101,7 @@ final class KafkaUnderTest implements ClusterUnderTest {
 
     @Override
     public void close() {
-        producer.close(Duration.ZERO);
+        producer.close();
         cluster.close();
     }
 }

@@ -49,9 +49,11 @@ public final class LeaderKills {
         int kafkaKills = 0;
         int minutes = 60;
         Path output = null;
+        boolean usesKafkaClient = false;
         for (int i = 0; i < arguments.length; i++) {
             switch (arguments[i]) {
                 case "--kafka" -> kafkaKills = Integer.parseInt(arguments[++i]);
+                case "--kafka-client" -> usesKafkaClient = true;
                 case "--minutes" -> minutes = Integer.parseInt(arguments[++i]);
                 case "--output" -> output = Path.of(arguments[++i]);
                 default -> kills = Integer.parseInt(arguments[i]);
@@ -60,7 +62,7 @@ public final class LeaderKills {
         List<String> lines = new ArrayList<>(KillTable.HEAD);
         try (WorkDirectory work = WorkDirectory.temporary("balsa-leader-kills")) {
             if (kills > 0) {
-                lines.addAll(rows(new BalsaUnderTest(work.path().resolve("balsa")), kills, minutes));
+                lines.addAll(rows(new BalsaUnderTest(work.path().resolve("balsa"), usesKafkaClient), kills, minutes));
             }
             if (kafkaKills > 0) {
                 String jars = Files.readString(Path.of(System.getProperty("kafka.classpath", "kafka.classpath")))

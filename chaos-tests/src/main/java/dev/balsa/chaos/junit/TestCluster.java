@@ -65,6 +65,11 @@ public final class TestCluster implements AutoCloseable {
         return processes.bootstrap();
     }
 
+    /** Returns the brokers' Kafka listeners as {@code host:port,...}, for the {@code bootstrap.servers} of a Kafka client. */
+    public String kafkaBootstrap() {
+        return processes.kafkaBootstrap();
+    }
+
     /** Returns the broker ids. */
     public List<Integer> brokers() {
         return IntStream.rangeClosed(1, processes.brokers()).boxed().toList();

@@ -46,7 +46,6 @@ public final class MetadataHandlers {
     public static List<ApiHandler<?>> all() {
         return List.of(
                 ApiHandler.of(ApiKeys.METADATA, 0, 13, MetadataRequestData.class, MetadataHandlers::metadata)
-                        .withErrors(_ -> Errors.LEADER_NOT_AVAILABLE)
                         .withNote(
                                 "The leader epoch is the Raft term. The in-sync replicas are the voters on live brokers, whatever their lag."),
                 ApiHandler.of(

@@ -15,6 +15,7 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.errors.BrokerNotAvailableException;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -127,8 +128,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
             close(
                     e instanceof ApiException
                             ? String.valueOf(e.getMessage())
-                            : "cannot decode a request or encode its response: "
-                                    + e.getClass().getSimpleName());
+                            : "cannot decode a request: " + e.getClass().getSimpleName());
         } finally {
             advancing = false;
         }
@@ -222,6 +222,11 @@ final class Connection extends ChannelInboundHandlerAdapter {
                     written = channel.write(chunk);
                 }
             }
+        } catch (BrokerNotAvailableException e) {
+            close(String.valueOf(e.getMessage()));
+        } catch (RuntimeException | OutOfMemoryError e) {
+            LOG.error("Cannot encode the response to version {} of {}", exchange.version(), exchange.key().name, e);
+            close("its response could not be encoded");
         } finally {
             if (written == null) {
                 exchange.finish();

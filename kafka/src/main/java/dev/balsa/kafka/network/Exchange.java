@@ -126,6 +126,11 @@ final class Exchange implements KafkaRequest {
             connection.close("a write with acks=0 failed: " + error.getMessage());
             return null;
         }
+        if (key() == ApiKeys.METADATA) {
+            // Clients would take the error response for a cluster without brokers or topics.
+            connection.close("cannot serve a Metadata request: " + error.getMessage());
+            return null;
+        }
         return request.getErrorResponse(0, error).data();
     }
 
