@@ -18,6 +18,9 @@
 
   <logger name="org.eclipse.jetty" level="WARN"/>
 
+  <!-- Independent of BALSA_LOG_LEVEL. -->
+  <logger name="balsa.audit" level="INFO"/>
+
   <root level="${BALSA_LOG_LEVEL:-info}">
     <appender-ref ref="lines"/>
   </root>

@@ -1,5 +1,8 @@
 package dev.balsa.cli;
 
+import dev.balsa.cli.access.AclCommand;
+import dev.balsa.cli.access.QuotaCommand;
+import dev.balsa.cli.access.UserCommand;
 import dev.balsa.cli.certificate.CertificateCommand;
 import dev.balsa.cli.cluster.ClusterCommand;
 import dev.balsa.cli.group.GroupCommand;
@@ -39,6 +42,9 @@ import picocli.CommandLine.HelpCommand;
             BrokerCommand.class,
             ControllerCommand.class,
             CertificateCommand.class,
+            UserCommand.class,
+            AclCommand.class,
+            QuotaCommand.class,
             PerfCommand.class,
             ServerCommand.class,
             LogCommand.class,

@@ -32,8 +32,12 @@ public final class ErrorMapper {
 
     private static int exitCode(String reason) {
         return switch (reason) {
-            case "UNKNOWN_TOPIC", "UNKNOWN_PARTITION", "UNKNOWN_BROKER", "UNKNOWN_GROUP", "UNKNOWN_TRANSACTIONAL_ID" ->
-                ExitCode.NOT_FOUND;
+            case "UNKNOWN_TOPIC",
+                    "UNKNOWN_PARTITION",
+                    "UNKNOWN_BROKER",
+                    "UNKNOWN_GROUP",
+                    "UNKNOWN_USER",
+                    "UNKNOWN_TRANSACTIONAL_ID" -> ExitCode.NOT_FOUND;
             case "TOPIC_EXISTS",
                     "TOO_FEW_BROKERS",
                     "QUORUM_AT_RISK",
@@ -68,6 +72,11 @@ public final class ErrorMapper {
         return switch (reason) {
             case "UNKNOWN_TOPIC", "UNKNOWN_PARTITION" -> "balsa topic list";
             case "UNKNOWN_GROUP" -> "balsa group list";
+            case "UNKNOWN_USER" -> "balsa user list";
+            case "TOPIC_AUTHORIZATION_FAILED",
+                    "GROUP_AUTHORIZATION_FAILED",
+                    "TRANSACTIONAL_ID_AUTHORIZATION_FAILED",
+                    "CLUSTER_AUTHORIZATION_FAILED" -> "balsa user whoami, and as an administrator balsa acl list";
             case "UNKNOWN_BROKER" -> "balsa cluster status";
             case "GROUP_NOT_EMPTY", "GROUP_SUBSCRIBED_TO_TOPIC" -> "balsa group describe, and stop its members";
             case "UNKNOWN_TRANSACTIONAL_ID", "INVALID_TRANSACTIONAL_ID" -> "balsa transaction list";

@@ -2,6 +2,8 @@ package dev.balsa.console;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonParser;
+import dev.balsa.broker.access.AclOperation;
+import dev.balsa.broker.access.Resource;
 import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RedirectException;
@@ -65,6 +67,8 @@ record Call(BrokerApi api, RequestContext context, Query query, boolean isRelaye
         if (isRelayed) {
             throw Query.invalid("a relayed request cannot query other brokers");
         }
+        // Without this, the denial would be reported as an outage of every broker.
+        api.access().of(context).require(AclOperation.DESCRIBE, Resource.CLUSTER);
         Query each = new Query(path, Map.of(), "");
         Map<Integer, CompletableFuture<byte[]>> responses = new TreeMap<>();
         for (int id : brokerIds()) {
@@ -139,7 +143,7 @@ record Call(BrokerApi api, RequestContext context, Query query, boolean isRelaye
         return result.orThrow();
     }
 
-    private List<Integer> brokerIds() {
+    private List<Integer> brokerIds() throws FailureException {
         return api.metadata().describe(context, List.of()).brokers().stream()
                 .map(broker -> broker.registration().id())
                 .toList();

@@ -1,6 +1,7 @@
 package dev.balsa.console;
 
 import dev.balsa.broker.api.ActivityApi;
+import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -37,7 +38,7 @@ final class ElectionRoutes {
 
     private ElectionRoutes() {}
 
-    static Timeline list(Call call) {
+    static Timeline list(Call call) throws FailureException {
         return timeline(call.api().activity().elections(call.context()), System.currentTimeMillis());
     }
 

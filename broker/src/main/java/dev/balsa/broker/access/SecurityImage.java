@@ -77,6 +77,12 @@ public final class SecurityImage {
         return applicable == null ? 0 : applicable.bytesPerSecond(direction);
     }
 
+    /** Whether this is the same instance, which shows cheaply that nothing has changed. */
+    @SuppressWarnings("ReferenceEquality")
+    public boolean isSameAs(@Nullable SecurityImage other) {
+        return this == other;
+    }
+
     private AclIndex index() {
         AclIndex built = index;
         if (built == null) {

@@ -1,6 +1,9 @@
 package dev.balsa.broker.api;
 
+import dev.balsa.broker.access.AclOperation;
+import dev.balsa.broker.access.Resource;
 import dev.balsa.broker.cluster.leadership.ElectionHistory;
+import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionAssignment;
@@ -32,19 +35,27 @@ public final class ActivityApi {
     private final ElectionHistory history;
     private final MetadataSource metadata;
     private final Supplier<Optional<BrokerStats>> stats;
+    private final AccessControl accessControl;
 
-    public ActivityApi(ElectionHistory history, MetadataSource metadata, Supplier<Optional<BrokerStats>> stats) {
+    public ActivityApi(
+            ElectionHistory history,
+            MetadataSource metadata,
+            Supplier<Optional<BrokerStats>> stats,
+            AccessControl accessControl) {
+        this.accessControl = accessControl;
         this.history = history;
         this.metadata = metadata;
         this.stats = stats;
     }
 
     /** Empty if this broker collects no metrics. Takes time linear in the number of partitions. */
-    public Optional<BrokerStats> stats(RequestContext context) {
+    public Optional<BrokerStats> stats(RequestContext context) throws FailureException {
+        accessControl.of(context).require(AclOperation.DESCRIBE, Resource.CLUSTER);
         return stats.get();
     }
 
-    public Elections elections(RequestContext context) {
+    public Elections elections(RequestContext context) throws FailureException {
+        accessControl.of(context).require(AclOperation.DESCRIBE, Resource.CLUSTER);
         MetadataImage image = metadata.image();
         ElectionHistory.Snapshot snapshot = history.snapshot();
         List<Election> elections = new ArrayList<>();

@@ -1,5 +1,7 @@
 package dev.balsa.broker.api;
 
+import dev.balsa.broker.access.AclOperation;
+import dev.balsa.broker.access.Resource;
 import dev.balsa.broker.controller.CommandResult;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.error.ErrorReason;
@@ -36,6 +38,7 @@ public final class AdminApi {
     private final TopicVisibility visibility;
     private final TopicDefaults defaults;
     private final int maxBatchBytes;
+    private final AccessControl accessControl;
 
     /** @param maxBatchBytes the largest batch that this broker's journal holds */
     public AdminApi(
@@ -44,7 +47,9 @@ public final class AdminApi {
             PartitionRouter partitions,
             TopicVisibility visibility,
             TopicDefaults defaults,
-            int maxBatchBytes) {
+            int maxBatchBytes,
+            AccessControl accessControl) {
+        this.accessControl = accessControl;
         this.maxBatchBytes = maxBatchBytes;
         this.controller = controller;
         this.metadata = metadata;
@@ -55,8 +60,13 @@ public final class AdminApi {
     /** @param awaitLeaders wait up to 10 s for all partitions to elect leaders; succeeds even if they do not */
     public CompletableFuture<CommandResult.TopicChanged> createTopic(
             RequestContext context, ControllerCommand.CreateTopic command, boolean awaitLeaders) {
-        return checkJournal(command.configs())
-                .thenCompose(_ -> changeTopic(context, command, awaitLeaders && !command.validateOnly()));
+        return Futures.attempt(() -> {
+            Access access = accessControl.of(context);
+            access.requireAndAudit(
+                    "CreateTopic " + command.name(), AclOperation.CREATE, access.creationResource(command.name()));
+            return checkJournal(command.configs())
+                    .thenCompose(_ -> changeTopic(context, command, awaitLeaders && !command.validateOnly()));
+        });
     }
     /**
      * Waits up to 2 s for this broker to learn of a topic and its leaders, and returns whether it did. A front end
@@ -68,17 +78,32 @@ public final class AdminApi {
     /** @param awaitLeaders as for {@link #createTopic} */
     public CompletableFuture<TopicImage> addPartitions(
             RequestContext context, ControllerCommand.AddPartitions command, boolean awaitLeaders) {
-        return changeTopic(context, command, awaitLeaders).thenApply(CommandResult.TopicChanged::topic);
+        return accessControl.audited(
+                context,
+                "AddPartitions",
+                AclOperation.ALTER,
+                Resource.topic(command.name()),
+                () -> changeTopic(context, command, awaitLeaders).thenApply(CommandResult.TopicChanged::topic));
     }
     /** Sets or resets configuration overrides, and returns the resulting topic. */
     public CompletableFuture<TopicImage> alterTopic(RequestContext context, ControllerCommand.AlterTopic command) {
-        return checkJournal(command.set())
-                .thenCompose(_ -> changeTopic(context, command, false))
-                .thenApply(CommandResult.TopicChanged::topic);
+        return accessControl.audited(
+                context,
+                "AlterTopic",
+                AclOperation.ALTER_CONFIGS,
+                Resource.topic(command.name()),
+                () -> checkJournal(command.set())
+                        .thenCompose(_ -> changeTopic(context, command, false))
+                        .thenApply(CommandResult.TopicChanged::topic));
     }
     /** Completes when the deletion is committed. Brokers remove their replicas afterwards. */
     public CompletableFuture<?> deleteTopic(RequestContext context, String name) {
-        return controller.submit(new ControllerCommand.DeleteTopic(name), context.timeoutNanos());
+        return accessControl.audited(
+                context,
+                "DeleteTopic",
+                AclOperation.DELETE,
+                Resource.topic(name),
+                () -> controller.submit(new ControllerCommand.DeleteTopic(name), context.timeoutNanos()));
     }
     /**
      * Fails with {@code UNKNOWN_TOPIC} if the topic does not exist.
@@ -86,9 +111,13 @@ public final class AdminApi {
      * @param allowStale read this broker's metadata instead of the active controller's
      */
     public CompletableFuture<TopicImage> describeTopic(RequestContext context, String name, boolean allowStale) {
-        CompletableFuture<MetadataImage> read = allowStale
-                ? CompletableFuture.completedFuture(metadata.image())
-                : controller.read(context.timeoutNanos());
+        CompletableFuture<MetadataImage> read = accessControl.ifAllowed(
+                context,
+                AclOperation.DESCRIBE,
+                Resource.topic(name),
+                () -> allowStale
+                        ? CompletableFuture.completedFuture(metadata.image())
+                        : controller.read(context.timeoutNanos()));
         return read.thenCompose(image -> {
             TopicImage topic = image.topic(name);
             return topic == null
@@ -98,6 +127,7 @@ public final class AdminApi {
     }
     /** Returns this broker's default values of all topic options. */
     public Map<String, String> topicDefaults(RequestContext context) throws FailureException {
+        accessControl.of(context).require(AclOperation.DESCRIBE_CONFIGS, Resource.CLUSTER);
         return defaults.defaultsFor(Map.of());
     }
 
@@ -112,10 +142,16 @@ public final class AdminApi {
     public CompletableFuture<TopicPage> listTopics(
             RequestContext context, int pageSize, String pageToken, boolean includeInternal) {
         int size = pageSize <= 0 ? MAX_PAGE_SIZE : Math.min(pageSize, MAX_PAGE_SIZE);
-        return controller.read(context.timeoutNanos()).thenApply(image -> {
+        return Futures.attempt(() -> listTopics(accessControl.of(context), size, pageToken, includeInternal));
+    }
+
+    private CompletableFuture<TopicPage> listTopics(
+            Access access, int size, String pageToken, boolean includeInternal) {
+        return controller.read(access.context().timeoutNanos()).thenApply(image -> {
             // The token is the last name of the previous page, so paging is stable while topics change.
             List<TopicImage> topics = image.topics().tailMap(pageToken, false).values().stream()
                     .filter(topic -> includeInternal || !TopicName.isInternal(topic.name()))
+                    .filter(topic -> access.mayDescribeTopic(topic.name()))
                     .limit(size + 1L)
                     .toList();
             return topics.size() <= size
@@ -127,9 +163,14 @@ public final class AdminApi {
     /** Records a partition's target assignment. The partition's leader moves the replicas afterwards. */
     public CompletableFuture<PartitionImage> reassignPartition(
             RequestContext context, ControllerCommand.ReassignPartition command) {
-        return controller
-                .submit(command, context.timeoutNanos())
-                .thenApply(result -> ((CommandResult.ReassignmentAccepted) result).partition());
+        return accessControl.audited(
+                context,
+                "ReassignPartition",
+                AclOperation.ALTER,
+                Resource.CLUSTER,
+                () -> controller
+                        .submit(command, context.timeoutNanos())
+                        .thenApply(result -> ((CommandResult.ReassignmentAccepted) result).partition()));
     }
     /**
      * Transfers leadership and returns the new leader epoch. Served by the partition's leader.
@@ -138,15 +179,27 @@ public final class AdminApi {
      */
     public CompletableFuture<Integer> transferLeadership(
             RequestContext context, PartitionId partition, OptionalInt toBroker) {
-        return partitions.serve(
-                partition,
-                (_, replica, onValue, onFailure) -> replica.transferLeadership(toBroker, onValue::accept, onFailure));
+        return accessControl.audited(
+                context,
+                "TransferLeadership",
+                AclOperation.ALTER,
+                Resource.CLUSTER,
+                () -> partitions.serve(
+                        partition,
+                        (_, replica, onValue, onFailure) ->
+                                replica.transferLeadership(toBroker, onValue::accept, onFailure)));
     }
     /** Deletes the records before an offset and returns the new log start offset. Served by the partition's leader. */
     public CompletableFuture<Long> deleteRecords(RequestContext context, PartitionId partition, long beforeOffset) {
-        return partitions.serve(
-                partition,
-                (_, replica, onValue, onFailure) -> replica.deleteRecords(beforeOffset, onValue::accept, onFailure));
+        return accessControl.audited(
+                context,
+                "DeleteRecords",
+                AclOperation.DELETE,
+                Resource.topic(partition.topic()),
+                () -> partitions.serve(
+                        partition,
+                        (_, replica, onValue, onFailure) ->
+                                replica.deleteRecords(beforeOffset, onValue::accept, onFailure)));
     }
 
     /** Fails if {@code max.message.bytes} allows batches that could not be stored. */

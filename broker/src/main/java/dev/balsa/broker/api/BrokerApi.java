@@ -15,5 +15,7 @@ public record BrokerApi(
         MembershipApi membership,
         ActivityApi activity,
         FaultApi faults,
+        SecurityApi security,
+        AccessControl access,
         Relay relay,
         MaintenanceApi maintenance) {}

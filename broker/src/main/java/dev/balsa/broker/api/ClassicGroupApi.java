@@ -1,5 +1,7 @@
 package dev.balsa.broker.api;
 
+import dev.balsa.broker.access.AclOperation;
+import dev.balsa.broker.access.Resource;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
 import dev.balsa.broker.coordinator.group.host.CoordinatorReply;
 import dev.balsa.broker.coordinator.group.state.Group;
@@ -25,8 +27,11 @@ public final class ClassicGroupApi {
     private final GroupRouter router;
     private final MetadataSource metadata;
     private final MonotonicClock clock;
+    private final AccessControl accessControl;
 
-    public ClassicGroupApi(GroupRouter router, MetadataSource metadata, MonotonicClock clock) {
+    public ClassicGroupApi(
+            GroupRouter router, MetadataSource metadata, MonotonicClock clock, AccessControl accessControl) {
+        this.accessControl = accessControl;
         this.router = router;
         this.metadata = metadata;
         this.clock = clock;
@@ -40,6 +45,7 @@ public final class ClassicGroupApi {
      */
     public CompletableFuture<Optional<Group>> join(RequestContext context, GroupRequest.ClassicJoin join, int sizeBytes)
             throws FailureException {
+        accessControl.of(context).require(AclOperation.READ, Resource.group(join.group()));
         checkFeatureLevel();
         return await(context, join, sizeBytes).thenApply(reply -> Optional.ofNullable(reply.group()));
     }
@@ -47,18 +53,21 @@ public final class ClassicGroupApi {
     /** Waits for the leader's assignment, and returns the stable group. */
     public CompletableFuture<Group> sync(RequestContext context, GroupRequest.ClassicSync sync, int sizeBytes)
             throws FailureException {
+        accessControl.of(context).require(AclOperation.READ, Resource.group(sync.group()));
         return await(context, sync, sizeBytes)
                 .thenApply(reply -> Objects.requireNonNull(reply.group(), "sync response without a group"));
     }
 
     public CompletableFuture<?> heartbeat(
             RequestContext context, GroupRequest.ClassicHeartbeat heartbeat, int sizeBytes) throws FailureException {
+        accessControl.of(context).require(AclOperation.READ, Resource.group(heartbeat.group()));
         return router.submit(heartbeat, sizeBytes, clock.nanos() + context.timeoutNanos());
     }
 
     /** Removes a member from a group of either type. The cause is truncated to 249 characters. */
     public CompletableFuture<?> remove(RequestContext context, GroupRequest.RemoveMember remove, int sizeBytes)
             throws FailureException {
+        accessControl.of(context).require(AclOperation.READ, Resource.group(remove.group()));
         GroupRequest truncated = new GroupRequest.RemoveMember(
                 remove.group(), remove.memberId(), remove.instanceId(), GroupApi.truncate(remove.cause()));
         return router.submit(truncated, sizeBytes, clock.nanos() + context.timeoutNanos());

@@ -1,9 +1,12 @@
 package dev.balsa.broker.api;
 
+import dev.balsa.broker.access.AclOperation;
+import dev.balsa.broker.access.Resource;
 import dev.balsa.broker.cluster.health.ClusterHealth;
 import dev.balsa.broker.cluster.health.HealthChecker;
 import dev.balsa.broker.cluster.health.PartitionHealth;
 import dev.balsa.broker.coordinator.CoordinatorRegistry;
+import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;
@@ -56,13 +59,16 @@ public final class ClusterApi {
     private final Replicas replicas;
     private final List<CoordinatorRegistry<?, ?>> coordinators;
     private final LogDirectories logs;
+    private final AccessControl accessControl;
 
     public ClusterApi(
             HealthChecker health,
             RaftHost host,
             Replicas replicas,
             List<CoordinatorRegistry<?, ?>> coordinators,
-            LogDirectories logs) {
+            LogDirectories logs,
+            AccessControl accessControl) {
+        this.accessControl = accessControl;
         this.health = health;
         this.host = host;
         this.replicas = replicas;
@@ -71,14 +77,22 @@ public final class ClusterApi {
     }
     /** See {@link HealthChecker#checkCluster}. */
     public CompletableFuture<ClusterHealth> checkHealth(RequestContext context) {
-        return health.checkCluster();
+        return accessControl.ifAllowed(context, AclOperation.DESCRIBE, Resource.CLUSTER, () -> health.checkCluster());
     }
     /** See {@link HealthChecker#checkTopic}. */
     public CompletableFuture<List<PartitionHealth>> describeReplication(RequestContext context, String topic) {
-        return health.checkTopic(topic);
+        return accessControl.ifAllowed(
+                context,
+                AclOperation.DESCRIBE,
+                topic.isEmpty() ? Resource.CLUSTER : Resource.topic(topic),
+                () -> health.checkTopic(topic));
     }
     /** @param topic empty for all of this broker's replicas, including that of the metadata log */
     public CompletableFuture<List<Replica>> listReplicas(RequestContext context, String topic) {
+        return accessControl.ifAllowed(context, AclOperation.DESCRIBE, Resource.CLUSTER, () -> listReplicas(topic));
+    }
+
+    private CompletableFuture<List<Replica>> listReplicas(String topic) {
         List<GroupId> ids = new ArrayList<>(List.of(GroupId.METADATA));
         replicas.all().forEach(replica -> ids.add(replica.group()));
         coordinators.forEach(registry -> registry.all().forEach(coordinator -> ids.add(coordinator.id())));
@@ -93,7 +107,8 @@ public final class ClusterApi {
         return Futures.all(statuses);
     }
 
-    public List<Directory> listDirectories(RequestContext context) {
+    public List<Directory> listDirectories(RequestContext context) throws FailureException {
+        accessControl.of(context).require(AclOperation.DESCRIBE, Resource.CLUSTER);
         return logs.stores().stream().map(ClusterApi::directory).toList();
     }
     /** Runs on the group's event loop. */

@@ -52,18 +52,31 @@ final class DelayedFetch {
 
     private final PartitionRouter router;
     private final MonotonicClock clock;
+    private final Quotas.Meter meter;
     private final RequestContext context;
     private final FetchApi.Request request;
     private final List<PartitionState> partitions = new ArrayList<>();
     private final CompletableFuture<List<Result<FetchedRecords>>> results = new CompletableFuture<>();
     private final long waitUntilNanos;
     private final long deadlineNanos;
+    private final int maxResponseBytes;
+
+    /** Set if the principal stayed over its quota for half of the timeout. The response is then empty. */
+    private boolean isThrottled;
+
     private long fetchedBytes;
     private long discardedBytes;
 
-    DelayedFetch(PartitionRouter router, MonotonicClock clock, RequestContext context, FetchApi.Request request) {
+    DelayedFetch(
+            PartitionRouter router,
+            MonotonicClock clock,
+            Quotas.Meter meter,
+            RequestContext context,
+            FetchApi.Request request) {
         this.router = router;
         this.clock = clock;
+        this.meter = meter;
+        this.maxResponseBytes = meter.limit(request.maxBytes());
         this.context = context;
         this.request = request;
         long timeoutNanos = context.timeoutNanos(request.timeoutMs());
@@ -73,6 +86,19 @@ final class DelayedFetch {
     }
 
     CompletableFuture<List<Result<FetchedRecords>>> start() {
+        var _ = meter.awaitPaid((deadlineNanos - clock.nanos()) / 2)
+                .thenAccept(isPaid -> {
+                    isThrottled = !isPaid;
+                    route();
+                })
+                .exceptionally(thrown -> {
+                    results.completeExceptionally(thrown);
+                    return null;
+                });
+        return results;
+    }
+
+    private void route() {
         for (FetchApi.Partition requested : request.partitions()) {
             PartitionState partition = new PartitionState(requested);
             partitions.add(partition);
@@ -89,7 +115,6 @@ final class DelayedFetch {
         } else {
             readFrom(0);
         }
-        return results;
     }
     /** The read barriers run concurrently, since each takes a round trip to a quorum. */
     private void awaitBarriers() {
@@ -124,10 +149,12 @@ final class DelayedFetch {
                 return;
             }
         }
-        long missingBytes = Math.clamp(request.minBytes(), 1, request.maxBytes()) - fetchedBytes;
+        long missingBytes = Math.clamp(request.minBytes(), 1, maxResponseBytes) - fetchedBytes;
         if (missingBytes <= 0
+                || isThrottled
                 || clock.nanos() - waitUntilNanos >= 0
                 || partitions.stream().anyMatch(partition -> partition.endsLongPoll(request.isolation()))) {
+            meter.charge(fetchedBytes);
             results.complete(partitions.stream().map(this::result).toList());
         } else {
             awaitCommits(missingBytes);
@@ -136,9 +163,8 @@ final class DelayedFetch {
 
     private void read(PartitionState partition, PartitionReplica replica, int nextIndex) {
         FetchApi.Partition requested = partition.request;
-        boolean mayRead = discardedBytes < MAX_DISCARDED_BYTES;
-        int maxBytes =
-                (int) Math.min(Math.min(requested.maxBytes(), MAX_READ_BYTES), request.maxBytes() - fetchedBytes);
+        boolean mayRead = !isThrottled && discardedBytes < MAX_DISCARDED_BYTES;
+        int maxBytes = (int) Math.min(Math.min(requested.maxBytes(), MAX_READ_BYTES), maxResponseBytes - fetchedBytes);
         replica.read(new ReadRequest(
                 requested.offset(),
                 mayRead ? maxBytes : 0,

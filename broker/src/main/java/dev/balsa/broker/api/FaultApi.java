@@ -1,5 +1,7 @@
 package dev.balsa.broker.api;
 
+import dev.balsa.broker.access.AclOperation;
+import dev.balsa.broker.access.Resource;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
@@ -24,9 +26,11 @@ public final class FaultApi {
 
     private final int brokerId;
     private final @Nullable ActiveFaults faults;
+    private final AccessControl accessControl;
 
     /** @param faults null if fault injection is off */
-    public FaultApi(int brokerId, @Nullable ActiveFaults faults) {
+    public FaultApi(int brokerId, @Nullable ActiveFaults faults, AccessControl accessControl) {
+        this.accessControl = accessControl;
         this.brokerId = brokerId;
         this.faults = faults;
     }
@@ -41,6 +45,7 @@ public final class FaultApi {
      * @throws FailureException {@code INVALID_REQUEST}, or {@code THROTTLED} if too many faults are active
      */
     public Active inject(RequestContext context, Supplier<Fault> fault, long leaseMs) throws FailureException {
+        accessControl.of(context).requireAndAudit("InjectFault", AclOperation.ALTER, Resource.CLUSTER);
         ActiveFaults enabled = enabled();
         try {
             return active(enabled, enabled.inject(fault.get(), leaseMs));
@@ -53,6 +58,7 @@ public final class FaultApi {
     }
 
     public Listing list(RequestContext context) throws FailureException {
+        accessControl.of(context).require(AclOperation.DESCRIBE, Resource.CLUSTER);
         ActiveFaults enabled = enabled();
         return new Listing(
                 enabled.active().stream().map(lease -> active(enabled, lease)).toList(), enabled.injectedTotal());
@@ -60,6 +66,7 @@ public final class FaultApi {
 
     /** Heals the faults with these ids, or all if the set is empty, and returns the ids of those that were active. */
     public List<Long> heal(RequestContext context, Set<Long> ids) throws FailureException {
+        accessControl.of(context).requireAndAudit("HealFaults", AclOperation.ALTER, Resource.CLUSTER);
         return enabled().heal(ids).stream().map(Lease::id).toList();
     }
 

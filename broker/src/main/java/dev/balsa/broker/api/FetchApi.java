@@ -1,5 +1,8 @@
 package dev.balsa.broker.api;
 
+import dev.balsa.broker.access.AclOperation;
+import dev.balsa.broker.access.Quota;
+import dev.balsa.broker.access.Resource;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAddress;
@@ -75,6 +78,10 @@ public final class FetchApi {
             return maxWaitMs + GRACE_MS;
         }
 
+        Request withoutWait(List<Partition> others) {
+            return new Request(others, 0, minBytes, maxBytes, linearizable, isolation);
+        }
+
         void validate() throws FailureException {
             Failures.checkRange("the number of partitions", partitions.size(), 1, MAX_PARTITIONS);
             Failures.checkRange("max_wait_ms", maxWaitMs, 0, MAX_WAIT_MS);
@@ -146,8 +153,17 @@ public final class FetchApi {
     private final FairExecutor responses;
     private final TimeLookups timeLookups = new TimeLookups();
     private final AtomicInteger subscriptions = new AtomicInteger();
+    private final AccessControl accessControl;
+    private final Quotas quotas;
     /** @param executor runs subscribers; must not reject tasks */
-    public FetchApi(PartitionRouter router, MonotonicClock clock, Executor executor) {
+    public FetchApi(
+            PartitionRouter router,
+            MonotonicClock clock,
+            Executor executor,
+            AccessControl accessControl,
+            Quotas quotas) {
+        this.accessControl = accessControl;
+        this.quotas = quotas;
         this.router = router;
         this.clock = clock;
         this.responses = new FairExecutor(executor);
@@ -162,21 +178,35 @@ public final class FetchApi {
     public CompletableFuture<List<Result<FetchedRecords>>> fetch(RequestContext context, Request request)
             throws FailureException {
         request.validate();
-        return new DelayedFetch(router, clock, context, request).start();
+        return AuthorizedFetch.start(accessControl, context, request, this::readLocally);
     }
 
     /** Like {@link #fetch(RequestContext, Request)}, but also reads the partitions that other brokers lead. */
     public CompletableFuture<List<Result<FetchedRecords>>> fetch(
             RequestContext context, Request request, RemotePartitions remote) throws FailureException {
         request.validate();
+        return AuthorizedFetch.start(
+                accessControl, context, request, (attempt, allowed) -> read(attempt, allowed, remote));
+    }
+
+    private CompletableFuture<List<Result<FetchedRecords>>> readLocally(RequestContext context, Request request) {
+        return new DelayedFetch(router, clock, meter(context), context, request).start();
+    }
+
+    private Quotas.Meter meter(RequestContext context) {
+        return quotas.meter(context, Quota.Direction.FETCH);
+    }
+
+    private CompletableFuture<List<Result<FetchedRecords>>> read(
+            RequestContext context, Request request, RemotePartitions remote) {
         Map<Integer, List<Integer>> indexesByLeader = new TreeMap<>();
         for (int i = 0; i < request.partitions().size(); i++) {
             int leaderId = remoteLeader(request.partitions().get(i).id()).orElse(ForwardedFetch.LOCAL);
             indexesByLeader.computeIfAbsent(leaderId, _ -> new ArrayList<>()).add(i);
         }
         return indexesByLeader.size() == 1 && indexesByLeader.containsKey(ForwardedFetch.LOCAL)
-                ? new DelayedFetch(router, clock, context, request).start()
-                : new ForwardedFetch(router, remote, clock, context, request, indexesByLeader).start();
+                ? readLocally(context, request)
+                : new ForwardedFetch(router, remote, clock, meter(context), context, request, indexesByLeader).start();
     }
 
     private OptionalInt remoteLeader(PartitionId partition) {
@@ -198,6 +228,10 @@ public final class FetchApi {
             Subscriber subscriber,
             RemotePartitions remote)
             throws FailureException {
+        Access access = accessControl.of(context);
+        AccessWatch.Check mayRead = current -> current.require(
+                AclOperation.READ, Resource.topic(request.partition().topic()));
+        mayRead.verify(access);
         Executor executor = responses.forConnectionOf(context.memory());
         OptionalInt leader = remoteLeader(request.partition());
         if (leader.isPresent()) {
@@ -219,8 +253,16 @@ public final class FetchApi {
                     .toException();
         }
         new PartitionSubscription(
-                        router, clock, executor, replica, context, stream, subscriber, subscriptions::decrementAndGet)
-                .start(request);
+                        router,
+                        clock,
+                        meter(context),
+                        executor,
+                        replica,
+                        context,
+                        stream,
+                        subscriber,
+                        subscriptions::decrementAndGet)
+                .start(request, onRevoked -> accessControl.watch(access, mayRead, onRevoked));
     }
     /**
      * @param queries 1 to 40,000
@@ -230,13 +272,19 @@ public final class FetchApi {
     public CompletableFuture<List<Result<FoundOffset>>> listOffsets(
             RequestContext context, List<OffsetQuery> queries, @Nullable Forwarding<FoundOffset> forwarding)
             throws FailureException {
+        Access access = accessControl.of(context);
         Failures.checkRange("the number of partitions", queries.size(), 1, 2 * MAX_PARTITIONS);
         long timeoutNanos = context.timeoutNanos();
         long deadlineNanos = clock.nanos() + timeoutNanos;
         BooleanSupplier isAbandoned = () -> context.isCancelled() || clock.nanos() - deadlineNanos >= 0;
         Object connection = context.memory().shares();
         CompletableFuture<List<Result<FoundOffset>>> results = router.fanOut(
-                queries, OffsetQuery::partition, forwarding, timeoutNanos, (query, replica, onValue, onFailure) -> {
+                queries,
+                OffsetQuery::partition,
+                topic -> access.denial(AclOperation.DESCRIBE, Resource.topic(topic)),
+                forwarding,
+                timeoutNanos,
+                (query, replica, onValue, onFailure) -> {
                     Failure otherTopic = PartitionRouter.topicMismatch(replica, query.topicId());
                     if (otherTopic != null) {
                         onFailure.accept(otherTopic);

@@ -1,6 +1,5 @@
 package dev.balsa.broker.api;
 
-import dev.balsa.broker.access.Principal;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.ArrayList;
@@ -57,6 +56,7 @@ final class ForwardedFetch {
     private final PartitionRouter router;
     private final RemotePartitions remote;
     private final MonotonicClock clock;
+    private final Quotas.Meter meter;
     private final RequestContext context;
     private final FetchApi.Request request;
     private final List<Leader> leaders = new ArrayList<>();
@@ -70,12 +70,14 @@ final class ForwardedFetch {
             PartitionRouter router,
             RemotePartitions remote,
             MonotonicClock clock,
+            Quotas.Meter meter,
             RequestContext context,
             FetchApi.Request request,
             Map<Integer, List<Integer>> indexesByLeader) {
         this.router = router;
         this.remote = remote;
         this.clock = clock;
+        this.meter = meter;
         this.context = context;
         this.request = request;
         indexesByLeader.forEach((id, indexes) -> leaders.add(new Leader(id, indexes)));
@@ -176,7 +178,7 @@ final class ForwardedFetch {
         CompletableFuture<Response> response = new CompletableFuture<>();
         CompletableFuture<List<Result<FetchedRecords>>> call;
         if (leader.id() == LOCAL) {
-            call = new DelayedFetch(router, clock, new PartialRequest(context, response), part).start();
+            call = new DelayedFetch(router, clock, meter, new PartialRequest(context, response), part).start();
         } else {
             long leftNanos = deadlineNanos - clock.nanos();
             long timeoutNanos = Math.min(leftNanos, TimeUnit.MILLISECONDS.toNanos(maxWaitMs) + READ_TIMEOUT_NANOS);
@@ -244,47 +246,5 @@ final class ForwardedFetch {
 
     private static long sizeBytes(Result<FetchedRecords> result) {
         return result instanceof Result.Ok<FetchedRecords>(var records) ? records.sizeBytes() : 0;
-    }
-
-    /** The context of the local part, which is cancelled together with its response. */
-    private record PartialRequest(RequestContext whole, CompletableFuture<?> response) implements RequestContext {
-        @Override
-        public Principal principal() {
-            return whole.principal();
-        }
-
-        @Override
-        public String listener() {
-            return whole.listener();
-        }
-
-        @Override
-        public String clientHost() {
-            return whole.clientHost();
-        }
-
-        @Override
-        public long remainingNanos() {
-            return whole.remainingNanos();
-        }
-
-        @Override
-        public boolean isCancelled() {
-            return response.isCancelled();
-        }
-
-        @Override
-        public void onCancel(Runnable handler) {
-            var _ = response.whenComplete((_, _) -> {
-                if (response.isCancelled()) {
-                    handler.run();
-                }
-            });
-        }
-
-        @Override
-        public MemoryAccount memory() {
-            return whole.memory();
-        }
     }
 }

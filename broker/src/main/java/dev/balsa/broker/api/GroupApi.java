@@ -1,11 +1,16 @@
 package dev.balsa.broker.api;
 
+import dev.balsa.broker.access.AclOperation;
+import dev.balsa.broker.access.Resource;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
 import dev.balsa.broker.coordinator.group.decide.TopicCatalog;
 import dev.balsa.broker.coordinator.group.host.KnownTopics;
 import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.GroupsState;
 import dev.balsa.broker.coordinator.group.state.Member;
+import dev.balsa.broker.coordinator.group.state.Subscription;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.TopicName;
@@ -80,8 +85,11 @@ public final class GroupApi {
     private final KnownTopics topics;
     private final Peers peers;
     private final MonotonicClock clock;
+    private final AccessControl accessControl;
 
-    public GroupApi(GroupRouter router, KnownTopics topics, Peers peers, MonotonicClock clock) {
+    public GroupApi(
+            GroupRouter router, KnownTopics topics, Peers peers, MonotonicClock clock, AccessControl accessControl) {
+        this.accessControl = accessControl;
         this.router = router;
         this.topics = topics;
         this.peers = peers;
@@ -111,6 +119,7 @@ public final class GroupApi {
     /** Finds the group's coordinator. Any broker serves this request. */
     public CompletableFuture<CoordinatorLocation> findCoordinator(RequestContext context, String group)
             throws FailureException {
+        accessControl.of(context).require(AclOperation.DESCRIBE, Resource.group(group));
         return router.find(group);
     }
     /**
@@ -121,13 +130,42 @@ public final class GroupApi {
     public CompletableFuture<Member> heartbeat(
             RequestContext context, GroupRequest.Heartbeat heartbeat, int maxWaitMs, int sizeBytes)
             throws FailureException {
+        Access access = accessControl.of(context);
+        GroupRequest.Heartbeat authorized = authorize(access, heartbeat);
         long timeoutNanos = context.timeoutNanos(heartbeatTimeoutMs(maxWaitMs));
         long deadlineNanos = clock.nanos() + timeoutNanos;
         int waitMs = Math.clamp(maxWaitMs, 0, Math.clamp(TimeUnit.NANOSECONDS.toMillis(timeoutNanos), 1, MAX_WAIT_MS));
         return router.route(
                         heartbeat.group(),
-                        coordinator -> coordinator.submit(heartbeat, sizeBytes, waitMs, deadlineNanos))
-                .thenApply(reply -> Objects.requireNonNull(reply.member(), "heartbeat response without a member"));
+                        coordinator -> coordinator.submit(authorized, sizeBytes, waitMs, deadlineNanos))
+                .thenCompose(reply -> Futures.attempt(() -> {
+                    Member member = Objects.requireNonNull(reply.member(), "heartbeat response without a member");
+                    // The request omits an unchanged subscription, and the ACLs may have changed during the long poll.
+                    requireSubscription(
+                            accessControl.of(context),
+                            heartbeat.group(),
+                            member.profile().subscription());
+                    return CompletableFuture.completedFuture(member);
+                }));
+    }
+
+    /** Returns the heartbeat with its pattern, if any, limited to the topics that the principal may describe. */
+    private static GroupRequest.Heartbeat authorize(Access access, GroupRequest.Heartbeat heartbeat)
+            throws FailureException {
+        Subscription subscription = Objects.requireNonNullElse(heartbeat.subscription(), Subscription.NONE);
+        requireSubscription(access, heartbeat.group(), subscription);
+        return access.isRestricted() && !subscription.pattern().isEmpty()
+                ? heartbeat.withSubscription(subscription.seenBy(new Subscription.Viewer(
+                        access.context().principal().name(), access.context().clientHost())))
+                : heartbeat;
+    }
+
+    private static void requireSubscription(Access access, String group, Subscription subscription)
+            throws FailureException {
+        access.require(AclOperation.READ, Resource.group(group));
+        for (String topic : subscription.topics()) {
+            access.require(AclOperation.DESCRIBE, Resource.topic(topic));
+        }
     }
     /** The timeout of a heartbeat, including its long poll. */
     public static long heartbeatTimeoutMs(int maxWaitMs) {
@@ -136,12 +174,14 @@ public final class GroupApi {
     /** Removes a member. The cause is kept in the rebalance history, truncated to 249 characters. */
     public CompletableFuture<?> leave(RequestContext context, GroupRequest.Leave leave, int sizeBytes)
             throws FailureException {
+        accessControl.of(context).require(AclOperation.READ, Resource.group(leave.group()));
         GroupRequest truncated = new GroupRequest.Leave(
                 leave.group(), leave.memberId(), leave.memberEpoch(), leave.keepPartitions(), truncate(leave.cause()));
         return router.submit(truncated, sizeBytes, clock.nanos() + context.timeoutNanos());
     }
     /** Deletes an empty group and its offsets. Fails with {@code UNSTABLE_OFFSET} while it has pending offsets. */
     public CompletableFuture<?> delete(RequestContext context, String group) throws FailureException {
+        accessControl.of(context).requireAndAudit("DeleteGroup", AclOperation.DELETE, Resource.group(group));
         return router.submit(
                 new GroupRequest.RemoveGroup(group),
                 pending -> pending.of(group).isEmpty(),
@@ -150,11 +190,13 @@ public final class GroupApi {
     }
     /** Reads a group linearizably. Fails with {@code UNKNOWN_GROUP} if it does not exist. */
     public CompletableFuture<Description> describe(RequestContext context, String group) throws FailureException {
+        Access access = accessControl.of(context);
+        access.require(AclOperation.DESCRIBE, Resource.group(group));
         return router.read(
                 group,
                 clock.nanos() + context.timeoutNanos(),
                 (coordinator, snapshot) -> CompletableFuture.completedFuture(new Description(
-                        GroupRouter.existing(snapshot.state(), group),
+                        visibleTo(access, GroupRouter.existing(snapshot.state(), group)),
                         router.leader(coordinator.partition()),
                         snapshot.heartbeatAgeMs())));
     }
@@ -164,6 +206,11 @@ public final class GroupApi {
      * @param localOnly list only the groups that this broker coordinates
      */
     public CompletableFuture<Page> list(RequestContext context, ListQuery query, boolean localOnly) {
+        return Futures.attempt(() -> list(accessControl.of(context), query, localOnly));
+    }
+
+    private CompletableFuture<Page> list(Access access, ListQuery query, boolean localOnly) {
+        RequestContext context = access.context();
         long timeoutNanos = context.timeoutNanos();
         List<CompletableFuture<Page>> pages = new ArrayList<>();
         SortedMap<Integer, List<Integer>> remote = new TreeMap<>();
@@ -171,25 +218,44 @@ public final class GroupApi {
             int leaderId = router.leader(partition).leaderId();
             if (leaderId == router.brokerId()) {
                 pages.add(orUnreachable(
-                        router.readAll(partition, clock.nanos() + timeoutNanos, state -> page(state, query)),
+                        router.readAll(partition, clock.nanos() + timeoutNanos, state -> page(access, state, query)),
                         List.of(partition)));
             } else if (!localOnly) {
                 remote.computeIfAbsent(leaderId, _ -> new ArrayList<>()).add(partition);
             }
         }
         remote.forEach((leaderId, partitions) ->
-                pages.add(orUnreachable(peers.listGroups(leaderId, query, timeoutNanos), partitions)));
+                pages.add(orUnreachable(peers.listGroups(context, leaderId, query, timeoutNanos), partitions)));
         return Futures.all(pages).thenApply(all -> merge(all, query));
+    }
+
+    /** A description names the group's topics, so it is withheld as a whole, as in KIP-848. */
+    private Group visibleTo(Access access, Group group) throws FailureException {
+        Set<String> names = new TreeSet<>();
+        group.topics().keySet().forEach(id -> names.add(topicName(id)));
+        for (Map.Entry<String, Member> member : group.members().entrySet()) {
+            names.addAll(member.getValue().profile().subscription().topics());
+        }
+        if (!names.stream().allMatch(name -> name.isEmpty() || access.mayDescribeTopic(name))) {
+            throw Failure.of(
+                            ErrorReason.TOPIC_AUTHORIZATION_FAILED,
+                            "group " + TopicName.quoted(group.name())
+                                    + " consumes topics that this principal may not describe; an administrator can allow it with `balsa acl add`")
+                    .toException();
+        }
+        return group;
     }
 
     private static CompletableFuture<Page> orUnreachable(CompletableFuture<Page> page, List<Integer> partitions) {
         return page.exceptionally(_ -> new Page(List.of(), partitions, ""));
     }
 
-    private Page page(GroupsState state, ListQuery query) {
+    private Page page(Access access, GroupsState state, ListQuery query) {
         List<Listing> groups = new ArrayList<>();
         for (Group group : state.groups().values()) {
-            if (group.name().compareTo(query.pageToken()) > 0 && query.states().contains(State.of(group))) {
+            if (group.name().compareTo(query.pageToken()) > 0
+                    && query.states().contains(State.of(group))
+                    && access.allows(AclOperation.DESCRIBE, Resource.group(group.name()))) {
                 if (groups.size() == query.pageSize()) {
                     return new Page(groups, List.of(), groups.getLast().group());
                 }

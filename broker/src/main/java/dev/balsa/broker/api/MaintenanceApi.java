@@ -1,5 +1,7 @@
 package dev.balsa.broker.api;
 
+import dev.balsa.broker.access.AclOperation;
+import dev.balsa.broker.access.Resource;
 import dev.balsa.broker.cluster.recovery.ClusterRecovery;
 import dev.balsa.broker.cluster.recovery.RecoveryOutcome;
 import dev.balsa.broker.controller.ControllerCommand;
@@ -22,34 +24,52 @@ public final class MaintenanceApi {
     private final ControllerRouter controller;
     private final ClusterRecovery recovery;
     private final LeaderLookup lookup;
+    private final AccessControl accessControl;
 
-    public MaintenanceApi(ControllerRouter controller, ClusterRecovery recovery, LeaderLookup lookup) {
+    public MaintenanceApi(
+            ControllerRouter controller, ClusterRecovery recovery, LeaderLookup lookup, AccessControl accessControl) {
+        this.accessControl = accessControl;
         this.controller = controller;
         this.recovery = recovery;
         this.lookup = lookup;
     }
     /** Reads the cluster's feature level linearizably. */
     public CompletableFuture<Features> describeFeatures(RequestContext context) {
-        return controller
-                .read(context.timeoutNanos(CONTROLLER_TIMEOUT_MS))
-                .thenApply(image -> new Features(
-                        image.featureLevel(),
-                        image.brokers().values().stream()
-                                .filter(broker -> !image.fenced().contains(broker.replicaId()))
-                                .toList()));
+        return accessControl.ifAllowed(
+                context,
+                AclOperation.DESCRIBE,
+                Resource.CLUSTER,
+                () -> controller
+                        .read(context.timeoutNanos(CONTROLLER_TIMEOUT_MS))
+                        .thenApply(image -> new Features(
+                                image.featureLevel(),
+                                image.brokers().values().stream()
+                                        .filter(broker -> !image.fenced().contains(broker.replicaId()))
+                                        .toList())));
     }
     /** Raises the cluster's feature level; see {@link ControllerCommand.RaiseFeatureLevel}. */
     public CompletableFuture<?> upgradeFeatures(RequestContext context, int level) {
-        return controller.submit(
-                new ControllerCommand.RaiseFeatureLevel(level), context.timeoutNanos(CONTROLLER_TIMEOUT_MS));
+        return accessControl.audited(
+                context,
+                "UpgradeFeatures",
+                AclOperation.ALTER,
+                Resource.CLUSTER,
+                () -> controller.submit(
+                        new ControllerCommand.RaiseFeatureLevel(level), context.timeoutNanos(CONTROLLER_TIMEOUT_MS)));
     }
     /** Runs one step of {@link ClusterRecovery#recover}, or redirects to a broker with newer metadata. */
     public CompletableFuture<RecoveryOutcome.Progress> recover(
             RequestContext context, boolean execute, Set<Integer> lostBrokers) {
-        return recovery.recover(execute, lostBrokers).thenCompose(outcome -> switch (outcome) {
-            case RecoveryOutcome.Progress progress -> CompletableFuture.completedFuture(progress);
-            case RecoveryOutcome.Redirect redirect -> CompletableFuture.failedFuture(redirect(redirect.brokerId()));
-        });
+        return accessControl.audited(
+                context,
+                "RecoverCluster",
+                AclOperation.ALTER,
+                Resource.CLUSTER,
+                () -> recovery.recover(execute, lostBrokers).thenCompose(outcome -> switch (outcome) {
+                    case RecoveryOutcome.Progress progress -> CompletableFuture.completedFuture(progress);
+                    case RecoveryOutcome.Redirect redirect ->
+                        CompletableFuture.failedFuture(redirect(redirect.brokerId()));
+                }));
     }
 
     private RedirectException redirect(int brokerId) {

@@ -1,5 +1,7 @@
 package dev.balsa.broker.api;
 
+import dev.balsa.broker.access.AclOperation;
+import dev.balsa.broker.access.Resource;
 import dev.balsa.broker.cluster.health.HealthChecker;
 import dev.balsa.broker.cluster.health.PartitionHealth;
 import dev.balsa.broker.controller.CommandResult;
@@ -61,10 +63,16 @@ public final class MembershipApi {
     private final HealthChecker health;
     private final ScheduledExecutorService timer;
     private final Executor planner;
+    private final AccessControl accessControl;
 
     /** @param planner computes the remaining moves */
     public MembershipApi(
-            ControllerRouter controller, HealthChecker health, ScheduledExecutorService timer, Executor planner) {
+            ControllerRouter controller,
+            HealthChecker health,
+            ScheduledExecutorService timer,
+            Executor planner,
+            AccessControl accessControl) {
+        this.accessControl = accessControl;
         this.controller = controller;
         this.health = health;
         this.timer = timer;
@@ -73,15 +81,21 @@ public final class MembershipApi {
 
     /** @param includeProgress fill in {@link Status#percentCopied}, which takes a health check */
     public CompletableFuture<Status> describe(RequestContext context, boolean includeProgress) {
-        return submit(context, new MembershipRequest.Describe(), QuorumSurvey.NONE, false)
-                .thenCompose(result -> includeProgress
-                        ? health.checkCluster().thenApplyAsync(cluster -> status(result, cluster.partitions()), planner)
-                        : status(result));
+        return accessControl.ifAllowed(
+                context,
+                AclOperation.DESCRIBE,
+                Resource.CLUSTER,
+                () -> submit(context, new MembershipRequest.Describe(), QuorumSurvey.NONE, false)
+                        .thenCompose(result -> includeProgress
+                                ? health.checkCluster()
+                                        .thenApplyAsync(cluster -> status(result, cluster.partitions()), planner)
+                                : status(result)));
     }
 
     /** Returns the Raft groups that would have no quorum if these brokers stopped now. Served by any broker. */
     public CompletableFuture<List<PartitionId>> checkStop(RequestContext context, List<Integer> brokers)
             throws FailureException {
+        accessControl.of(context).require(AclOperation.DESCRIBE, Resource.CLUSTER);
         Failures.checkRange("the number of brokers", brokers.size(), 1, MAX_BROKERS);
         return checkStop(Set.copyOf(brokers), CHECKS);
     }
@@ -93,8 +107,13 @@ public final class MembershipApi {
 
     /** Ends a drain or a decommission. */
     public CompletableFuture<Status> undrain(RequestContext context, int brokerId) {
-        return submit(context, new MembershipRequest.Undrain(brokerId), QuorumSurvey.NONE, false)
-                .thenCompose(this::status);
+        return accessControl.audited(
+                context,
+                "Undrain",
+                AclOperation.ALTER,
+                Resource.CLUSTER,
+                () -> submit(context, new MembershipRequest.Undrain(brokerId), QuorumSurvey.NONE, false)
+                        .thenCompose(this::status));
     }
 
     public CompletableFuture<Status> decommission(
@@ -120,8 +139,13 @@ public final class MembershipApi {
     }
 
     public CompletableFuture<Status> cancelMoves(RequestContext context) {
-        return submit(context, new MembershipRequest.CancelMoves(), QuorumSurvey.NONE, false)
-                .thenCompose(this::status);
+        return accessControl.audited(
+                context,
+                "CancelMoves",
+                AclOperation.ALTER,
+                Resource.CLUSTER,
+                () -> submit(context, new MembershipRequest.CancelMoves(), QuorumSurvey.NONE, false)
+                        .thenCompose(this::status));
     }
 
     private CompletableFuture<List<PartitionId>> checkStop(Set<Integer> brokers, int checks) {
@@ -140,8 +164,13 @@ public final class MembershipApi {
 
     private CompletableFuture<Status> checked(RequestContext context, MembershipRequest request, boolean validateOnly) {
         // The read redirects before a broker that is not the active controller spends a health check.
-        return controller
-                .read(context.timeoutNanos())
+        return accessControl
+                .audited(
+                        context,
+                        request.toString(),
+                        AclOperation.ALTER,
+                        Resource.CLUSTER,
+                        () -> controller.read(context.timeoutNanos()))
                 .thenCompose(_ -> checkAndSubmit(context, request, validateOnly, CHECKS))
                 .thenCompose(this::status);
     }

@@ -28,6 +28,7 @@ public final class MemoryAccount implements AutoCloseable {
     private long requestBytes;
     private Priority priority = Priority.NORMAL;
     private boolean closed;
+    private Runnable onClose = () -> {};
 
     public MemoryAccount(ClientMemory memory, ClientMemory.Shares shares) {
         this.memory = memory;
@@ -92,11 +93,20 @@ public final class MemoryAccount implements AutoCloseable {
             requestBytes -= bytes;
         }
     }
+    /** Sets an action that frees other state of the request. It runs at once if the account is closed, and must not block. */
+    synchronized void whenClosed(Runnable action) {
+        onClose = action;
+        if (closed) {
+            action.run();
+        }
+    }
+
     /** Releases all reservations. Idempotent. */
     @Override
     public synchronized void close() {
         releaseResponses();
         release(requestBytes);
         closed = true;
+        onClose.run();
     }
 }

@@ -1,5 +1,7 @@
 package dev.balsa.broker.api;
 
+import dev.balsa.broker.access.AclOperation;
+import dev.balsa.broker.access.Resource;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAddress;
@@ -10,6 +12,7 @@ import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.raft.GroupId;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -27,16 +30,28 @@ public final class MetadataApi {
     /**
      * @param controllerId the active controller, or -1 if unknown
      * @param version the applied index of the metadata log
+     * @param errors by name, the requested topics that the principal may not describe
      */
-    public record View(int controllerId, long version, List<Broker> brokers, List<TopicImage> topics) {}
+    public record View(
+            int controllerId,
+            long version,
+            List<Broker> brokers,
+            List<TopicImage> topics,
+            Map<String, Failure> errors) {}
 
     private final MetadataSource metadata;
     private final KnownLeaders leaders;
     private final IntPredicate isAlive;
     private final TopicAutoCreation autoCreation;
+    private final AccessControl accessControl;
 
     public MetadataApi(
-            MetadataSource metadata, KnownLeaders leaders, IntPredicate isAlive, TopicAutoCreation autoCreation) {
+            MetadataSource metadata,
+            KnownLeaders leaders,
+            IntPredicate isAlive,
+            TopicAutoCreation autoCreation,
+            AccessControl accessControl) {
+        this.accessControl = accessControl;
         this.autoCreation = autoCreation;
         this.metadata = metadata;
         this.leaders = leaders;
@@ -50,14 +65,35 @@ public final class MetadataApi {
     public CompletableFuture<Map<String, Failure>> autoCreate(RequestContext context, List<String> topicNames)
             throws FailureException {
         Failures.checkRange("the number of topics to create", topicNames.size(), 0, MAX_AUTO_CREATED_TOPICS);
-        return autoCreation.ensure(topicNames).thenApply(failures -> {
-            Map<String, Failure> permanent = new TreeMap<>(failures);
+        Access access = accessControl.of(context);
+        List<String> allowed = new ArrayList<>();
+        Map<String, Failure> permanent = new TreeMap<>();
+        for (String name : topicNames) {
+            boolean wouldCreate = !autoCreation.equals(TopicAutoCreation.DISABLED)
+                    && access.mayDescribeTopic(name)
+                    && metadata.image().topic(name) == null;
+            Failure denial = wouldCreate ? access.denial(AclOperation.CREATE, access.creationResource(name)) : null;
+            if (denial != null) {
+                permanent.put(name, denial);
+            } else if (access.mayCreateTopic(name) && access.mayDescribeTopic(name)) {
+                allowed.add(name);
+            }
+        }
+        return autoCreation.ensure(allowed).thenApply(failures -> {
+            permanent.putAll(failures);
             permanent.values().removeIf(failure -> failure.reason().isRetriable());
             return permanent;
         });
     }
     /** @param topicNames the topics to include, skipping unknown ones; empty for all except internal topics */
-    public View describe(RequestContext context, List<String> topicNames) {
+    public View describe(RequestContext context, List<String> topicNames) throws FailureException {
+        Access access = accessControl.of(context);
+        Map<String, Failure> errors = new TreeMap<>();
+        // Clients name the empty or an internal topic to get a response without topics.
+        topicNames.stream()
+                .filter(name -> !name.isEmpty() && !TopicName.isInternal(name))
+                .forEach(name ->
+                        errors.computeIfAbsent(name, _ -> access.denial(AclOperation.DESCRIBE, Resource.topic(name))));
         MetadataImage image = metadata.image();
         Stream<TopicImage> topics = topicNames.isEmpty()
                 ? image.topics().values().stream().filter(topic -> !TopicName.isInternal(topic.name()))
@@ -65,7 +101,12 @@ public final class MetadataApi {
         List<Broker> brokers = image.brokers().values().stream()
                 .map(broker -> new Broker(broker, isAlive.test(broker.id())))
                 .toList();
-        return new View(leaders.leader(GroupId.METADATA).leaderId(), image.version(), brokers, topics.toList());
+        return new View(
+                leaders.leader(GroupId.METADATA).leaderId(),
+                image.version(),
+                brokers,
+                topics.filter(topic -> access.mayDescribeTopic(topic.name())).toList(),
+                errors);
     }
     /** Resolves a topic id for a front end. Authorizes nothing, so the result must not reach the client. */
     public @Nullable TopicImage topic(UUID id) {

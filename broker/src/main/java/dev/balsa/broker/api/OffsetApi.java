@@ -1,5 +1,7 @@
 package dev.balsa.broker.api;
 
+import dev.balsa.broker.access.AclOperation;
+import dev.balsa.broker.access.Resource;
 import dev.balsa.broker.coordinator.group.decide.GroupErrors;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
 import dev.balsa.broker.coordinator.group.decide.TopicCatalog;
@@ -32,6 +34,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,6 +51,7 @@ public final class OffsetApi {
     private final TransactionRegistrar registrar;
     private final InstantSource wallClock;
     private final MonotonicClock clock;
+    private final AccessControl accessControl;
 
     public OffsetApi(
             GroupRouter router,
@@ -55,7 +59,9 @@ public final class OffsetApi {
             PartitionPositions positions,
             TransactionRegistrar registrar,
             InstantSource wallClock,
-            MonotonicClock clock) {
+            MonotonicClock clock,
+            AccessControl accessControl) {
+        this.accessControl = accessControl;
         this.router = router;
         this.topics = topics;
         this.positions = positions;
@@ -69,8 +75,16 @@ public final class OffsetApi {
      */
     public CompletableFuture<List<Optional<Failure>>> commit(
             RequestContext context, GroupRequest.Commit commit, int sizeBytes) throws FailureException {
-        checkUnambiguous(commit.offsets());
-        return router.submit(commit, sizeBytes, deadlineNanos(context)).thenApply(OffsetApi::errors);
+        Access access = accessControl.of(context);
+        access.require(AclOperation.READ, Resource.group(commit.group()));
+        List<Optional<Failure>> denials = denials(access, commit);
+        List<GroupRequest.Commit.Offset> allowed = Denials.allowed(commit.offsets(), denials);
+        if (allowed.isEmpty() && !denials.isEmpty()) {
+            return CompletableFuture.completedFuture(denials);
+        }
+        checkUnambiguous(allowed);
+        return router.submit(commit.withOffsets(allowed), sizeBytes, deadlineNanos(context))
+                .thenApply(reply -> Denials.merge(denials, errors(reply), Optional::of));
     }
 
     /**
@@ -82,12 +96,32 @@ public final class OffsetApi {
     public CompletableFuture<?> commitInTransaction(
             RequestContext context, TransactionIdentity transaction, GroupRequest.Commit commit, int sizeBytes)
             throws FailureException {
+        Access access = accessControl.of(context);
+        access.require(AclOperation.WRITE, Resource.transactionalId(transaction.transactionalId()));
+        access.require(AclOperation.READ, Resource.group(commit.group()));
+        Optional<Failure> denial =
+                denials(access, commit).stream().flatMap(Optional::stream).findFirst();
+        if (denial.isPresent()) {
+            throw denial.get().toException();
+        }
         checkUnambiguous(commit.offsets());
         long deadlineNanos = deadlineNanos(context);
         return router.route(
                 commit.group(),
                 coordinator ->
                         coordinator.commitInTransaction(transaction, commit, registrar, sizeBytes, deadlineNanos));
+    }
+
+    private List<Optional<Failure>> denials(Access access, GroupRequest.Commit commit) {
+        TopicCatalog catalog = topics.catalog();
+        return Denials.of(commit.offsets(), offset -> {
+            TopicCatalog.Topic topic = offset.findTopic(catalog);
+            if (topic == null && offset.topicId() != null && access.isRestricted()) {
+                // The coordinator could learn of this id before it decides, and the name in the request proves nothing.
+                return Failures.unknownTopic(offset.topic());
+            }
+            return access.denial(AclOperation.READ, Resource.topic(topic == null ? offset.topic() : topic.name()));
+        });
     }
 
     private void checkUnambiguous(List<GroupRequest.Commit.Offset> offsets) throws FailureException {
@@ -106,7 +140,7 @@ public final class OffsetApi {
         Failures.checkDistinct(partitions);
     }
 
-    /** @param error {@code UNSTABLE_OFFSET}, in which case {@code offset} has no committed offset; otherwise null */
+    /** @param error {@code UNSTABLE_OFFSET} or a denial, in which case {@code offset} has no committed offset; otherwise null */
     public record Fetched(GroupOffset offset, @Nullable Failure error) {}
 
     /**
@@ -115,6 +149,28 @@ public final class OffsetApi {
      * @param requireStable whether a partition with a pending offset fails, after a brief wait for its marker
      */
     public CompletableFuture<List<Fetched>> fetch(
+            RequestContext context, String name, List<PartitionId> partitions, boolean requireStable)
+            throws FailureException {
+        Access access = accessControl.of(context);
+        access.require(AclOperation.DESCRIBE, Resource.group(name));
+        List<Optional<Failure>> denials = Denials.of(
+                partitions, partition -> access.denial(AclOperation.DESCRIBE, Resource.topic(partition.topic())));
+        List<PartitionId> allowed = Denials.allowed(partitions, denials);
+        CompletableFuture<List<Fetched>> read = allowed.isEmpty() && !partitions.isEmpty()
+                ? CompletableFuture.completedFuture(List.of())
+                : read(context, name, allowed, requireStable);
+        return read.thenApply(fetched -> partitions.isEmpty()
+                ? fetched.stream()
+                        .filter(one ->
+                                access.mayDescribeTopic(one.offset().partition().topic()))
+                        .toList()
+                : Denials.mergeIndexed(
+                        denials,
+                        fetched,
+                        (index, denial) -> new Fetched(new GroupOffset(partitions.get(index), null, null), denial)));
+    }
+
+    private CompletableFuture<List<Fetched>> read(
             RequestContext context, String name, List<PartitionId> partitions, boolean requireStable)
             throws FailureException {
         Failures.checkDistinct(partitions);
@@ -161,6 +217,19 @@ public final class OffsetApi {
      */
     public CompletableFuture<List<Optional<Failure>>> delete(
             RequestContext context, String group, List<PartitionId> partitions, int sizeBytes) throws FailureException {
+        Access access = accessControl.of(context);
+        access.requireAndAudit("DeleteOffsets", AclOperation.DELETE, Resource.group(group));
+        List<Optional<Failure>> denials = Denials.of(
+                partitions, partition -> access.denial(AclOperation.READ, Resource.topic(partition.topic())));
+        List<PartitionId> allowed = Denials.allowed(partitions, denials);
+        return allowed.isEmpty() && !denials.isEmpty()
+                ? CompletableFuture.completedFuture(denials)
+                : remove(context, group, allowed, sizeBytes)
+                        .thenApply(errors -> Denials.merge(denials, errors, Optional::of));
+    }
+
+    private CompletableFuture<List<Optional<Failure>>> remove(
+            RequestContext context, String group, List<PartitionId> partitions, int sizeBytes) throws FailureException {
         Failures.checkDistinct(partitions);
         List<GroupOffset> offsets = resolve(null, partitions);
         return router.submit(
@@ -189,12 +258,23 @@ public final class OffsetApi {
      */
     public CompletableFuture<List<OffsetReset.Change>> reset(RequestContext context, OffsetReset reset)
             throws FailureException {
+        Access access = accessControl.of(context);
+        access.requireAndAudit("ResetOffsets", AclOperation.READ, Resource.group(reset.group()));
+        for (String topic : Stream.concat(
+                        reset.topics().stream(), reset.partitions().stream().map(PartitionId::topic))
+                .toList()) {
+            access.require(AclOperation.READ, Resource.topic(topic));
+        }
         long deadlineNanos = deadlineNanos(context);
         return router.read(
                 reset.group(), isStable(reset.group(), List.of()), deadlineNanos, (coordinator, snapshot) -> {
                     Group group = snapshot.state().group(reset.group());
                     TopicCatalog catalog = topics.catalog();
-                    List<GroupOffset> offsets = GroupOffset.of(group, reset.keys(group, catalog), catalog);
+                    List<GroupOffset> offsets = GroupOffset.of(group, reset.keys(group, catalog), catalog).stream()
+                            .filter(offset -> access.allows(
+                                    AclOperation.READ,
+                                    Resource.topic(offset.partition().topic())))
+                            .toList();
                     OptionalLong timestampMs = reset.timestampMs(wallClock.millis());
                     List<PartitionPositions.Query> queries = offsets.stream()
                             .map(offset ->
@@ -241,15 +321,18 @@ public final class OffsetApi {
      */
     public CompletableFuture<GroupLag> lag(RequestContext context, String name, List<String> topicNames)
             throws FailureException {
+        Access access = accessControl.of(context);
+        access.require(AclOperation.DESCRIBE, Resource.group(name));
         long deadlineNanos = deadlineNanos(context);
         return router.read(
                 name,
                 deadlineNanos,
                 (_, snapshot) -> measureLag(
-                        GroupRouter.existing(snapshot.state(), name), Set.copyOf(topicNames), deadlineNanos));
+                        access, GroupRouter.existing(snapshot.state(), name), Set.copyOf(topicNames), deadlineNanos));
     }
 
-    private CompletableFuture<GroupLag> measureLag(Group group, Set<String> topicNames, long deadlineNanos) {
+    private CompletableFuture<GroupLag> measureLag(
+            Access access, Group group, Set<String> topicNames, long deadlineNanos) {
         long asOfMs = wallClock.millis();
         Map<PartitionKey, Member> owners = new HashMap<>();
         for (Map.Entry<String, Member> entry : group.members().entrySet()) {
@@ -260,6 +343,7 @@ public final class OffsetApi {
         List<GroupOffset> offsets = GroupOffset.of(group, keys, topics.catalog()).stream()
                 .filter(offset -> topicNames.isEmpty()
                         || topicNames.contains(offset.partition().topic()))
+                .filter(offset -> access.mayDescribeTopic(offset.partition().topic()))
                 .toList();
         List<PartitionPositions.Query> queries = offsets.stream()
                 .map(offset -> new PartitionPositions.Query(

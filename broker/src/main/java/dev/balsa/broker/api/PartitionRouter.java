@@ -98,6 +98,21 @@ public final class PartitionRouter {
             @Nullable Forwarding<T> forwarding,
             long timeoutNanos,
             LocalHandler<Q, T> local) {
+        return fanOut(items, partitionOf, _ -> null, forwarding, timeoutNanos, local);
+    }
+
+    /** @param denial returns why the request may not use a topic, or null */
+    <Q, T> CompletableFuture<List<Result<T>>> fanOut(
+            List<Q> items,
+            Function<Q, PartitionId> partitionOf,
+            Function<String, @Nullable Failure> denial,
+            @Nullable Forwarding<T> forwarding,
+            long timeoutNanos,
+            LocalHandler<Q, T> local) {
+        Function<PartitionId, Target> router = partition -> {
+            Failure denied = denial.apply(partition.topic());
+            return denied == null ? route(partition) : new Target.Unavailable(denied);
+        };
         // Each partition is routed once, so that its writes take the same path and stay in order.
         Map<PartitionId, Target> targets = new HashMap<>();
         Map<Integer, List<Integer>> indexesByLeader = new LinkedHashMap<>();
@@ -106,7 +121,7 @@ public final class PartitionRouter {
             PartitionId partition = partitionOf.apply(item);
             CompletableFuture<Result<T>> result = new CompletableFuture<>();
             Consumer<Failure> fail = failure -> result.complete(failed(failure));
-            switch (targets.computeIfAbsent(partition, this::route)) {
+            switch (targets.computeIfAbsent(partition, router)) {
                 case Target.Local(PartitionReplica replica) ->
                     local.handle(item, replica, value -> result.complete(new Result.Ok<>(value)), fail);
                 case Target.Remote(LeaderAddress leader)

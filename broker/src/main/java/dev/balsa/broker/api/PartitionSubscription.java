@@ -13,6 +13,8 @@ import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +36,7 @@ final class PartitionSubscription implements CommitWaiter.Listener {
 
     private final PartitionRouter router;
     private final MonotonicClock clock;
+    private final Quotas.Meter meter;
     private final Executor executor;
     private final PartitionReplica replica;
     private final RequestContext context;
@@ -42,6 +45,7 @@ final class PartitionSubscription implements CommitWaiter.Listener {
     private final Runnable onClose;
     private final AtomicReference<State> state = new AtomicReference<>(State.ACTIVE);
     private volatile @Nullable CommitWaiter waiter;
+    private @Nullable AccessWatch watch;
     private Isolation isolation = Isolation.READ_UNCOMMITTED;
     private long offset;
     private long endOffset;
@@ -50,6 +54,7 @@ final class PartitionSubscription implements CommitWaiter.Listener {
     PartitionSubscription(
             PartitionRouter router,
             MonotonicClock clock,
+            Quotas.Meter meter,
             Executor executor,
             PartitionReplica replica,
             RequestContext context,
@@ -58,6 +63,7 @@ final class PartitionSubscription implements CommitWaiter.Listener {
             Runnable onClose) {
         this.router = router;
         this.clock = clock;
+        this.meter = meter;
         this.executor = executor;
         this.replica = replica;
         this.context = context;
@@ -66,9 +72,15 @@ final class PartitionSubscription implements CommitWaiter.Listener {
         this.onClose = onClose;
     }
 
-    void start(FetchApi.Subscribe request) {
+    /** @param watcher starts to watch the principal's access, given the handler of its revocation */
+    void start(FetchApi.Subscribe request, Function<Consumer<Failure>, AccessWatch> watcher) {
         stream.onReady(this::onClientReady);
         context.onCancel(this::cancel);
+        watch = watcher.apply(failure -> executor.execute(() -> {
+            fail(failure);
+            cancel();
+        }));
+        context.memory().whenClosed(watch::close);
         lastSentNanos = clock.nanos();
         Runnable seek = () -> replica.bounds(bounds -> seek(request, bounds), this::fail);
         if (request.untilEnd() || request.fromLatest()) {
@@ -101,6 +113,13 @@ final class PartitionSubscription implements CommitWaiter.Listener {
         if (state.get() == State.CLOSED) {
             return;
         }
+        long delayNanos = meter.delayNanos();
+        long untilKeepAliveNanos = lastSentNanos + KEEP_ALIVE_NANOS - clock.nanos();
+        boolean isThrottled = delayNanos > 0 && offset < endOffset;
+        if (isThrottled && untilKeepAliveNanos > 0) {
+            pause(Math.min(delayNanos, untilKeepAliveNanos));
+            return;
+        }
         // The client has consumed the previous response by now.
         context.memory().releaseResponses();
         if (!context.memory().reserveResponse(MIN_RESERVED_BYTES)) {
@@ -109,19 +128,23 @@ final class PartitionSubscription implements CommitWaiter.Listener {
         }
         replica.read(new ReadRequest(
                 offset,
-                READ_BYTES,
-                true,
+                isThrottled ? 0 : meter.limit(READ_BYTES),
+                !isThrottled,
                 0,
                 isolation,
                 outcome -> executor.execute(() -> {
                     switch (outcome) {
-                        case ReadOutcome.Found found -> onRead(found);
+                        case ReadOutcome.Found found -> onRead(found, isThrottled);
                         case ReadOutcome.Failed(Failure failure) -> fail(failure);
                     }
                 })));
     }
 
-    private void onRead(ReadOutcome.Found found) {
+    private void onRead(ReadOutcome.Found found, boolean wasThrottled) {
+        if (watch != null && watch.isRevoked()) {
+            found.memory().close();
+            return;
+        }
         boolean empty = found.batches().isEmpty();
         boolean advances = found.nextOffset() > offset;
         boolean due = advances || clock.nanos() - lastSentNanos >= KEEP_ALIVE_NANOS;
@@ -140,6 +163,7 @@ final class PartitionSubscription implements CommitWaiter.Listener {
                     awaitMemory();
                     return;
                 }
+                meter.charge(found.sizeBytes());
                 offset = empty ? found.nextOffset() : nextOffset;
             } catch (FailureException e) {
                 fail(e.failure());
@@ -150,7 +174,7 @@ final class PartitionSubscription implements CommitWaiter.Listener {
             complete();
         } else if (!stream.isReady()) {
             awaitClient();
-        } else if (!advances) {
+        } else if (!advances && !wasThrottled) {
             await(1, found.endOffset(isolation), isolation, lastSentNanos + KEEP_ALIVE_NANOS);
         } else {
             read();
@@ -163,9 +187,14 @@ final class PartitionSubscription implements CommitWaiter.Listener {
         waiter = next;
         replica.awaitCommit(next, beyondOffset, level);
     }
-    /** The budget does not signal free memory, so this polls with a waiter that can only time out. */
+    /** The budget does not signal free memory, so this polls. */
     private void awaitMemory() {
-        await(Long.MAX_VALUE, Long.MAX_VALUE, Isolation.READ_UNCOMMITTED, clock.nanos() + MEMORY_RETRY_NANOS);
+        pause(MEMORY_RETRY_NANOS);
+    }
+
+    /** Uses a waiter that can only time out. */
+    private void pause(long nanos) {
+        await(Long.MAX_VALUE, Long.MAX_VALUE, Isolation.READ_UNCOMMITTED, clock.nanos() + nanos);
     }
 
     private void awaitClient() {

@@ -11,5 +11,9 @@ public interface Peers {
     CompletableFuture<List<Result<PartitionPositions.Position>>> positions(
             int brokerId, List<PartitionPositions.Query> queries, long timeoutNanos);
     /** Lists the groups that another broker coordinates. */
-    CompletableFuture<GroupApi.Page> listGroups(int brokerId, GroupApi.ListQuery query, long timeoutNanos);
+    CompletableFuture<GroupApi.Page> listGroups(
+            RequestContext client, int brokerId, GroupApi.ListQuery query, long timeoutNanos);
+
+    /** Returns the index up to which another broker has applied the metadata log. */
+    CompletableFuture<Long> metadataVersion(int brokerId, long timeoutNanos);
 }

@@ -1,5 +1,8 @@
 package dev.balsa.broker.api;
 
+import dev.balsa.broker.access.AclOperation;
+import dev.balsa.broker.access.Quota;
+import dev.balsa.broker.access.Resource;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
@@ -14,12 +17,16 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Appends record batches to partitions. See {@link WriteValidation} for the threads that validate them. */
 public final class ProduceApi {
     private static final int MAX_WRITES = 4_096;
     private static final long MIN_TIMEOUT_NANOS = 1_000_000;
+
+    /** Delaying responses cannot slow down a client that does not wait for them, so beyond this delay its requests are rejected. */
+    private static final long MAX_QUOTA_DELAY_NANOS = TimeUnit.SECONDS.toNanos(5);
     /** Supplies a batch once its partition is known to be led by this broker. */
     public interface Payload {
         /**
@@ -35,7 +42,17 @@ public final class ProduceApi {
      * @param resume in a {@link ProduceSession}, acknowledges the partition's earlier failure so that writes are
      *     accepted again
      */
-    public record Write(PartitionId partition, Payload payload, int leaderEpoch, boolean resume) {}
+    public record Write(PartitionId partition, Payload payload, int leaderEpoch, boolean resume) {
+        /** Returns a write that charges its batch to a quota. Only the partition's leader obtains the batch. */
+        Write chargedTo(Quotas.Meter meter, boolean resumes) {
+            Payload charged = maxBatchBytes -> {
+                ByteBuffer batch = payload.batch(maxBatchBytes);
+                meter.charge(batch.remaining());
+                return batch;
+            };
+            return new Write(partition, charged, leaderEpoch, resumes);
+        }
+    }
     /**
      * @param writes 1 to 4,096; writes to the same partition are appended in order
      * @param timeoutMs 0 for the default
@@ -67,6 +84,15 @@ public final class ProduceApi {
             }
         }
 
+        /** Returns why the principal may not write to a topic in this request, or null. */
+        @Nullable
+        Failure denial(Access access, String topic) {
+            Failure denial = transactionalId == null
+                    ? null
+                    : access.denial(AclOperation.WRITE, Resource.transactionalId(transactionalId));
+            return denial == null ? access.denial(AclOperation.WRITE, Resource.topic(topic)) : denial;
+        }
+
         long timeoutNanos(RequestContext context) {
             return timeoutMs == 0 ? context.timeoutNanos() : context.timeoutNanos(timeoutMs);
         }
@@ -78,6 +104,8 @@ public final class ProduceApi {
     private final TopicAutoCreation topics;
     private final ByteBudget budget;
     private final MonotonicClock clock;
+    private final AccessControl accessControl;
+    private final Quotas quotas;
 
     public ProduceApi(
             PartitionRouter router,
@@ -85,7 +113,11 @@ public final class ProduceApi {
             WriteValidation validation,
             TopicAutoCreation topics,
             ByteBudget budget,
-            MonotonicClock clock) {
+            MonotonicClock clock,
+            AccessControl accessControl,
+            Quotas quotas) {
+        this.accessControl = accessControl;
+        this.quotas = quotas;
         this.validation = validation;
         this.topics = topics;
         this.router = router;
@@ -95,21 +127,37 @@ public final class ProduceApi {
     }
     /** Allocates an id for an idempotent producer, which starts at epoch 0. */
     public CompletableFuture<Long> initProducer(RequestContext context) {
-        CompletableFuture<Long> id = new CompletableFuture<>();
-        producerIds.next(id::complete, failure -> id.completeExceptionally(failure.toException()));
-        return id;
+        return Futures.attempt(() -> {
+            Access access = accessControl.of(context);
+            // An id grants nothing. With it, a producer learns from its first write which topic it is denied.
+            if (!access.mayDescribeSomeTopic()) {
+                access.require(AclOperation.IDEMPOTENT_WRITE, Resource.CLUSTER);
+            }
+            CompletableFuture<Long> id = new CompletableFuture<>();
+            producerIds.next(id::complete, failure -> id.completeExceptionally(failure.toException()));
+            return id;
+        });
     }
     /**
-     * Appends the batches, after creating unknown topics if that is enabled. Cancelling the request does not abort them.
+     * Appends the batches, after creating unknown topics if that is enabled. Cancelling the request does not abort them. The response to a principal over its quota is delayed.
      *
      * @param forwarding handles partitions led by other brokers; if null, they fail with {@code NOT_LEADER}
      * @return one result per write, in order
-     * @throws FailureException {@code INVALID_REQUEST}, or {@code THROTTLED} if the produce budget is exhausted
+     * @throws FailureException {@code INVALID_REQUEST}, or {@code THROTTLED} if the produce budget is exhausted or the principal is far over its quota
      */
     public CompletableFuture<List<Result<ProduceOutcome.Appended>>> produce(
             RequestContext context, Request request, @Nullable Forwarding<ProduceOutcome.Appended> forwarding)
             throws FailureException {
+        Access access = accessControl.of(context);
         request.validate(MAX_WRITES);
+        Quotas.Meter meter = quotas.meter(context, Quota.Direction.PRODUCE);
+        long excessNanos = meter.delayNanos() - MAX_QUOTA_DELAY_NANOS;
+        if (excessNanos > 0) {
+            throw Failures.throttled(
+                            "this principal is over its produce quota; nothing was written, send fewer concurrent requests")
+                    .withRetryAfterMs(1 + TimeUnit.NANOSECONDS.toMillis(excessNanos))
+                    .toException();
+        }
         long timeoutNanos = request.timeoutNanos(context);
         long deadlineNanos = clock.nanos() + timeoutNanos;
         ByteBudget.Share share = context.memory().produceShare();
@@ -120,37 +168,44 @@ public final class ProduceApi {
             List<String> names = request.writes().stream()
                     .map(write -> write.partition().topic())
                     .toList();
-            return topics.ensure(names)
-                    .thenCompose(failures -> write(context, request, forwarding, deadlineNanos)
+            return topics.ensure(access.isRestricted() ? creatable(access, names) : names)
+                    .thenCompose(failures -> write(access, meter, request, forwarding, deadlineNanos)
                             .thenApply(results -> countErrors(explain(results, names, failures))))
-                    .whenComplete((_, _) -> budget.release(share, request.sizeBytes()));
+                    .whenComplete((_, _) -> budget.release(share, request.sizeBytes()))
+                    .thenCompose(results ->
+                            meter.awaitPaid((deadlineNanos - clock.nanos()) / 2).thenApply(_ -> results));
         } catch (RuntimeException e) {
             budget.release(share, request.sizeBytes());
             throw e;
         }
     }
 
+    private static List<String> creatable(Access access, List<String> names) {
+        return names.stream()
+                .distinct()
+                .filter(name -> access.allows(AclOperation.WRITE, Resource.topic(name)) && access.mayCreateTopic(name))
+                .toList();
+    }
+
     private CompletableFuture<List<Result<ProduceOutcome.Appended>>> write(
-            RequestContext context,
+            Access access,
+            Quotas.Meter meter,
             Request request,
             @Nullable Forwarding<ProduceOutcome.Appended> forwarding,
             long deadlineNanos) {
         Map<PartitionId, WritePipeline> pipelines = new HashMap<>();
-        TaskSequence sequence = validation.newSequence(context);
-        RequestRegistration registration = validation.newRegistration(request, router);
+        TaskSequence sequence = validation.newSequence(access.context());
+        RequestRegistration registration = validation.newRegistration(request, router, access);
         return router.fanOut(
                 request.writes(),
                 Write::partition,
+                topic -> request.denial(access, topic),
                 forwarding,
                 Math.max(MIN_TIMEOUT_NANOS, deadlineNanos - clock.nanos()),
                 (write, replica, onValue, onFailure) -> validation
                         .prepare(
                                 // A request has no way to acknowledge the failure of one of its own writes.
-                                new Write(write.partition(), write.payload(), write.leaderEpoch(), false),
-                                replica,
-                                request.acks(),
-                                deadlineNanos,
-                                registration)
+                                write.chargedTo(meter, false), replica, request.acks(), deadlineNanos, registration)
                         .start(
                                 sequence,
                                 pipelines.computeIfAbsent(write.partition(), _ -> new WritePipeline()),
@@ -183,7 +238,16 @@ public final class ProduceApi {
 
     /** Opens a pipelined session and asks the client for its first request. */
     public ProduceSession openSession(RequestContext context, ResponseStream stream, ProduceSession.Client client) {
-        return new ProduceSession(router, validation, budget, clock, context, stream, client);
+        return new ProduceSession(
+                router,
+                validation,
+                budget,
+                clock,
+                accessControl,
+                quotas.meter(context, Quota.Direction.PRODUCE),
+                context,
+                stream,
+                client);
     }
 
     static Result<ProduceOutcome.Appended> result(ProduceOutcome outcome, PartitionRouter router) {

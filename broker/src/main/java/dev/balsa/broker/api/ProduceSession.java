@@ -1,5 +1,7 @@
 package dev.balsa.broker.api;
 
+import dev.balsa.broker.access.AclOperation;
+import dev.balsa.broker.access.Resource;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
@@ -12,6 +14,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * later writes to its partition are rejected until the client resumes it. Writes are never forwarded.
  *
  * <p>The session applies backpressure: it asks for the next request only while its in-flight bytes are below a
- * limit and the client reads its responses. Unread responses retain no batches.
+ * limit, the client reads its responses and its principal is within its quota. Unread responses retain no batches.
  *
  * <p>Requests are validated on the submitting thread, except for compressed batches. All mutable state is confined to a serial executor.
  */
@@ -72,12 +76,21 @@ public final class ProduceSession {
     private final TaskSequence sequence;
     private final ByteBudget budget;
     private final MonotonicClock clock;
+    private final AccessControl accessControl;
+    private final Quotas.Meter meter;
+
+    /** The topics that the session has been allowed to write to. */
+    private final Set<String> topics = ConcurrentHashMap.newKeySet();
+
     private final RequestContext context;
     private final ResponseStream stream;
     private final Client client;
     private final SerialExecutor serial = new SerialExecutor(this::fail);
     private final Map<PartitionId, ResponseOrder<Response>> partitions = new HashMap<>();
     private final ArrayDeque<Response> outgoing = new ArrayDeque<>();
+    /** Confined to the calls of {@link #submit}. */
+    private boolean isWatched;
+
     private boolean flushScheduled;
     private boolean requested = true;
     private boolean halfClosed;
@@ -91,6 +104,8 @@ public final class ProduceSession {
             WriteValidation validation,
             ByteBudget budget,
             MonotonicClock clock,
+            AccessControl accessControl,
+            Quotas.Meter meter,
             RequestContext context,
             ResponseStream stream,
             Client client) {
@@ -99,20 +114,23 @@ public final class ProduceSession {
         this.sequence = validation.newSequence(context);
         this.budget = budget;
         this.clock = clock;
+        this.accessControl = accessControl;
+        this.meter = meter;
         this.context = context;
         this.stream = stream;
         this.client = client;
         stream.onReady(() -> serial.execute(this::flush));
         context.onCancel(this::cancel);
-        client.requestNext();
+        requestWithinQuota();
     }
     /**
      * Submits the next request. Calls must not be concurrent. If this throws, the caller must {@link #abort} the
      * session.
      *
-     * @throws FailureException {@code INVALID_REQUEST}
+     * @throws FailureException {@code INVALID_REQUEST}, or as {@link AccessControl#of}
      */
     public void submit(long correlationId, ProduceApi.Request request) throws FailureException {
+        Access access = accessControl.of(context);
         request.validate(MAX_WRITES);
         long deadlineNanos = clock.nanos() + request.timeoutNanos(context);
         boolean charged = budget.tryAcquire(context.memory().produceShare(), request.sizeBytes());
@@ -120,15 +138,42 @@ public final class ProduceSession {
         List<WriteValidation.Prepared> prepared =
                 new ArrayList<>(request.writes().size());
         try {
-            RequestRegistration registration = validation.newRegistration(request, router);
+            RequestRegistration registration = validation.newRegistration(request, router, access);
             for (ProduceApi.Write write : request.writes()) {
-                prepared.add(prepare(inFlight, write, registration));
+                Failure denial = request.denial(access, write.partition().topic());
+                if (denial == null && access.isRestricted()) {
+                    topics.add(write.partition().topic());
+                }
+                prepared.add(
+                        denial == null
+                                ? prepare(inFlight, write.chargedTo(meter, write.resume()), registration)
+                                : WriteValidation.misrouted(denial));
             }
         } catch (RuntimeException e) {
             release(inFlight);
             throw e;
         }
         serial.execute(() -> admit(inFlight, request.writes(), prepared));
+        if (!isWatched) {
+            isWatched = true;
+            AccessWatch watch = accessControl.watch(
+                    access,
+                    this::requireSomeTopic,
+                    failure -> serial.execute(() -> {
+                        if (!closed) {
+                            fail(failure.toException());
+                        }
+                    }));
+            context.memory().whenClosed(watch::close);
+        }
+    }
+
+    /** A stream carries the writes to many topics, so it ends only when none of them is left. Each write is authorized anyway. */
+    private void requireSomeTopic(Access access) throws FailureException {
+        List<Resource> used = topics.stream().map(Resource::topic).toList();
+        if (!used.isEmpty() && used.stream().noneMatch(topic -> access.allows(AclOperation.WRITE, topic))) {
+            access.require(AclOperation.WRITE, used.getFirst());
+        }
     }
     /** Signals the end of the requests. The stream completes after the last result. */
     public void halfClose() {
@@ -282,8 +327,21 @@ public final class ProduceSession {
         boolean hasCapacity = inFlightBytes < MAX_IN_FLIGHT_BYTES && unsentResults < MAX_WRITES;
         if (!closed && !requested && !halfClosed && clientReads && hasCapacity) {
             requested = true;
-            client.requestNext();
+            requestWithinQuota();
         }
+    }
+
+    private void requestWithinQuota() {
+        if (meter.delayNanos() == 0) {
+            client.requestNext();
+            return;
+        }
+        var _ = meter.awaitPaid(Long.MAX_VALUE)
+                .thenAccept(isPaid -> serial.execute(() -> {
+                    if (isPaid && !closed) {
+                        client.requestNext();
+                    }
+                }));
     }
 
     private void release(InFlight request) {

@@ -1,5 +1,8 @@
 package dev.balsa.broker.api;
 
+import dev.balsa.broker.access.AclOperation;
+import dev.balsa.broker.access.Resource;
+import dev.balsa.broker.coordinator.group.GroupTopic;
 import dev.balsa.broker.coordinator.transaction.TransactionCoordinators;
 import dev.balsa.broker.coordinator.transaction.TransactionReply;
 import dev.balsa.broker.coordinator.transaction.TransactionRequest;
@@ -51,6 +54,7 @@ public final class TransactionApi {
     private final TransactionPeers peers;
     private final Executor executor;
     private final MonotonicClock clock;
+    private final AccessControl accessControl;
 
     /** @param executor runs work that may take too long for an event loop */
     public TransactionApi(
@@ -58,7 +62,9 @@ public final class TransactionApi {
             MetadataSource metadata,
             TransactionPeers peers,
             Executor executor,
-            MonotonicClock clock) {
+            MonotonicClock clock,
+            AccessControl accessControl) {
+        this.accessControl = accessControl;
         this.router = router;
         this.metadata = metadata;
         this.peers = peers;
@@ -69,12 +75,14 @@ public final class TransactionApi {
     /** Finds the id's coordinator. Any broker serves this request. */
     public CompletableFuture<CoordinatorLocation> findCoordinator(RequestContext context, String transactionalId)
             throws FailureException {
+        accessControl.of(context).require(AclOperation.DESCRIBE, Resource.transactionalId(transactionalId));
         return router.find(transactionalId);
     }
 
     /** Aborts the id's open transaction, fences its earlier producers, and names the first transaction. */
     public CompletableFuture<ProducerEpoch> init(RequestContext context, TransactionRequest.Init init)
             throws FailureException {
+        accessControl.of(context).require(AclOperation.WRITE, Resource.transactionalId(init.transactionalId()));
         int instanceIdBytes = init.instanceId().getBytes(StandardCharsets.UTF_8).length;
         Failures.checkRange("the length of the instance id", instanceIdBytes, 0, MAX_INSTANCE_ID_BYTES);
         return router.submit(init, deadlineNanos(context)).thenApply(TransactionApi::next);
@@ -89,6 +97,14 @@ public final class TransactionApi {
     public CompletableFuture<?> addPartitions(
             RequestContext context, TransactionIdentity transaction, List<PartitionId> partitions)
             throws FailureException {
+        Access access = accessControl.of(context);
+        access.require(AclOperation.WRITE, Resource.transactionalId(transaction.transactionalId()));
+        for (PartitionId partition : partitions) {
+            // The commit itself needs the right to the group.
+            if (!partition.topic().equals(GroupTopic.NAME)) {
+                access.require(AclOperation.WRITE, Resource.topic(partition.topic()));
+            }
+        }
         MetadataImage image = metadata.image();
         List<GroupId> participants = new ArrayList<>();
         for (PartitionId partition : partitions) {
@@ -105,11 +121,15 @@ public final class TransactionApi {
     /** Commits or aborts, and names the next transaction. Completes before the markers are written. */
     public CompletableFuture<ProducerEpoch> end(RequestContext context, TransactionRequest.End end)
             throws FailureException {
+        accessControl.of(context).require(AclOperation.WRITE, Resource.transactionalId(end.transactionalId()));
         return router.submit(end, deadlineNanos(context)).thenApply(TransactionApi::next);
     }
 
     /** Aborts the id's open transaction as a timeout would, and returns whether there was one. */
     public CompletableFuture<Boolean> abort(RequestContext context, String transactionalId) throws FailureException {
+        accessControl
+                .of(context)
+                .requireAndAudit("AbortTransaction", AclOperation.WRITE, Resource.transactionalId(transactionalId));
         return router.submit(new TransactionRequest.Abort(transactionalId), deadlineNanos(context))
                 .thenApply(reply -> ((TransactionReply.Done) reply).hasChanged());
     }
@@ -120,6 +140,11 @@ public final class TransactionApi {
      */
     public CompletableFuture<TransactionReply.Written> write(RequestContext context, TransactionWrite write)
             throws FailureException {
+        Access access = accessControl.of(context);
+        access.require(AclOperation.WRITE, Resource.transactionalId(write.transactionalId()));
+        for (PartitionId partition : write.partitions()) {
+            access.require(AclOperation.WRITE, Resource.topic(partition.topic()));
+        }
         write.validate();
         String name = write.transactionalId();
         var begin = new TransactionRequest.BeginWrite(name, write.id(), write.timeoutMs());
@@ -137,11 +162,14 @@ public final class TransactionApi {
     /** Reads an id linearizably. Fails with {@code UNKNOWN_TRANSACTIONAL_ID} if it does not exist. */
     public CompletableFuture<TransactionDescription> describe(RequestContext context, String transactionalId)
             throws FailureException {
+        Access access = accessControl.of(context);
+        access.require(AclOperation.DESCRIBE, Resource.transactionalId(transactionalId));
         long deadlineNanos = deadlineNanos(context);
         return router.route(transactionalId, coordinator -> coordinator.read(deadlineNanos))
                 .thenComposeAsync(
                         state -> Futures.attempt(() -> CompletableFuture.completedFuture(TransactionDescription.of(
-                                state.existing(transactionalId), router.brokerId(), metadata.image()))),
+                                        state.existing(transactionalId), router.brokerId(), metadata.image())
+                                .withTopics(access::mayDescribeTopic))),
                         executor);
     }
 
@@ -152,15 +180,20 @@ public final class TransactionApi {
      *     coordinators respond
      */
     public CompletableFuture<Page> list(RequestContext context, ListQuery query, boolean localOnly) {
+        return Futures.attempt(() -> list(accessControl.of(context), query, localOnly));
+    }
+
+    private CompletableFuture<Page> list(Access access, ListQuery query, boolean localOnly) {
+        RequestContext context = access.context();
         long timeoutNanos = context.timeoutNanos();
         int partitions = router.partitions();
         List<CompletableFuture<Page>> pages = new ArrayList<>();
         for (int partition : router.localPartitions()) {
             pages.add(router.onReplica(partition, coordinator -> coordinator.read(clock.nanos() + timeoutNanos))
-                    .thenApplyAsync(state -> page(partition, state, query), executor));
+                    .thenApplyAsync(state -> page(access, partition, state, query), executor));
         }
         if (!localOnly) {
-            router.remoteLeaders().forEach(leader -> pages.add(peers.list(leader, query, timeoutNanos)));
+            router.remoteLeaders().forEach(leader -> pages.add(peers.list(context, leader, query, timeoutNanos)));
         }
         pages.replaceAll(page -> page.exceptionally(_ -> new Page(List.of(), "", List.of())));
         return Futures.all(pages).thenApply(TransactionApi::merge).thenCompose(page -> {
@@ -171,10 +204,11 @@ public final class TransactionApi {
         });
     }
 
-    private Page page(int partition, TransactionsState state, ListQuery query) {
+    private Page page(Access access, int partition, TransactionsState state, ListQuery query) {
         List<TransactionDescription> found = new ArrayList<>();
         for (TransactionalId id : state.ids().tailMap(query.startAfter(), false).values()) {
-            if (query.states().contains(TransactionDescription.State.of(id))) {
+            if (query.states().contains(TransactionDescription.State.of(id))
+                    && access.allows(AclOperation.DESCRIBE, Resource.transactionalId(id.name()))) {
                 if (found.size() == PAGE_SIZE) {
                     return new Page(found, found.getLast().transactionalId(), List.of(partition));
                 }

@@ -8,6 +8,7 @@ import dev.balsa.raft.GroupId;
 import java.util.Comparator;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -69,6 +70,25 @@ public record TransactionDescription(
                 partitions(open == null ? Stream.empty() : open.participants().stream(), image),
                 partitions(id.markers().stream().flatMap(pending -> pending.participants().stream()), image),
                 id.writes().latest().sequence());
+    }
+
+    /** Omits the partitions of other topics. */
+    TransactionDescription withTopics(Predicate<String> isIncluded) {
+        return new TransactionDescription(
+                transactionalId,
+                state,
+                producer,
+                timeoutMs,
+                startedAtMs,
+                updatedAtMs,
+                coordinatorId,
+                partitions.stream()
+                        .filter(partition -> isIncluded.test(partition.topic()))
+                        .toList(),
+                awaitingMarkers.stream()
+                        .filter(partition -> isIncluded.test(partition.topic()))
+                        .toList(),
+                lastSequence);
     }
 
     private static List<PartitionId> partitions(Stream<GroupId> participants, @Nullable MetadataImage image) {

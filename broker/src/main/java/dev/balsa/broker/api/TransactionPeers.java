@@ -24,5 +24,6 @@ public interface TransactionPeers {
             int brokerId, Set<Long> producerIds, long timeoutNanos);
 
     /** Lists the transactional ids that another broker coordinates. */
-    CompletableFuture<TransactionApi.Page> list(int brokerId, TransactionApi.ListQuery query, long timeoutNanos);
+    CompletableFuture<TransactionApi.Page> list(
+            RequestContext client, int brokerId, TransactionApi.ListQuery query, long timeoutNanos);
 }

@@ -1,5 +1,7 @@
 package dev.balsa.broker.api;
 
+import dev.balsa.broker.access.AclOperation;
+import dev.balsa.broker.access.Resource;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
@@ -64,7 +66,7 @@ public final class WriteValidation {
 
     /** Returns null unless the request is transactional. */
     @Nullable
-    RequestRegistration newRegistration(ProduceApi.Request request, PartitionRouter router) {
+    RequestRegistration newRegistration(ProduceApi.Request request, PartitionRouter router, Access access) {
         String transactionalId = request.transactionalId();
         return transactionalId == null
                 ? null
@@ -75,6 +77,8 @@ public final class WriteValidation {
                         request.writes().stream()
                                 .map(ProduceApi.Write::partition)
                                 .distinct()
+                                .filter(partition ->
+                                        access.allows(AclOperation.WRITE, Resource.topic(partition.topic())))
                                 .toList());
     }
 
@@ -167,7 +171,7 @@ public final class WriteValidation {
         return new Prepared(false, (pipeline, done) -> replica.reject(pipeline, failure, deadlineNanos, done));
     }
 
-    /** Rejects a write to a partition that this broker does not lead. */
+    /** Rejects a write to a partition that this broker does not lead, or that the principal may not write to. */
     static Prepared misrouted(Failure failure) {
         return new Prepared(false, (pipeline, done) -> {
             pipeline.fail();

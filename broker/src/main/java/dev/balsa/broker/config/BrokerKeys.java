@@ -261,6 +261,18 @@ public final class BrokerKeys {
             "1000",
             "Time that in-flight calls get to finish at shutdown, after which remaining streams are cancelled.");
 
+    public static final ConfigKey<Boolean> AUTHORIZATION_ENABLE = new ConfigKey<>(
+            "authorization.enable",
+            ConfigType.flag(),
+            "false",
+            "Denies every request that no ACL allows, unless it comes from one of super.users. Set it on all brokers.");
+
+    public static final ConfigKey<List<String>> SUPER_USERS = new ConfigKey<>(
+            "super.users",
+            ConfigType.ofText("User:NAME, separated by semicolons", BrokerKeys::principals),
+            "",
+            "Principals that may do everything, whatever the ACLs say. Set the same list on all brokers.");
+
     public static final ConfigKey<String> BOOTSTRAP_ADMIN_USER = new ConfigKey<>(
             "bootstrap.admin.user",
             ConfigType.text(255),
@@ -329,6 +341,8 @@ public final class BrokerKeys {
             HEARTBEAT_INTERVAL_MS,
             SESSION_TIMEOUT_MS,
             SHUTDOWN_TIMEOUT_MS,
+            AUTHORIZATION_ENABLE,
+            SUPER_USERS,
             BOOTSTRAP_ADMIN_USER,
             BOOTSTRAP_ADMIN_PASSWORD_FILE,
             FAULT_INJECTION_ENABLE);
@@ -337,5 +351,18 @@ public final class BrokerKeys {
 
     private static List<ConfigKey<?>> withTls(ConfigKey<?>... keys) {
         return Stream.concat(Stream.of(keys), TlsKeys.ALL.stream()).toList();
+    }
+
+    private static List<String> principals(String text) {
+        List<String> principals = Stream.of(text.split(";", -1))
+                .map(String::strip)
+                .filter(part -> !part.isEmpty())
+                .toList();
+        for (String principal : principals) {
+            if (!principal.startsWith("User:") || principal.contains(",User:") || principal.equals("User:*")) {
+                throw new IllegalArgumentException("'" + principal + "' is not one principal");
+            }
+        }
+        return principals;
     }
 }

@@ -6,6 +6,7 @@ import dev.balsa.broker.grpc.limits.ConnectionLimiter;
 import dev.balsa.broker.grpc.limits.ForwardedCalls;
 import dev.balsa.broker.grpc.limits.RequestDecoder;
 import dev.balsa.broker.peer.transport.EventLoops;
+import dev.balsa.broker.protocol.CallOrigin;
 import dev.balsa.broker.security.BrokerSecurity;
 import dev.balsa.broker.security.BrokerTls;
 import dev.balsa.broker.security.ListenerTransport;
@@ -105,6 +106,7 @@ public final class ClientListeners {
     public static ServerServiceDefinition forwarded(ServerServiceDefinition service, ClientConnections connections) {
         return ServerInterceptors.interceptForward(
                 RequestDecoder.bind(service),
+                CallOrigin.forwarded(),
                 new ForwardedCalls(connections),
                 new CallLimiter(HotCallsOnEventLoop.HOT));
     }

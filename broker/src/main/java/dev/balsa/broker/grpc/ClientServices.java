@@ -26,7 +26,7 @@ public final class ClientServices {
         return List.of(
                 produce.bindService(),
                 new FetchService(identity, api.fetch(), channels.fetches(), responses).bindService(),
-                new GroupService(identity, api.groups(), api.offsets(), groupForwarder).definition(),
+                new GroupService(identity, api.groups(), api.offsets(), groupForwarder).bindService(),
                 offsets.bindService(),
                 new TransactionService(identity, api.transactions(), produce, offsets, groupForwarder, forwarder)
                         .bindService(),
@@ -34,6 +34,7 @@ public final class ClientServices {
                 new TopicService(identity, api.admin(), messages, forwarder).bindService(),
                 new PartitionService(identity, api.admin(), messages, forwarder).bindService(),
                 new MembershipService(identity, api.membership(), forwarder).bindService(),
+                new SecurityService(identity, api.security(), api.access(), forwarder).bindService(),
                 new ClusterService(identity, api.cluster()).bindService());
     }
 }

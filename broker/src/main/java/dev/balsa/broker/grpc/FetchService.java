@@ -50,14 +50,14 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
     private final BrokerIdentity identity;
     private final FetchApi api;
     private final BrokerChannels channels;
-    private final RemotePartitions remote;
+
     private final FairExecutor responses;
     /** @param executor encodes and sends fetch responses, off the event loops; must not reject tasks */
     FetchService(BrokerIdentity identity, FetchApi api, BrokerChannels channels, Executor executor) {
         this.identity = identity;
         this.api = api;
         this.channels = channels;
-        this.remote = new FetchClient(identity.clusterId(), channels);
+
         this.responses = new FairExecutor(executor);
     }
 
@@ -77,7 +77,7 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
                 }
                 results.forEach(result -> result.match(FetchedRecords::release, _ -> {}));
             };
-            var fetched = request.getNoForward() ? api.fetch(call, fetch) : api.fetch(call, fetch, remote);
+            var fetched = request.getNoForward() ? api.fetch(call, fetch) : api.fetch(call, fetch, remote(call));
             Executor executor = responses.forConnectionOf(call.memory());
             var _ = fetched.thenAcceptAsync(send, executor).exceptionally(error -> {
                 call.fail(error);
@@ -119,7 +119,7 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
                     records.release();
                 }
             };
-            api.subscribe(call, subscribe, call, subscriber, remote);
+            api.subscribe(call, subscribe, call, subscriber, remote(call));
         } catch (FailureException | RuntimeException e) {
             call.fail(e);
         }
@@ -133,7 +133,7 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
             for (ListOffsetsPartition partition : request.getPartitionsList()) {
                 queries.add(query(partition, isolation(request.getIsolationLevel())));
             }
-            return api.listOffsets(call, queries, request.getNoForward() ? null : forwarding(request))
+            return api.listOffsets(call, queries, request.getNoForward() ? null : forwarding(call, request))
                     .thenApply(results -> {
                         ListOffsetsResponse.Builder response = ListOffsetsResponse.newBuilder();
                         for (int i = 0; i < results.size(); i++) {
@@ -147,12 +147,17 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
         });
     }
 
-    private Forwarding<FetchApi.FoundOffset> forwarding(ListOffsetsRequest request) {
+    private RemotePartitions remote(GrpcCall call) {
+        return new FetchClient(identity.clusterId(), channels.onBehalfOf(call));
+    }
+
+    private Forwarding<FetchApi.FoundOffset> forwarding(GrpcCall call, ListOffsetsRequest request) {
         return (leaderId, indexes, timeoutNanos) -> {
             ListOffsetsRequest.Builder forwarded =
                     request.toBuilder().clearPartitions().setNoForward(true);
             indexes.forEach(index -> forwarded.addPartitions(request.getPartitions(index)));
-            return channels.call(leaderId, FetchServiceGrpc.getListOffsetsMethod(), forwarded.build(), timeoutNanos)
+            return channels.onBehalfOf(call)
+                    .call(leaderId, FetchServiceGrpc.getListOffsetsMethod(), forwarded.build(), timeoutNanos)
                     .thenApply(response -> response.getOffsetsList().stream()
                             .map(FetchService::result)
                             .toList());

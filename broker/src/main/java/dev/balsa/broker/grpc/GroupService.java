@@ -22,8 +22,6 @@ import dev.balsa.proto.v1.LeaveGroupRequest;
 import dev.balsa.proto.v1.LeaveGroupResponse;
 import dev.balsa.proto.v1.ListGroupsRequest;
 import dev.balsa.proto.v1.ListGroupsResponse;
-import io.grpc.ServerInterceptors;
-import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.StreamObserver;
 import java.util.EnumSet;
 import java.util.Set;
@@ -40,10 +38,6 @@ final class GroupService extends GroupServiceGrpc.GroupServiceImplBase {
         this.api = api;
         this.offsets = offsets;
         this.forwarder = forwarder;
-    }
-    /** Binds the service with the interceptor that provides each member's host. */
-    ServerServiceDefinition definition() {
-        return ServerInterceptors.intercept(this, new ClientAddress());
     }
 
     @Override

@@ -9,6 +9,7 @@ import dev.balsa.broker.api.ResponseStream;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.grpc.limits.CallTracer;
 import dev.balsa.broker.peer.Forwarder;
+import dev.balsa.broker.protocol.CallOrigin;
 import dev.balsa.broker.protocol.CallPrincipal;
 import dev.balsa.broker.protocol.GrpcErrors;
 import dev.balsa.broker.protocol.UnaryCalls;
@@ -32,7 +33,7 @@ final class GrpcCall implements RequestContext, ResponseStream {
     private final CallTracer tracer = CallTracer.current();
     private final MemoryAccount memory = tracer.memory();
     private final Principal principal = CallPrincipal.current();
-    private final String clientHost = ClientAddress.current();
+    private final CallOrigin origin = CallOrigin.current();
     private final @Nullable Deadline deadline = Context.current().getDeadline();
     private volatile Runnable cancelHandler = () -> {};
     private volatile @Nullable Runnable readyHandler;
@@ -77,12 +78,12 @@ final class GrpcCall implements RequestContext, ResponseStream {
 
     @Override
     public String listener() {
-        return "grpc";
+        return origin.listener();
     }
 
     @Override
     public String clientHost() {
-        return clientHost;
+        return origin.host();
     }
 
     @Override

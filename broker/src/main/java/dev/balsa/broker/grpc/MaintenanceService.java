@@ -69,7 +69,7 @@ public final class MaintenanceService extends MaintenanceServiceGrpc.Maintenance
                 call -> handler.handle(call)
                         .exceptionallyCompose(
                                 error -> peers != null && Futures.cause(error) instanceof RedirectException redirect
-                                        ? peers.forward(redirect.brokerId(), method, request)
+                                        ? peers.forward(call, redirect.brokerId(), method, request)
                                         : CompletableFuture.failedFuture(error)));
     }
 

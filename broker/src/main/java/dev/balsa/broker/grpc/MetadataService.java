@@ -1,6 +1,7 @@
 package dev.balsa.broker.grpc;
 
 import dev.balsa.broker.api.BrokerIdentity;
+import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.MetadataApi;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.protocol.GrpcErrors;
@@ -29,11 +30,13 @@ final class MetadataService extends MetadataServiceGrpc.MetadataServiceImplBase 
             CompletableFuture<Map<String, Failure>> created = request.getAllowAutoTopicCreation()
                     ? api.autoCreate(call, request.getTopicsList())
                     : CompletableFuture.completedFuture(Map.of());
-            return created.thenApply(failures -> response(api.describe(call, request.getTopicsList()), failures));
+            return created.thenCompose(failures -> Futures.attempt(() -> CompletableFuture.completedFuture(
+                    response(request, api.describe(call, request.getTopicsList()), failures))));
         });
     }
 
-    private GetMetadataResponse response(MetadataApi.View view, Map<String, Failure> creationErrors) {
+    private GetMetadataResponse response(
+            GetMetadataRequest request, MetadataApi.View view, Map<String, Failure> creationErrors) {
         GetMetadataResponse.Builder response = GetMetadataResponse.newBuilder()
                 .setClusterId(identity.clusterId())
                 .setControllerId(view.controllerId())
@@ -48,6 +51,10 @@ final class MetadataService extends MetadataServiceGrpc.MetadataServiceImplBase 
         view.topics().forEach(topic -> response.addTopics(messages.topic(topic)));
         creationErrors.forEach(
                 (name, failure) -> response.putCreationErrors(name, GrpcErrors.toPartitionError(failure)));
+        view.errors().forEach((name, failure) -> response.putTopicErrors(name, GrpcErrors.toPartitionError(failure)));
+        if (request.getAllowAutoTopicCreation()) {
+            response.putAllCreationErrors(response.getTopicErrorsMap());
+        }
         return response.build();
     }
 }

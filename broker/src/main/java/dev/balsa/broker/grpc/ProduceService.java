@@ -76,7 +76,7 @@ final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplBase {
                 request.getTimeoutMs(),
                 call.sizeBytes(request),
                 request.getTransactionalId());
-        return api.produce(call, produce, request.getNoForward() ? null : forwarding(request))
+        return api.produce(call, produce, request.getNoForward() ? null : forwarding(call, request))
                 .thenApply(results -> {
                     ProduceResponse.Builder response = ProduceResponse.newBuilder();
                     for (int i = 0; i < results.size(); i++) {
@@ -86,14 +86,15 @@ final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplBase {
                 });
     }
 
-    private Forwarding<ProduceOutcome.Appended> forwarding(ProduceRequest request) {
+    private Forwarding<ProduceOutcome.Appended> forwarding(GrpcCall call, ProduceRequest request) {
         return (leaderId, indexes, timeoutNanos) -> {
             // The leader gets a shorter timeout, so that its response arrives before this call expires.
             int timeoutMs = (int) Math.max(1, TimeUnit.NANOSECONDS.toMillis(timeoutNanos - timeoutNanos / 10));
             ProduceRequest.Builder forwarded =
                     request.toBuilder().clearWrites().setNoForward(true).setTimeoutMs(timeoutMs);
             indexes.forEach(index -> forwarded.addWrites(request.getWrites(index)));
-            return channels.call(leaderId, ProduceServiceGrpc.getProduceMethod(), forwarded.build(), timeoutNanos)
+            return channels.onBehalfOf(call)
+                    .call(leaderId, ProduceServiceGrpc.getProduceMethod(), forwarded.build(), timeoutNanos)
                     .thenApply(response -> response.getResultsList().stream()
                             .map(ProduceService::result)
                             .toList());

@@ -1,8 +1,10 @@
 package dev.balsa.broker.peer;
 
 import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.protocol.CallOrigin;
 import dev.balsa.broker.protocol.GrpcErrors;
 import dev.balsa.broker.protocol.UnaryCalls;
 import io.grpc.CallOptions;
@@ -19,6 +21,14 @@ public interface BrokerChannels {
     /** Returns a shared channel, or null if the broker's endpoint is unknown. */
     @Nullable
     Channel channel(int brokerId);
+
+    /** Returns channels that forward requests with a client's principal and address. */
+    default BrokerChannels onBehalfOf(RequestContext client) {
+        return brokerId -> {
+            Channel channel = channel(brokerId);
+            return channel == null ? null : CallOrigin.onBehalfOf(client, channel);
+        };
+    }
     /**
      * Makes a unary call. The future fails with a {@code FailureException}; see {@link GrpcErrors#ofForwarded}.
      * Cancelling it cancels the call.

@@ -39,7 +39,8 @@ public final class Forwarder {
         }
         @SuppressWarnings("unchecked") // A message's builder builds the same type.
         Q forwarded = (Q) request.toBuilder().setField(noForward, true).build();
-        CompletableFuture<R> response = channels.call(redirect.brokerId(), method, forwarded, timeoutNanos);
+        CompletableFuture<R> response =
+                channels.onBehalfOf(client).call(redirect.brokerId(), method, forwarded, timeoutNanos);
         client.onCancel(() -> response.cancel(false));
         return response;
     }

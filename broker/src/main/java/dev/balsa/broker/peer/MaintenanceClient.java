@@ -1,6 +1,7 @@
 package dev.balsa.broker.peer;
 
 import dev.balsa.broker.api.BrokerIdentity;
+import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.cluster.recovery.BrokerInspection;
 import dev.balsa.broker.cluster.recovery.LocalRecovery;
 import dev.balsa.broker.cluster.recovery.RecoveryPeers;
@@ -8,6 +9,7 @@ import dev.balsa.broker.cluster.recovery.RecoveryStep;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.protocol.CallOrigin;
 import dev.balsa.broker.protocol.GrpcErrors;
 import dev.balsa.broker.protocol.UnaryCalls;
 import dev.balsa.proto.internal.v1.FenceRequest;
@@ -16,6 +18,7 @@ import dev.balsa.proto.internal.v1.InspectBrokerRequest;
 import dev.balsa.proto.internal.v1.RecoveryServiceGrpc;
 import dev.balsa.raft.ReplicaId;
 import io.grpc.CallOptions;
+import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
@@ -26,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
+import java.util.function.UnaryOperator;
 
 /**
  * Sends maintenance calls to other brokers' peer listeners. Each call opens its own connection: a shared channel in reconnect backoff would
@@ -100,9 +104,10 @@ public final class MaintenanceClient implements RecoveryPeers {
     }
 
     /** Forwards a client's request; fails with {@link FailureException}. */
-    public <Q, R> CompletableFuture<R> forward(int brokerId, MethodDescriptor<Q, R> method, Q request) {
+    public <Q, R> CompletableFuture<R> forward(
+            RequestContext client, int brokerId, MethodDescriptor<Q, R> method, Q request) {
         // The target is known to have started, so a missing service means an older version and retries cannot help.
-        return send(brokerId, method, request, FORWARD_TIMEOUT_MS)
+        return send(brokerId, method, request, FORWARD_TIMEOUT_MS, channel -> CallOrigin.onBehalfOf(client, channel))
                 .exceptionallyCompose(thrown -> CompletableFuture.failedFuture(
                         isUnimplemented(thrown)
                                 ? Failure.of(
@@ -119,6 +124,11 @@ public final class MaintenanceClient implements RecoveryPeers {
     }
 
     private <Q, R> CompletableFuture<R> send(int brokerId, MethodDescriptor<Q, R> method, Q request, long timeoutMs) {
+        return send(brokerId, method, request, timeoutMs, UnaryOperator.identity());
+    }
+
+    private <Q, R> CompletableFuture<R> send(
+            int brokerId, MethodDescriptor<Q, R> method, Q request, long timeoutMs, UnaryOperator<Channel> headers) {
         String endpoint = endpoints.apply(brokerId);
         if (endpoint.isEmpty()) {
             return CompletableFuture.failedFuture(Status.UNAVAILABLE.asRuntimeException());
@@ -127,7 +137,7 @@ public final class MaintenanceClient implements RecoveryPeers {
         CallOptions options = CallOptions.DEFAULT
                 .withDeadlineAfter(timeoutMs, TimeUnit.MILLISECONDS)
                 .withMaxInboundMessageSize(MAX_RESPONSE_BYTES);
-        CompletableFuture<R> response = UnaryCalls.call(channel, method, options, request);
+        CompletableFuture<R> response = UnaryCalls.call(headers.apply(channel), method, options, request);
         var _ = response.whenComplete((_, _) -> channel.shutdownNow());
         return response;
     }

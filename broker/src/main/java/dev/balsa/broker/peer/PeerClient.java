@@ -3,6 +3,7 @@ package dev.balsa.broker.peer;
 import dev.balsa.broker.api.GroupApi;
 import dev.balsa.broker.api.PartitionPositions;
 import dev.balsa.broker.api.Peers;
+import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.protocol.CommonMessages;
 import dev.balsa.broker.protocol.GrpcErrors;
@@ -10,10 +11,13 @@ import dev.balsa.proto.internal.v1.GetPositionsRequest;
 import dev.balsa.proto.internal.v1.Position;
 import dev.balsa.proto.internal.v1.PositionQuery;
 import dev.balsa.proto.internal.v1.PositionServiceGrpc;
+import dev.balsa.proto.v1.GetMetadataRequest;
+import dev.balsa.proto.v1.GetMetadataResponse;
 import dev.balsa.proto.v1.GroupListing;
 import dev.balsa.proto.v1.GroupServiceGrpc;
 import dev.balsa.proto.v1.ListGroupsRequest;
 import dev.balsa.proto.v1.ListGroupsResponse;
+import dev.balsa.proto.v1.MetadataServiceGrpc;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -53,15 +57,27 @@ public record PeerClient(BrokerChannels peers, BrokerChannels coordinators) impl
     }
 
     @Override
-    public CompletableFuture<GroupApi.Page> listGroups(int brokerId, GroupApi.ListQuery query, long timeoutNanos) {
+    public CompletableFuture<GroupApi.Page> listGroups(
+            RequestContext client, int brokerId, GroupApi.ListQuery query, long timeoutNanos) {
         ListGroupsRequest.Builder request = ListGroupsRequest.newBuilder()
                 .setPageSize(query.pageSize())
                 .setPageToken(query.pageToken())
                 .setNoForward(true);
         query.states().forEach(state -> request.addStates(CommonMessages.state(state)));
         return coordinators
+                .onBehalfOf(client)
                 .call(brokerId, GroupServiceGrpc.getListGroupsMethod(), request.build(), timeoutNanos)
                 .thenApply(response -> page(response, query));
+    }
+
+    @Override
+    public CompletableFuture<Long> metadataVersion(int brokerId, long timeoutNanos) {
+        // No topic has an empty name, which keeps the response small.
+        GetMetadataRequest request =
+                GetMetadataRequest.newBuilder().addTopics("").build();
+        return coordinators
+                .call(brokerId, MetadataServiceGrpc.getGetMetadataMethod(), request, timeoutNanos)
+                .thenApply(GetMetadataResponse::getMetadataVersion);
     }
 
     private static GroupApi.Page page(ListGroupsResponse response, GroupApi.ListQuery query) {

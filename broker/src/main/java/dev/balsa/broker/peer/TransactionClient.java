@@ -1,5 +1,6 @@
 package dev.balsa.broker.peer;
 
+import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.TransactionApi;
 import dev.balsa.broker.api.TransactionPeers;
 import dev.balsa.broker.api.UnfinishedTransactions;
@@ -97,12 +98,13 @@ public record TransactionClient(String clusterId, BrokerChannels peers, BrokerCh
 
     @Override
     public CompletableFuture<TransactionApi.Page> list(
-            int brokerId, TransactionApi.ListQuery query, long timeoutNanos) {
+            RequestContext client, int brokerId, TransactionApi.ListQuery query, long timeoutNanos) {
         ListTransactionsRequest.Builder request = ListTransactionsRequest.newBuilder()
                 .setStartAfter(query.startAfter())
                 .setNoForward(true);
         query.states().forEach(state -> request.addStates(TransactionMessages.state(state)));
         return coordinators
+                .onBehalfOf(client)
                 .call(brokerId, TransactionServiceGrpc.getListTransactionsMethod(), request.build(), timeoutNanos)
                 .thenApply(TransactionMessages::page);
     }

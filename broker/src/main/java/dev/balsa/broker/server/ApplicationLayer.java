@@ -1,5 +1,7 @@
 package dev.balsa.broker.server;
 
+import dev.balsa.broker.access.AuditLog;
+import dev.balsa.broker.api.AccessControl;
 import dev.balsa.broker.api.ActivityApi;
 import dev.balsa.broker.api.AdminApi;
 import dev.balsa.broker.api.BrokerApi;
@@ -17,18 +19,21 @@ import dev.balsa.broker.api.KnownLeaders;
 import dev.balsa.broker.api.MaintenanceApi;
 import dev.balsa.broker.api.MembershipApi;
 import dev.balsa.broker.api.MetadataApi;
+import dev.balsa.broker.api.MetadataPropagation;
 import dev.balsa.broker.api.OffsetApi;
 import dev.balsa.broker.api.PartitionPositions;
 import dev.balsa.broker.api.PartitionRouter;
 import dev.balsa.broker.api.ProduceApi;
 import dev.balsa.broker.api.ProducerIdBlocks;
+import dev.balsa.broker.api.Quotas;
 import dev.balsa.broker.api.RequestObserver;
+import dev.balsa.broker.api.SecurityApi;
 import dev.balsa.broker.api.TopicAutoCreation;
 import dev.balsa.broker.api.TopicAutoCreator;
 import dev.balsa.broker.api.TopicVisibility;
 import dev.balsa.broker.api.WriteValidation;
 import dev.balsa.broker.coordinator.group.GroupTopic;
-import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.metadata.MetadataPublisher;
 import dev.balsa.broker.peer.PeerClient;
 import dev.balsa.broker.peer.RelayClient;
 import dev.balsa.broker.transaction.TransactionRegistrar;
@@ -46,7 +51,7 @@ record ApplicationLayer(
         RequestObserver observer) {
     static ApplicationLayer of(
             BrokerContext context,
-            MetadataSource metadata,
+            MetadataPublisher metadata,
             Replication replication,
             StateMachines machines,
             ControlPlane control,
@@ -60,6 +65,15 @@ record ApplicationLayer(
         int brokerId = context.brokerId();
 
         var memory = ClientMemory.forHeap(context.ports().platform().heapBytes());
+        var access = new AccessControl(
+                settings.authorization(),
+                metadata,
+                control.session::isReady,
+                AuditLog.toLogger(clock),
+                clock,
+                threads::runUnlessStopped);
+        metadata.listen(access);
+        var quotas = new Quotas(metadata, clock, threads::scheduleUnlessStopped);
         var peers = new PeerClient(control.peerChannels, control.forwarding.groups());
         var visibility = new TopicVisibility(metadata, leaders, threads.control(), clock);
         var groupTopic = new InternalTopic(
@@ -76,7 +90,7 @@ record ApplicationLayer(
                 new ProducerIdBlocks(control.controller, storage.self()),
                 metadata,
                 context.identity().clusterId());
-        var transactions = TransactionLayer.of(context, metadata, machines, control, visibility, producerIds);
+        var transactions = TransactionLayer.of(context, metadata, machines, control, visibility, producerIds, access);
         TransactionRegistrar registrar = transactions.registrar();
         var validation = new WriteValidation(
                 producerIds, registrar, context.wallClock()::millis, clock, threads.validation(), observer);
@@ -85,31 +99,42 @@ record ApplicationLayer(
                 : TopicAutoCreation.DISABLED;
         var api = new BrokerApi(
                 context.identity(),
-                new ProduceApi(partitions, producerIds, validation, autoCreation, memory.produce(), clock),
-                new FetchApi(partitions, clock, threads.responses()),
-                new GroupApi(groups, machines.topics, peers, clock),
-                new ClassicGroupApi(groups, metadata, clock),
-                new OffsetApi(groups, machines.topics, positions, registrar, context.wallClock(), clock),
+                new ProduceApi(
+                        partitions, producerIds, validation, autoCreation, memory.produce(), clock, access, quotas),
+                new FetchApi(partitions, clock, threads.responses(), access, quotas),
+                new GroupApi(groups, machines.topics, peers, clock, access),
+                new ClassicGroupApi(groups, metadata, clock, access),
+                new OffsetApi(groups, machines.topics, positions, registrar, context.wallClock(), clock, access),
                 transactions.api(),
-                new MetadataApi(metadata, leaders, control.session::isAlive, autoCreation),
+                new MetadataApi(metadata, leaders, control.session::isAlive, autoCreation, access),
                 new AdminApi(
                         controller,
                         metadata,
                         partitions,
                         visibility,
                         settings.topicDefaults(),
-                        settings.partition().maxBatchBytes()),
+                        settings.partition().maxBatchBytes(),
+                        access),
                 new ClusterApi(
                         control.health,
                         replication.host,
                         machines.replicas,
                         List.of(machines.coordinators, machines.transactions),
-                        storage.logs()),
-                new MembershipApi(controller, control.health, threads.control(), threads.calls()),
-                new ActivityApi(replication.elections, metadata, stats),
-                context.faults().api(brokerId),
+                        storage.logs(),
+                        access),
+                new MembershipApi(controller, control.health, threads.control(), threads.calls(), access),
+                new ActivityApi(replication.elections, metadata, stats, access),
+                context.faults().api(brokerId, access),
+                new SecurityApi(
+                        controller,
+                        new MetadataPropagation(
+                                brokerId, metadata, control.session::isAlive, peers, threads.control(), clock),
+                        access,
+                        context.ports().ids(),
+                        threads.calls()),
+                access,
                 new RelayClient(context.identity().clusterId(), control.relayChannels),
-                new MaintenanceApi(controller, control.recovery, leaders));
+                new MaintenanceApi(controller, control.recovery, leaders, access));
         return new ApplicationLayer(api, memory, positions, transactions, observer);
     }
 }

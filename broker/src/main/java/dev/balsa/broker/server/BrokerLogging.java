@@ -1,8 +1,10 @@
 package dev.balsa.broker.server;
 
 import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.ConsoleAppender;
+import dev.balsa.broker.access.AuditLog;
 import dev.balsa.broker.config.ConfigException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -17,7 +19,11 @@ public final class BrokerLogging {
     /** The environment variable that names the log file. */
     public static final String FILE_VARIABLE = "BALSA_LOG_FILE";
 
+    /** The environment variable that gives the audit log a file of its own. */
+    public static final String AUDIT_FILE_VARIABLE = "BALSA_AUDIT_FILE";
+
     private static final long MAX_FILE_BYTES = 10 << 20;
+    private static final long MAX_AUDIT_FILE_BYTES = 100 << 20;
 
     private BrokerLogging() {}
 
@@ -45,5 +51,19 @@ public final class BrokerLogging {
                     RotatingLog.open(root.getLoggerContext(), console.getEncoder(), Path.of(file), MAX_FILE_BYTES));
             root.detachAppender(console);
         }
+        String auditFile = environment.getOrDefault(AUDIT_FILE_VARIABLE, "");
+        if (!auditFile.isEmpty() && LoggerFactory.getLogger(AuditLog.LOGGER) instanceof Logger audit) {
+            moveAuditLog(audit, Path.of(auditFile));
+        }
+    }
+
+    private static void moveAuditLog(Logger audit, Path file) throws IOException {
+        PatternLayoutEncoder encoder = new PatternLayoutEncoder();
+        encoder.setContext(audit.getLoggerContext());
+        // Each event is a JSON object, whose opening brace gives way to the time.
+        encoder.setPattern("{\"time\":\"%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX}\",%replace(%msg){'^.',''}%n");
+        encoder.start();
+        audit.addAppender(RotatingLog.open(audit.getLoggerContext(), encoder, file, MAX_AUDIT_FILE_BYTES));
+        audit.setAdditive(false);
     }
 }

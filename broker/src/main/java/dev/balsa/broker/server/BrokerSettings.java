@@ -1,5 +1,6 @@
 package dev.balsa.broker.server;
 
+import dev.balsa.broker.api.AccessControl;
 import dev.balsa.broker.cluster.session.SessionSettings;
 import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.BrokerKeys;
@@ -34,6 +35,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Supplier;
@@ -247,6 +249,11 @@ public final class BrokerSettings {
 
     boolean isFaultInjectionEnabled() {
         return config.get(BrokerKeys.FAULT_INJECTION_ENABLE);
+    }
+
+    AccessControl.Settings authorization() {
+        return new AccessControl.Settings(
+                config.get(BrokerKeys.AUTHORIZATION_ENABLE), Set.copyOf(config.get(BrokerKeys.SUPER_USERS)));
     }
 
     boolean createsTopicsAutomatically() {

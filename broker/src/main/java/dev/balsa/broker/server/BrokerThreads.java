@@ -1,6 +1,7 @@
 package dev.balsa.broker.server;
 
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
@@ -52,6 +53,28 @@ record BrokerThreads(
         opened.onClose("calls", () -> stop(threads.calls()));
         opened.onClose("control", () -> stop(threads.control()));
         return threads;
+    }
+
+    /** Runs a task on the response thread, or drops it during shutdown, when all requests end anyway. */
+    void runUnlessStopped(Runnable task) {
+        unlessStopped(responses, () -> responses.execute(task));
+    }
+
+    /** Schedules a task on the control thread, or drops it during shutdown. */
+    void scheduleUnlessStopped(Runnable task, long delayNanos) {
+        unlessStopped(control, () -> {
+            var _ = control.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
+        });
+    }
+
+    private static void unlessStopped(ExecutorService executor, Runnable submit) {
+        try {
+            submit.run();
+        } catch (RejectedExecutionException e) {
+            if (!executor.isShutdown()) {
+                throw e;
+            }
+        }
     }
 
     private static int validationThreads() {

@@ -1,5 +1,6 @@
 package dev.balsa.broker.server;
 
+import dev.balsa.broker.api.AccessControl;
 import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.api.FaultApi;
 import dev.balsa.broker.fault.ActiveFaults;
@@ -83,8 +84,8 @@ final class FaultInjection {
         return faults != null && faults.isPaused();
     }
 
-    FaultApi api(int brokerId) {
-        return new FaultApi(brokerId, faults);
+    FaultApi api(int brokerId, AccessControl access) {
+        return new FaultApi(brokerId, faults, access);
     }
 
     /** Makes the peer server subject to pause faults, except for console requests, which can end the pause. */

@@ -11,10 +11,12 @@ import dev.balsa.broker.grpc.limits.RequestDecoder;
 import dev.balsa.broker.peer.PositionService;
 import dev.balsa.broker.peer.RelayService;
 import dev.balsa.broker.peer.transport.TransportSettings;
+import dev.balsa.broker.protocol.CallOrigin;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.raft.runtime.MultiRaftHost;
 import io.grpc.Server;
 import io.grpc.ServerBuilder;
+import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import java.io.IOException;
@@ -85,7 +87,8 @@ final class Listeners {
         ServerBuilder<?> builder = context.network().peerListener(endpoint, TransportSettings.DEFAULT, executor);
         builder.addService(replication.transport.start(context.faults().wrap(replication.host)))
                 .addService(node.handOverPeerListener())
-                .addService(new MaintenanceService(layer.api().maintenance(), null))
+                .addService(ServerInterceptors.intercept(
+                        new MaintenanceService(layer.api().maintenance(), null), CallOrigin.forwarded()))
                 .addService(new RelayService(layer.api(), layer.memory()))
                 .addService(new PositionService(layer.positions()))
                 .addService(layer.transactions().peerService());
@@ -102,6 +105,7 @@ final class Listeners {
         BrokerThreads threads = context.threads();
         ServerBuilder<?> builder =
                 context.network().clientListener(endpoint, threads.calls(), connections, settings.clientLimits());
+        builder.intercept(CallOrigin.direct());
         if (settings.httpListener().isPresent()) {
             builder.addStreamTracerFactory(new RequestTracers(layer.observer(), context.clock()));
         }

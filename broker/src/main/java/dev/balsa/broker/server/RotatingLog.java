@@ -52,7 +52,8 @@ final class RotatingLog extends RollingPolicyBase {
 
         appender.start();
         if (!appender.isStarted()) {
-            throw new IOException("cannot write the log file " + file + "; correct BALSA_LOG_FILE or the permissions");
+            throw new IOException("cannot write the log file " + file
+                    + "; correct BALSA_LOG_FILE, BALSA_AUDIT_FILE or the permissions");
         }
         return appender;
     }

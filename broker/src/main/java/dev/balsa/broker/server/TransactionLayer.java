@@ -1,5 +1,6 @@
 package dev.balsa.broker.server;
 
+import dev.balsa.broker.api.AccessControl;
 import dev.balsa.broker.api.InternalTopic;
 import dev.balsa.broker.api.MarkerRouter;
 import dev.balsa.broker.api.OrphanedTransactions;
@@ -26,7 +27,8 @@ record TransactionLayer(
             StateMachines machines,
             ControlPlane control,
             TopicVisibility visibility,
-            ProducerIds producerIds) {
+            ProducerIds producerIds,
+            AccessControl access) {
         BrokerSettings settings = context.settings();
         int brokerId = context.brokerId();
         var topic = new InternalTopic(
@@ -46,7 +48,7 @@ record TransactionLayer(
                 new UnfinishedTransactions(router, peers, context.threads().calls(), context.clock());
         machines.sendMarkersWith(markers);
         return new TransactionLayer(
-                new TransactionApi(router, metadata, peers, context.threads().calls(), context.clock()),
+                new TransactionApi(router, metadata, peers, context.threads().calls(), context.clock(), access),
                 registrar,
                 new TransactionPeerService(context.identity(), registrar, markers, unfinished),
                 new OrphanedTransactions(

@@ -12,6 +12,7 @@ import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.testing.Batches;
+import dev.balsa.broker.testing.OpenAccess;
 import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.broker.testing.TestContext;
 import dev.balsa.common.record.ProducerStamp;
@@ -38,8 +39,11 @@ class FrontEndTest implements LeaderLookup {
             new WriteValidation(ids, world.coordinator, world.clock, world.clock, Runnable::run, RequestObserver.NONE),
             TopicAutoCreation.DISABLED,
             budgets.produce(),
-            world.clock);
-    private final FetchApi fetch = new FetchApi(router, world.clock, Runnable::run);
+            world.clock,
+            OpenAccess.control(),
+            OpenAccess.quotas());
+    private final FetchApi fetch =
+            new FetchApi(router, world.clock, Runnable::run, OpenAccess.control(), OpenAccess.quotas());
 
     @BeforeEach
     void lead() {

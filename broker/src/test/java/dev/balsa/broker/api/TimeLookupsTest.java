@@ -8,6 +8,7 @@ import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.testing.Batches;
+import dev.balsa.broker.testing.OpenAccess;
 import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.broker.testing.TestContext;
 import java.util.Collections;
@@ -20,7 +21,11 @@ import org.junit.jupiter.api.Test;
 class TimeLookupsTest implements LeaderLookup {
     private final ReplicaFixture world = new ReplicaFixture();
     private final FetchApi api = new FetchApi(
-            new PartitionRouter(1, this, world.replicas, RequestObserver.NONE), world.clock, Runnable::run);
+            new PartitionRouter(1, this, world.replicas, RequestObserver.NONE),
+            world.clock,
+            Runnable::run,
+            OpenAccess.control(),
+            OpenAccess.quotas());
     private final TestContext greedy = new TestContext();
 
     @BeforeEach

@@ -15,6 +15,7 @@ import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.grpc.limits.ClientConnections;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.peer.BrokerChannels;
+import dev.balsa.broker.testing.OpenAccess;
 import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.proto.v1.TopicPartition;
 import dev.balsa.raft.GroupId;
@@ -79,8 +80,10 @@ final class GrpcFixture implements AutoCloseable, LeaderLookup, BrokerChannels {
                         RequestObserver.NONE),
                 TopicAutoCreation.DISABLED,
                 budget,
-                world.clock);
-        FetchApi fetchApi = new FetchApi(router, world.clock, Runnable::run);
+                world.clock,
+                OpenAccess.control(),
+                OpenAccess.quotas());
+        FetchApi fetchApi = new FetchApi(router, world.clock, Runnable::run, OpenAccess.control(), OpenAccess.quotas());
         channel = serve(
                 new ProduceService(identity, produceApi, this, () -> Instant.ofEpochMilli(world.clock.millis())),
                 new FetchService(identity, fetchApi, this, Runnable::run));

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.testing.TestContext;
 import dev.balsa.proto.v1.GetFeaturesRequest;
 import dev.balsa.proto.v1.MaintenanceServiceGrpc;
 import io.grpc.Server;
@@ -31,6 +32,7 @@ class MaintenanceClientTest {
             assertEquals(
                     ErrorReason.UNSUPPORTED_VERSION,
                     reason(client.forward(
+                            new TestContext(),
                             2,
                             MaintenanceServiceGrpc.getGetFeaturesMethod(),
                             GetFeaturesRequest.getDefaultInstance())));

@@ -64,6 +64,8 @@ public final class LocalSecurity {
         options.put("peer.ssl.ca.location", ca);
         options.put("peer.ssl.allowed.names", BROKER_NAME);
         options.put("authentication.methods", "certificate,password");
+        options.put("authorization.enable", "true");
+        options.put("super.users", "User:admin");
         return options;
     }
 

@@ -368,6 +368,11 @@ public final class BalsaAdmin implements AutoCloseable {
         return new MembershipAdmin(calls);
     }
 
+    /** Users, ACLs and quotas; usable until this client is closed. */
+    public SecurityAdmin security() {
+        return new SecurityAdmin(calls);
+    }
+
     /** Upgrades and disaster recovery; usable until this client is closed. */
     public MaintenanceAdmin maintenance() {
         return new MaintenanceAdmin(calls);

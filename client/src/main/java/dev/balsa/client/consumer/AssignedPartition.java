@@ -1,5 +1,6 @@
 package dev.balsa.client.consumer;
 
+import dev.balsa.client.AuthorizationException;
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.common.record.InvalidBatchException;
@@ -127,6 +128,10 @@ final class AssignedPartition {
 
     void markFailureReported() {
         failureReported = true;
+        if (failure instanceof AuthorizationException) {
+            // An administrator may grant access at any time, so the next poll asks again.
+            failure = null;
+        }
     }
 
     /** Returns whether poll may return this partition's records and errors. */

@@ -129,7 +129,9 @@ final class CommittedOffsets implements ConsumerEventLoop.Task {
     }
 
     private void initPosition(AssignedPartition partition, FetchedOffset committed) {
-        if (committed.hasError()) {
+        if (committed.hasError() && !BrokerFailure.of(committed.getError()).isRetriable()) {
+            partition.fail(exception(BrokerFailure.of(committed.getError())));
+        } else if (committed.hasError()) {
             // A transaction has an offset pending. Starting at the older one would process its input twice.
             notBeforeMs = context.clock().nowMs() + context.backoff().delayMs(1);
         } else if (!committed.getTopicId().isEmpty() && !committed.getTopicId().equals(partition.topicId())) {

@@ -87,6 +87,13 @@ final class Fetcher {
         }
         Map<String, List<AssignedPartition>> byLeader = new LinkedHashMap<>();
         for (AssignedPartition partition : assigned.all()) {
+            BrokerFailure denial =
+                    context.metadata().denial(partition.partition().topic());
+            if (denial != null) {
+                context.refresher().requestUpdate(nowMs);
+                partition.fail(denial.toException(true));
+                continue;
+            }
             if (partition.topicId().isEmpty()
                     || !partition.isFetchable(context.settings().partitionMaxBytes())) {
                 continue;

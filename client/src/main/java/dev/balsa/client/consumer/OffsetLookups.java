@@ -75,7 +75,7 @@ final class OffsetLookups {
     long step(long nowMs) {
         long nextMs = Long.MAX_VALUE;
         Map<String, List<Lookup>> byLeader = new LinkedHashMap<>();
-        for (Lookup lookup : pending) {
+        for (Lookup lookup : List.copyOf(pending)) {
             Leader leader = context.metadata().leader(lookup.partition);
             if (lookup.inFlight) {
                 continue;
@@ -84,6 +84,11 @@ final class OffsetLookups {
                 nextMs = Math.min(nextMs, lookup.notBeforeMs);
             } else if (leader == null) {
                 context.refresher().requestUpdate(nowMs);
+                BrokerFailure denial = context.metadata().denial(lookup.partition.topic());
+                if (denial != null) {
+                    onFailure(lookup, denial);
+                    nextMs = nowMs;
+                }
             } else {
                 byLeader.computeIfAbsent(leader.endpoint(), key -> new ArrayList<>())
                         .add(lookup);

@@ -100,6 +100,11 @@ final class TopicLookups implements ConsumerEventLoop.Task {
                             + (last == null ? "" : "; last failure: " + last.reasonName() + ", " + last.message()),
                     true);
         }
+        if (response.getTopicErrorsCount() > 0) {
+            throw BrokerFailure.of(
+                            response.getTopicErrorsMap().values().iterator().next())
+                    .toException(true);
+        }
         BrokerNodes nodes = new BrokerNodes(response);
         Map<String, List<PartitionInfo>> described = new TreeMap<>();
         response.getTopicsList()

@@ -3,6 +3,8 @@ package dev.balsa.client.net;
 import dev.balsa.client.AuthenticationException;
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.ClientTimeoutException;
+import dev.balsa.client.ClusterAuthorizationException;
+import dev.balsa.client.GroupAuthorizationException;
 import dev.balsa.client.GroupIdNotFoundException;
 import dev.balsa.client.GroupNotEmptyException;
 import dev.balsa.client.InvalidConfigurationException;
@@ -17,8 +19,10 @@ import dev.balsa.client.OutOfOrderSequenceException;
 import dev.balsa.client.ProducerFencedException;
 import dev.balsa.client.RecordTooLargeException;
 import dev.balsa.client.RetriableException;
+import dev.balsa.client.TopicAuthorizationException;
 import dev.balsa.client.TopicExistsException;
 import dev.balsa.client.TransactionAbortedException;
+import dev.balsa.client.TransactionalIdAuthorizationException;
 import dev.balsa.client.TransactionalIdNotFoundException;
 import dev.balsa.client.UnknownTopicOrPartitionException;
 import dev.balsa.client.UnsupportedVersionException;
@@ -270,6 +274,11 @@ public record BrokerFailure(
             case "OUT_OF_ORDER_SEQUENCE", "UNKNOWN_PRODUCER" ->
                 new OutOfOrderSequenceException(name, message, notWritten);
             case "UNSUPPORTED_VERSION" -> new UnsupportedVersionException(message, notWritten);
+            case "TOPIC_AUTHORIZATION_FAILED" -> new TopicAuthorizationException(message, notWritten);
+            case "GROUP_AUTHORIZATION_FAILED" -> new GroupAuthorizationException(message, notWritten);
+            case "TRANSACTIONAL_ID_AUTHORIZATION_FAILED" ->
+                new TransactionalIdAuthorizationException(message, notWritten);
+            case "CLUSTER_AUTHORIZATION_FAILED" -> new ClusterAuthorizationException(message, notWritten);
             case "UNKNOWN_GROUP" -> new GroupIdNotFoundException(message, notWritten);
             case "GROUP_NOT_EMPTY" -> new GroupNotEmptyException(message, notWritten);
             case "UNKNOWN_TOPIC", "UNKNOWN_PARTITION" ->

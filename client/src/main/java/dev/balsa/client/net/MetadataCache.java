@@ -35,6 +35,7 @@ public final class MetadataCache implements Cluster {
     private volatile BrokerNodes nodes = new BrokerNodes(GetMetadataResponse.getDefaultInstance());
     private String clusterId = UNKNOWN;
     private Map<String, PartitionError> creationErrors = Map.of();
+    private volatile Map<String, PartitionError> topicErrors = Map.of();
     private long responses;
     private boolean closed;
 
@@ -56,6 +57,7 @@ public final class MetadataCache implements Cluster {
         }
         nodes = new BrokerNodes(response);
         creationErrors = response.getCreationErrorsMap();
+        topicErrors = response.getTopicErrorsMap();
         responses++;
         Map<Integer, String> byId = new HashMap<>();
         List<String> alive = new ArrayList<>();
@@ -203,6 +205,12 @@ public final class MetadataCache implements Cluster {
         return failure == null || failure.isRetriable() || failure.reason() == Reason.REASON_TOPIC_EXISTS
                 ? null
                 : failure;
+    }
+
+    /** Returns why the latest response withholds the topic from this principal, or null. */
+    public @Nullable BrokerFailure denial(String topic) {
+        PartitionError error = topicErrors.get(topic);
+        return error == null ? null : BrokerFailure.of(error);
     }
 
     /** Unblocks all waiting threads. */

@@ -34,7 +34,10 @@ final class GroupValueCodec {
     private GroupValueCodec() {}
 
     static StoredMemberProfile write(MemberProfile profile) {
+        Subscription.Viewer viewer = profile.subscription().viewer();
         return StoredMemberProfile.newBuilder()
+                .setPatternPrincipal(viewer == null ? "" : viewer.principal())
+                .setPatternHost(viewer == null ? "" : viewer.host())
                 .setMemberId(profile.id())
                 .setInstanceId(profile.instanceId())
                 .setClientId(profile.clientId())
@@ -54,7 +57,12 @@ final class GroupValueCodec {
                 profile.getInstanceId(),
                 profile.getClientId(),
                 profile.getClientHost(),
-                new Subscription(profile.getTopicsList(), profile.getPattern()),
+                new Subscription(
+                        profile.getTopicsList(),
+                        profile.getPattern(),
+                        profile.getPatternPrincipal().isEmpty()
+                                ? null
+                                : new Subscription.Viewer(profile.getPatternPrincipal(), profile.getPatternHost())),
                 profile.getAssignor(),
                 profile.getSessionTimeoutMs(),
                 profile.getHeartbeatIntervalMs(),

@@ -48,7 +48,24 @@ public sealed interface GroupRequest {
             String assignor,
             String clientId,
             String clientHost)
-            implements GroupRequest {}
+            implements GroupRequest {
+        public Heartbeat withSubscription(Subscription changed) {
+            return new Heartbeat(
+                    group,
+                    memberId,
+                    memberEpoch,
+                    instanceId,
+                    changed,
+                    owned,
+                    lastEpoch,
+                    sessionTimeoutMs,
+                    heartbeatIntervalMs,
+                    rebalanceTimeoutMs,
+                    assignor,
+                    clientId,
+                    clientHost);
+        }
+    }
 
     /**
      * The partitions that a member reports as owned.
@@ -105,6 +122,10 @@ public sealed interface GroupRequest {
             implements GroupRequest {
         public Commit {
             offsets = List.copyOf(offsets);
+        }
+
+        public Commit withOffsets(List<Offset> others) {
+            return new Commit(group, memberId, instanceId, memberEpoch, sequence, others);
         }
 
         /**

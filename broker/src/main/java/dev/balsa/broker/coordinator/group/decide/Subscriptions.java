@@ -10,6 +10,7 @@ import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -23,7 +24,7 @@ import java.util.UUID;
  */
 final class Subscriptions {
     private final TopicCatalog catalog;
-    private final Map<String, SortedSet<UUID>> byPattern = new HashMap<>();
+    private final Map<Subscription, SortedSet<UUID>> byPattern = new HashMap<>();
 
     Subscriptions(TopicCatalog catalog) {
         this.catalog = catalog;
@@ -60,16 +61,18 @@ final class Subscriptions {
             }
         }
         if (!subscription.pattern().isEmpty()) {
-            topics.addAll(byPattern.computeIfAbsent(subscription.pattern(), this::matching));
+            topics.addAll(byPattern.computeIfAbsent(
+                    new Subscription(List.of(), subscription.pattern(), subscription.viewer()), this::matching));
         }
         return topics;
     }
 
-    private SortedSet<UUID> matching(String expression) {
-        Pattern pattern = Pattern.compile(expression);
+    private SortedSet<UUID> matching(Subscription subscription) {
+        Pattern pattern = Pattern.compile(subscription.pattern());
+        Subscription.Viewer viewer = subscription.viewer();
         SortedSet<UUID> topics = new TreeSet<>();
         for (TopicCatalog.Topic topic : catalog.all()) {
-            if (pattern.matches(topic.name())) {
+            if (pattern.matches(topic.name()) && (viewer == null || catalog.isVisible(topic, viewer))) {
                 topics.add(topic.id());
             }
         }

@@ -1,5 +1,6 @@
 package dev.balsa.broker.coordinator.group.decide;
 
+import dev.balsa.broker.coordinator.group.state.Subscription;
 import java.util.Collection;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -19,4 +20,9 @@ public interface TopicCatalog {
 
     /** Ordered by name. */
     Collection<Topic> all();
+
+    /** Whether the ACLs let the subscriber describe the topic. */
+    default boolean isVisible(Topic topic, Subscription.Viewer viewer) {
+        return false;
+    }
 }

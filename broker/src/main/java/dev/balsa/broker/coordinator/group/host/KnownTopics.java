@@ -1,6 +1,9 @@
 package dev.balsa.broker.coordinator.group.host;
 
+import dev.balsa.broker.access.AclOperation;
+import dev.balsa.broker.access.Resource;
 import dev.balsa.broker.coordinator.group.decide.TopicCatalog;
+import dev.balsa.broker.coordinator.group.state.Subscription;
 import dev.balsa.broker.metadata.MetadataDelta;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataListener;
@@ -35,7 +38,7 @@ public final class KnownTopics implements MetadataListener {
         return current.version();
     }
 
-    /** Calls {@code changed} on the metadata event loop whenever a topic is created, deleted or expanded. */
+    /** Calls {@code changed} on the metadata event loop whenever a topic is created, deleted or expanded, or ACLs change. */
     void listen(Runnable changed) {
         listeners.add(changed);
     }
@@ -47,7 +50,9 @@ public final class KnownTopics implements MetadataListener {
     @Override
     public void onMetadataChange(MetadataDelta delta) {
         long version = delta.image().version();
-        if (delta.created().isEmpty() && delta.deleted().isEmpty()) {
+        if (delta.created().isEmpty()
+                && delta.deleted().isEmpty()
+                && delta.image().security().isSameAs(current.catalog().image().security())) {
             current = new VersionedCatalog(version, current.catalog());
         } else {
             current = new VersionedCatalog(version, new Catalog(delta.image()));
@@ -79,6 +84,12 @@ public final class KnownTopics implements MetadataListener {
                     .filter(topic -> !TopicName.isInternal(topic.name()))
                     .map(Catalog::topic)
                     .toList();
+        }
+
+        @Override
+        public boolean isVisible(Topic topic, Subscription.Viewer viewer) {
+            return image.security()
+                    .allows(viewer.principal(), viewer.host(), AclOperation.DESCRIBE, Resource.topic(topic.name()));
         }
 
         private static Topic topic(TopicImage topic) {

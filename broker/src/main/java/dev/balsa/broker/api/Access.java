@@ -1,0 +1,113 @@
+package dev.balsa.broker.api;
+
+import dev.balsa.broker.access.AclOperation;
+import dev.balsa.broker.access.AuditLog;
+import dev.balsa.broker.access.Principal;
+import dev.balsa.broker.access.Resource;
+import dev.balsa.broker.access.ResourceType;
+import dev.balsa.broker.access.SecurityImage;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.TopicName;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/** The rights of one request's principal, as of one metadata image. Thread-safe. */
+public final class Access {
+    private final RequestContext context;
+    private final SecurityImage security;
+    private final boolean isRestricted;
+    private final boolean isAudited;
+    private final AuditLog audit;
+
+    Access(RequestContext context, SecurityImage security, boolean isRestricted, boolean isAudited, AuditLog audit) {
+        this.isAudited = isAudited;
+        this.context = context;
+        this.security = security;
+        this.isRestricted = isRestricted;
+        this.audit = audit;
+    }
+
+    /** False for a super user, and if authorization is disabled. */
+    public boolean isRestricted() {
+        return isRestricted;
+    }
+
+    /** For filtering a listing: a denial is not audited. */
+    public boolean allows(AclOperation operation, Resource resource) {
+        return !isRestricted || security.allows(context.principal().name(), context.clientHost(), operation, resource);
+    }
+
+    /** Returns null if the operation is allowed. Otherwise audits the denial and returns it; it does not reveal whether the resource exists. */
+    public @Nullable Failure denial(AclOperation operation, Resource resource) {
+        if (allows(operation, resource)) {
+            return null;
+        }
+        audit.denied(client(), operation, resource);
+        String type = resource.type().name().toLowerCase(Locale.ROOT).replace('_', ' ');
+        String subject = resource.type() == ResourceType.CLUSTER
+                ? "the cluster"
+                : type + " " + TopicName.quoted(resource.name());
+        String remedy = context.principal().equals(Principal.ANONYMOUS)
+                ? "connect with credentials"
+                : "an administrator can allow it with `balsa acl add`";
+        return Failure.of(
+                resource.type().denial(),
+                "principal " + TopicName.quoted(context.principal().name()) + " is not allowed the operation "
+                        + operation + " on " + subject + "; " + remedy);
+    }
+
+    /** @throws FailureException the {@link #denial} */
+    public void require(AclOperation operation, Resource resource) throws FailureException {
+        Failure denial = denial(operation, resource);
+        if (denial != null) {
+            throw denial.toException();
+        }
+    }
+
+    /** Like {@link #require}, for an administrative action, which is audited even if it is allowed. */
+    public void requireAndAudit(String action, AclOperation operation, Resource resource) throws FailureException {
+        require(operation, resource);
+        if (isAudited) {
+            audit.allowed(client(), action, resource);
+        }
+    }
+
+    boolean mayDescribeTopic(String name) {
+        return allows(AclOperation.DESCRIBE, Resource.topic(name));
+    }
+
+    /** Returns the resource whose CREATE right decides about a new topic: the right on the cluster covers all topics. */
+    Resource creationResource(String topic) {
+        return allows(AclOperation.CREATE, Resource.topic(topic)) || !allows(AclOperation.CREATE, Resource.CLUSTER)
+                ? Resource.topic(topic)
+                : Resource.CLUSTER;
+    }
+
+    boolean mayCreateTopic(String name) {
+        return allows(AclOperation.CREATE, creationResource(name));
+    }
+
+    boolean mayDescribeSomeTopic() {
+        return !isRestricted
+                || security.hasAllowOnAny(
+                        context.principal().name(), context.clientHost(), AclOperation.DESCRIBE, ResourceType.TOPIC);
+    }
+
+    /** Whether a metadata change can take these rights away. */
+    boolean isRevocable() {
+        return isRestricted || context.principal().credentialId() != 0;
+    }
+
+    RequestContext context() {
+        return context;
+    }
+
+    SecurityImage security() {
+        return security;
+    }
+
+    AuditLog.Client client() {
+        return new AuditLog.Client(context.principal().name(), context.clientHost(), context.listener());
+    }
+}

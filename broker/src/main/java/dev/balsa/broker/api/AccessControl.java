@@ -1,0 +1,199 @@
+package dev.balsa.broker.api;
+
+import dev.balsa.broker.access.AclOperation;
+import dev.balsa.broker.access.AuditLog;
+import dev.balsa.broker.access.Principal;
+import dev.balsa.broker.access.Resource;
+import dev.balsa.broker.access.ScramCredential;
+import dev.balsa.broker.access.ScramMechanism;
+import dev.balsa.broker.access.ScramUser;
+import dev.balsa.broker.access.SecurityImage;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.MetadataDelta;
+import dev.balsa.broker.metadata.MetadataListener;
+import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.raft.runtime.MonotonicClock;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Authorizes requests against this broker's metadata image, and ends waiting requests that lose their access. Every API method starts
+ * with {@link #of}, so front ends only authenticate. Thread-safe.
+ */
+public final class AccessControl implements MetadataListener {
+    /** After this time, a restarted broker that finds no controller serves from the image that it has, as a running one would. */
+    private static final long MAX_CATCH_UP_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    /**
+     * @param isEnabled if false, every principal may do everything
+     * @param superUsers principals that no ACL restricts
+     */
+    public record Settings(boolean isEnabled, Set<String> superUsers) {
+        public static final Settings DISABLED = new Settings(false, Set.of());
+    }
+
+    private final Settings settings;
+    private final MetadataSource metadata;
+    private final BooleanSupplier isCaughtUp;
+    private final AuditLog audit;
+    private final MonotonicClock clock;
+    private final Executor executor;
+    private final long startedNanos;
+    private final Set<AccessWatch> watches = Collections.synchronizedSet(new LinkedHashSet<>());
+    private volatile boolean isLoaded;
+
+    /** Metadata event loop only. */
+    private @Nullable SecurityImage watched;
+
+    /**
+     * @param isCaughtUp whether the broker has applied the metadata log up to its registration
+     * @param executor checks the waiting requests after a change
+     */
+    public AccessControl(
+            Settings settings,
+            MetadataSource metadata,
+            BooleanSupplier isCaughtUp,
+            AuditLog audit,
+            MonotonicClock clock,
+            Executor executor) {
+        this.settings = settings;
+        this.metadata = metadata;
+        this.isCaughtUp = isCaughtUp;
+        this.audit = audit;
+        this.clock = clock;
+        this.executor = executor;
+        this.startedNanos = clock.nanos();
+    }
+
+    public boolean isEnabled() {
+        return settings.isEnabled();
+    }
+
+    public AuditLog audit() {
+        return audit;
+    }
+
+    /**
+     * Returns the current rights of a request's principal.
+     *
+     * @throws FailureException {@code CREDENTIALS_INVALID} if its password is no longer valid, or {@code NO_LEADER} while a restarted
+     *     broker catches up
+     */
+    public Access of(RequestContext context) throws FailureException {
+        Principal principal = context.principal();
+        boolean isRestricted = settings.isEnabled() && !settings.superUsers().contains(principal.name());
+        SecurityImage security = isRestricted || principal.credentialId() != 0 ? loaded() : current();
+        if (!security.isCurrent(principal)) {
+            throw Failure.of(
+                            ErrorReason.CREDENTIALS_INVALID,
+                            "user " + TopicName.quoted(principal.userName())
+                                    + " was deleted or has a new password; log in again")
+                    .toException();
+        }
+        return new Access(context, security, isRestricted, settings.isEnabled(), audit);
+    }
+
+    /**
+     * Returns a user's credential for a SCRAM exchange, or null if there is none.
+     *
+     * @throws FailureException {@code NO_LEADER} while a restarted broker catches up
+     */
+    public @Nullable ScramCredential credential(String userName, ScramMechanism mechanism) throws FailureException {
+        ScramUser user = loaded().user(userName);
+        return user == null ? null : user.credential(mechanism);
+    }
+
+    /**
+     * Returns the user's principal, or null if the name or the password is wrong. Takes milliseconds in every case, so never call it
+     * on an event loop.
+     *
+     * @throws FailureException {@code NO_LEADER} while a restarted broker catches up
+     */
+    public @Nullable Principal verifyPassword(String userName, String password) throws FailureException {
+        ScramUser user = loaded().user(userName);
+        ScramCredential credential = user == null
+                ? ScramCredential.unmatchable()
+                : user.credentials().getFirst();
+        return credential.matches(password) ? credential.principal(userName) : null;
+    }
+
+    /** Starts an operation if it is allowed, and otherwise returns a failed future. */
+    <T> CompletableFuture<T> ifAllowed(
+            RequestContext context, AclOperation operation, Resource resource, Futures.Start<T> start) {
+        return Futures.attempt(() -> {
+            of(context).require(operation, resource);
+            return start.start();
+        });
+    }
+
+    /** Like {@link #ifAllowed}, for an administrative action that belongs in the audit log. */
+    <T> CompletableFuture<T> audited(
+            RequestContext context, String action, AclOperation operation, Resource resource, Futures.Start<T> start) {
+        return Futures.attempt(() -> {
+            of(context).requireAndAudit(action, operation, resource);
+            return start.start();
+        });
+    }
+
+    /**
+     * Repeats a check after every change of users or ACLs, until it fails or the watch is closed.
+     *
+     * @param granted the rights with which the check has passed
+     * @param onRevoked called at most once, on any thread, and possibly before this method returns
+     */
+    AccessWatch watch(Access granted, AccessWatch.Check check, Consumer<Failure> onRevoked) {
+        AccessWatch watch = new AccessWatch(this, granted, check, onRevoked);
+        if (granted.isRevocable()) {
+            watches.add(watch);
+            // A change since the request was authorized has missed this watch.
+            watch.isRevoked();
+        }
+        return watch;
+    }
+
+    /** Returns whether the watch was open. */
+    boolean unwatch(AccessWatch watch) {
+        return watches.remove(watch);
+    }
+
+    SecurityImage current() {
+        return metadata.image().security();
+    }
+
+    @Override
+    public void onMetadataChange(MetadataDelta delta) {
+        SecurityImage security = delta.image().security();
+        if (security.isSameAs(watched)) {
+            return;
+        }
+        watched = security;
+        List<AccessWatch> open = new ArrayList<>(watches);
+        if (!open.isEmpty()) {
+            executor.execute(() -> open.forEach(AccessWatch::isRevoked));
+        }
+    }
+
+    /** The image that a broker has stored may lack the latest revocations. */
+    private SecurityImage loaded() throws FailureException {
+        if (!isLoaded) {
+            if (!isCaughtUp.getAsBoolean() && clock.nanos() - startedNanos < MAX_CATCH_UP_NANOS) {
+                throw Failures.noLeader("this broker is still loading users and ACLs")
+                        .toException();
+            }
+            isLoaded = true;
+        }
+        return current();
+    }
+}

@@ -1,0 +1,27 @@
+package dev.balsa.broker.testing;
+
+import dev.balsa.broker.access.AuditLog;
+import dev.balsa.broker.api.AccessControl;
+import dev.balsa.broker.api.Quotas;
+import dev.balsa.broker.metadata.MetadataImage;
+
+/** The access control and quotas of a broker without any security. */
+public final class OpenAccess {
+    private OpenAccess() {}
+
+    public static AccessControl control() {
+        return new AccessControl(
+                AccessControl.Settings.DISABLED,
+                () -> MetadataImage.EMPTY,
+                () -> true,
+                new AuditLog(_ -> {}, () -> 0),
+                () -> 0,
+                Runnable::run);
+    }
+
+    public static Quotas quotas() {
+        return new Quotas(() -> MetadataImage.EMPTY, () -> 0, (_, _) -> {
+            throw new AssertionError("a request waits without a quota");
+        });
+    }
+}

@@ -1,0 +1,73 @@
+package dev.balsa.cli.access;
+
+import dev.balsa.cli.CommandFailure;
+import dev.balsa.cli.Connection;
+import dev.balsa.cli.ExitCode;
+import dev.balsa.cli.Terminal;
+import dev.balsa.client.admin.BalsaAdmin;
+import dev.balsa.client.admin.ClientQuota;
+import dev.balsa.common.config.ConfigType;
+import java.io.IOException;
+import java.util.OptionalLong;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "set",
+        description = "Sets the rates of a principal. Each broker enforces them separately, by delaying requests.",
+        footer = {
+            "",
+            "Examples:",
+            "  balsa quota set User:alice --produce-rate 5MiB",
+            "  balsa quota set 'User:*' --fetch-rate 50MiB"
+        })
+final class SetQuotaCommand implements Callable<Integer> {
+    @Mixin
+    private Terminal terminal = new Terminal();
+
+    @Mixin
+    private Connection connection = new Connection();
+
+    @Parameters(
+            paramLabel = "User:NAME",
+            description = "The principal, or User:* for each principal that has no rate of its own.")
+    private String principal = "";
+
+    @Option(
+            names = "--produce-rate",
+            paramLabel = "BYTES",
+            description = "Record bytes written per second, also as KiB, MiB or GiB; 0 removes the rate.")
+    private @Nullable String produceRate;
+
+    @Option(
+            names = "--fetch-rate",
+            paramLabel = "BYTES",
+            description = "Record bytes read per second, also as KiB, MiB or GiB; 0 removes the rate.")
+    private @Nullable String fetchRate;
+
+    @Override
+    public Integer call() throws IOException {
+        if (produceRate == null && fetchRate == null) {
+            throw new CommandFailure(ExitCode.USAGE, "no rate is given", "--produce-rate or --fetch-rate");
+        }
+        ClientQuota quota = new ClientQuota(principal, rate(produceRate), rate(fetchRate));
+        try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
+            admin.security().setQuota(quota);
+            terminal.line("set the quota of " + principal);
+        }
+        return ExitCode.OK;
+    }
+
+    private static OptionalLong rate(@Nullable String text) {
+        try {
+            return text == null ? OptionalLong.empty() : OptionalLong.of(ConfigType.parseBytes(text));
+        } catch (IllegalArgumentException e) {
+            throw new CommandFailure(
+                    ExitCode.USAGE, "'" + text + "' is not a rate", "a number of bytes, such as 500KiB or 10MiB");
+        }
+    }
+}
