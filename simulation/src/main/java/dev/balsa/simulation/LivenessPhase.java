@@ -106,6 +106,9 @@ final class LivenessPhase {
         await("all logs are equal, committed and durable", timeoutUs, this::hasConverged);
         checkStableLeadership();
         checkLogs();
+        if (cluster.context().quiesces()) {
+            checkQuiescence(timeoutUs);
+        }
         components.history.close();
     }
 
@@ -299,6 +302,37 @@ final class LivenessPhase {
                 cluster.context().reached(RareState.REMOVED_REPLICA_IDLE);
             }
         }
+    }
+
+    /** An idle group must quiesce, and must then replace a failed leader although no client wakes it. */
+    private void checkQuiescence(long timeoutUs) {
+        SimNode leader = cluster.leader();
+        // Observers keep the leader awake, and so does a member that responds but cannot store entries.
+        if (leader == null
+                || alive.size() < cluster.nodes().size()
+                || !alive.stream()
+                        .allMatch(node -> leader.status().configuration().isMember(node.id()))) {
+            return;
+        }
+        await("the idle group quiesces", timeoutUs, () -> alive.stream().allMatch(SimNode::isQuiescent));
+        if (leader.status().configuration().voters().size() < 3) {
+            return;
+        }
+        alive.remove(leader);
+        switch (random.between(0, 3)) {
+            case 0 -> leader.crash(true);
+            case 1 -> {
+                // A firewall that resets connections: the followers elect a successor while the leader is still
+                // quiescent.
+                isolate(leader.number());
+                alive.forEach(node -> node.offer(new Input.ConnectionRefused(leader.id())));
+            }
+
+            case 2 -> leader.crash(false);
+            default -> isolate(leader.number());
+        }
+        await("the quiescent leader is replaced", timeoutUs, () -> liveLeader() != null && !leader.isLeader());
+        cluster.context().reached(RareState.QUIESCENT_LEADER_REPLACED);
     }
 
     private void checkLogs() {

@@ -19,6 +19,7 @@ import dev.balsa.simulation.oracle.CommittedLog;
 import dev.balsa.simulation.oracle.ReadHistory;
 import dev.balsa.simulation.workload.Administrator;
 import dev.balsa.simulation.workload.Clients;
+import dev.balsa.simulation.workload.IdlePeriods;
 import dev.balsa.simulation.workload.Readers;
 import java.util.ArrayList;
 import java.util.List;
@@ -83,6 +84,9 @@ public final class Simulation {
             clients.start();
             readers.start();
             injector.schedule(plan);
+            if (context.quiesces()) {
+                IdlePeriods.schedule(context, clients, readers);
+            }
             queue.runUntil(context.environment().safetyUs());
             liveness.run();
         } catch (InvariantViolation e) {

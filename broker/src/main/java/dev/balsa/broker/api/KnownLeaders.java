@@ -11,6 +11,7 @@ import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.raft.GroupId;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 
 /** Resolves partitions to leaders by joining the metadata image with the leadership table. */
@@ -18,9 +19,18 @@ public final class KnownLeaders implements LeaderLookup {
     private final MetadataSource metadata;
     private final LeadershipTable leaderships;
     private final IntPredicate isDead;
+    private final Consumer<GroupId> onLeaderNeeded;
 
-    /** @param isDead tests a broker id; a dead broker is not returned as a leader even if no successor was elected */
-    public KnownLeaders(MetadataSource metadata, LeadershipTable leaderships, IntPredicate isDead) {
+    /**
+     * @param isDead tests a broker id; a dead broker is not returned as a leader even if no successor was elected
+     * @param onLeaderNeeded receives the groups without a leader that a client has asked for
+     */
+    public KnownLeaders(
+            MetadataSource metadata,
+            LeadershipTable leaderships,
+            IntPredicate isDead,
+            Consumer<GroupId> onLeaderNeeded) {
+        this.onLeaderNeeded = onLeaderNeeded;
         this.isDead = isDead;
         this.metadata = metadata;
         this.leaderships = leaderships;
@@ -37,7 +47,20 @@ public final class KnownLeaders implements LeaderLookup {
             return new Route.UnknownPartition(partitions.size());
         }
         GroupId group = partitions.get(partition.partition()).group();
-        return new Route.Known(group, leader(group));
+        return new Route.Known(group, leaderForClient(group));
+    }
+
+    /** Hastens the elections of the topic's partitions. Clients that know no leader only poll the metadata. */
+    void onRequested(TopicImage topic) {
+        topic.partitions().forEach(partition -> leaderForClient(partition.group()));
+    }
+
+    private LeaderAddress leaderForClient(GroupId group) {
+        LeaderAddress leader = leader(group);
+        if (!leader.isKnown()) {
+            onLeaderNeeded.accept(group);
+        }
+        return leader;
     }
 
     /** Returns the leader of any Raft group, including the metadata group. */

@@ -98,6 +98,10 @@ public final class MetadataApi {
         Stream<TopicImage> topics = topicNames.isEmpty()
                 ? image.topics().values().stream().filter(topic -> !TopicName.isInternal(topic.name()))
                 : topicNames.stream().distinct().flatMap(name -> Stream.ofNullable(image.topic(name)));
+        topicNames.stream()
+                .distinct()
+                .flatMap(name -> Stream.ofNullable(image.topic(name)))
+                .forEach(leaders::onRequested);
         List<Broker> brokers = image.brokers().values().stream()
                 .map(broker -> new Broker(broker, isAlive.test(broker.id())))
                 .toList();

@@ -20,6 +20,9 @@ public final class FeatureLevel {
     /** Adds the metadata records for users, ACLs and quotas, and the principal of a group member's pattern subscription. */
     public static final int SECURITY = 5;
 
+    /** Adds the peer messages with which idle partitions stop their heartbeats. */
+    public static final int QUIESCENCE = 6;
+
     /** Adds the address of the Kafka listener to broker registrations, and Kafka's classic group protocol. */
     public static final int KAFKA = 7;
 

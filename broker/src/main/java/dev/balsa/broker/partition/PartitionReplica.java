@@ -47,6 +47,7 @@ import dev.balsa.raft.runtime.RaftGroup;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -197,7 +198,10 @@ public final class PartitionReplica implements TransactionParticipant {
 
     /** Notifies the waiter when the offset at which reads stop exceeds {@code beyondOffset}. */
     public void awaitCommit(CommitWaiter waiter, long beyondOffset, Isolation isolation) {
-        group.execute(() -> reads.awaitCommit(waiter, beyondOffset, isolation));
+        group.execute(() -> {
+            group.onClientWaiting();
+            reads.awaitCommit(waiter, beyondOffset, isolation);
+        });
     }
 
     /**
@@ -374,6 +378,18 @@ public final class PartitionReplica implements TransactionParticipant {
         @Override
         public boolean isIdle() {
             return produces.isIdle() && reads.isIdle();
+        }
+
+        @Override
+        public boolean mayQuiesce() {
+            return true;
+        }
+
+        @Override
+        public OptionalLong sleepNanos(long nowNanos) {
+            boolean isSettled =
+                    produces.isIdle() && reassignment.isSettled() && retention.isSettled() && pin.isSettled();
+            return isSettled ? reads.sleepNanos(nowNanos) : OptionalLong.empty();
         }
 
         @Override

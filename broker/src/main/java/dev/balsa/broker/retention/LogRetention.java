@@ -34,6 +34,7 @@ public final class LogRetention {
     private int checkedTerm;
     private long lastPollNanos;
     private boolean hasPolled;
+    private boolean isSettled;
     private long checkedNanos;
     private long awaitedIndex;
     /** The awaited entry may be truncated in a later term. */
@@ -48,7 +49,13 @@ public final class LogRetention {
         this.checkNanos = TimeUnit.MILLISECONDS.toNanos(ports.settings().checkIntervalMs());
     }
 
+    /** Whether the last tick found nothing to wait for but the next check. */
+    public boolean isSettled() {
+        return isSettled;
+    }
+
     public void tick(long nowNanos) {
+        isSettled = false;
         if (hasPolled && nowNanos - lastPollNanos < POLL_INTERVAL_NANOS) {
             return;
         }
@@ -57,6 +64,7 @@ public final class LogRetention {
         RaftStatus status = group.status();
         // Wait until the previous control entries reach the segments, or they would be proposed again.
         boolean awaits = status.term() == awaitedTerm && log.storedIndex() < awaitedIndex;
+        isSettled = control.isIdle() && !awaits;
         if (status.role() != Role.LEADER || !status.committedInTerm() || !control.isIdle() || awaits) {
             return;
         }

@@ -21,6 +21,7 @@ public final class SegmentPin {
     private long heldFromIndex;
     private long lastPollNanos;
     private boolean hasPolled;
+    private boolean isSettled;
     /** False while the snapshot file is missing or corrupt although the log has been truncated. */
     private boolean coversLogStart;
 
@@ -31,7 +32,13 @@ public final class SegmentPin {
         this.maxPinnedBytes = settings.maxPinnedBytes();
     }
 
+    /** Whether the last tick found nothing to wait for. */
+    public boolean isSettled() {
+        return isSettled;
+    }
+
     public void tick(long nowNanos) {
+        isSettled = false;
         if (hasPolled && nowNanos - lastPollNanos < POLL_INTERVAL_NANOS) {
             return;
         }
@@ -41,6 +48,7 @@ public final class SegmentPin {
         long deletableBytes = maintenance.bytesPendingDeletion();
         coversLogStart = coversLogStart
                 || durableIndex >= maintenance.snapshotMetadata().id().index();
+        isSettled = coversLogStart && deletableBytes == 0;
         if (!coversLogStart
                 || (deletableBytes > 0 && durableIndex < group.status().commitIndex())) {
             state.flushSoon();

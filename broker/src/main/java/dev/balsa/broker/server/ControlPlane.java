@@ -63,7 +63,7 @@ final class ControlPlane {
         ClusterAddresses addresses = replication.addresses;
         transport = replication.transport;
         IntUnaryOperator reconnects = node.prober()::reconnects;
-        leaders = new KnownLeaders(metadata, replication.leaderships, this::isDead);
+        leaders = new KnownLeaders(metadata, replication.leaderships, this::isDead, replication.host::prioritize);
         peerChannels = context.openChannels("peer requests", addresses::endpoint, reconnects);
         relayChannels = context.openChannels("console requests", addresses::endpoint, reconnects);
         IntFunction<String> forwardTo =

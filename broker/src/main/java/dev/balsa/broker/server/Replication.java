@@ -47,6 +47,8 @@ final class Replication {
 
     void onMetadataChange(MetadataDelta delta) {
         enableFormats(delta.image());
+        // Idle partitions read their target assignment and retention settings from the image when they are ticked.
+        host.wakeListeners();
         delta.deleted().forEach(deleted -> {
             leaderships.remove(deleted.partition().group());
             elections.remove(deleted.partition().group());
@@ -59,6 +61,9 @@ final class Replication {
     private void enableFormats(MetadataImage image) {
         if (image.featureLevel() >= FeatureLevel.OPERATIONS) {
             context.storage().logs().stores().forEach(store -> store.useJournalFormat(JournalFormat.V4));
+        }
+        if (image.featureLevel() >= FeatureLevel.QUIESCENCE) {
+            host.enableQuiescence();
         }
     }
 

@@ -9,6 +9,7 @@ import dev.balsa.chaos.virtual.VirtualOptions;
 import dev.balsa.chaos.virtual.VirtualResult;
 import dev.balsa.chaos.virtual.VirtualRun;
 import dev.balsa.chaos.virtual.VirtualSeeds;
+import dev.balsa.chaos.workload.LoadKind;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Terminal;
@@ -34,7 +35,7 @@ final class ClusterSimulator {
      * @param nodes brokers of each cluster, 0 to let the seed decide
      * @param threads seeds to run in parallel
      * @param operatorFaults whether to add operator faults and crashes during bootstrap
-     * @param transactions whether to run the transactional workload
+     * @param load the workload
      * @param membership whether to change brokers, controllers and placement
      * @param isReplay whether a single seed is replayed
      * @param onlyFaults ids of the faults to keep in a replay; null for all
@@ -47,7 +48,7 @@ final class ClusterSimulator {
             int nodes,
             int threads,
             boolean operatorFaults,
-            boolean transactions,
+            LoadKind load,
             boolean membership,
             boolean isReplay,
             @Nullable SortedSet<Integer> onlyFaults,
@@ -63,7 +64,7 @@ final class ClusterSimulator {
         VirtualOptions options = (request.operatorFaults() ? VirtualOptions.OPERATOR_FAULTS : VirtualOptions.DEFAULT)
                 .withBrokers(request.nodes())
                 .withMembership(request.membership())
-                .withTransactions(request.transactions());
+                .withLoad(request.load());
         return request.isReplay() ? replay(request, options, terminal) : runSeeds(request, options, terminal);
     }
 
@@ -92,7 +93,7 @@ final class ClusterSimulator {
                 summary.faults(),
                 summary.simulatedMs() / 1e3,
                 seconds));
-        if (request.transactions()) {
+        if (options.transactions()) {
             terminal.line(summary.transactions().toString());
         }
         if (request.operatorFaults()) {

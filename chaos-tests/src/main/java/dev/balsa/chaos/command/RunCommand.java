@@ -56,10 +56,15 @@ import picocli.CommandLine.Parameters;
             "Examples:",
             "  balsa chaos run kills --seconds 60",
             "  balsa chaos run everything --seed 29            # the same faults at the same times",
+            "  balsa chaos run everything --load idle          # 200 partitions, most of them quiescent",
             "  balsa chaos run --plan chaos-29/plan.txt        # the faults of a file, perhaps with some of them deleted"
         })
 final class RunCommand implements Callable<Integer> {
     private static final int PARTITIONS = 6;
+
+    /** The idle workload then writes to each partition every ten seconds. */
+    private static final int IDLE_PARTITIONS = 200;
+
     private static final long QUIET_MS = 5_000;
     /** Plans up to this duration use broker settings tuned for short runs. */
     private static final long SHORT_MS = 60_000;
@@ -191,7 +196,7 @@ final class RunCommand implements Callable<Integer> {
                 plan,
                 load.kinds(),
                 replay,
-                PARTITIONS,
+                load.kinds().equals(Set.of(LoadKind.IDLE)) ? IDLE_PARTITIONS : PARTITIONS,
                 rate,
                 QUIET_MS,
                 new HistoryHeader.MinimumActivity(

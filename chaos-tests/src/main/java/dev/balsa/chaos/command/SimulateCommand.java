@@ -37,6 +37,7 @@ import picocli.CommandLine.Option;
             "  balsa simulate --cluster --seeds 500",
             "  balsa simulate --cluster --operator-faults --seeds 500",
             "  balsa simulate --cluster --load transactions --seeds 500",
+            "  balsa simulate --cluster --load idle --seeds 500",
             "  balsa simulate --cluster --from 501 --seeds 100 --verbose",
             "  balsa simulate --cluster --replay 17 --history 17.jsonl"
         })
@@ -109,8 +110,9 @@ final class SimulateCommand implements Callable<Integer> {
 
     @Option(
             names = "--load",
-            paramLabel = "transactions",
-            description = "With --cluster: run transactions and move replicas, instead of the default workload.")
+            paramLabel = "transactions|idle",
+            description =
+                    "With --cluster: run transactions and move replicas, or leave most partitions idle, instead of the default workload.")
     private @Nullable String load;
 
     @Option(
@@ -136,8 +138,8 @@ final class SimulateCommand implements Callable<Integer> {
         require(wholeClusters || !operatorFaults, "--operator-faults needs --cluster");
         require(wholeClusters || load == null, "--load needs --cluster");
         require(
-                load == null || load.equals(LoadKind.TRANSACTIONS.text()),
-                "--load must be transactions, or omitted for the default workload");
+                load == null || load.equals(LoadKind.TRANSACTIONS.text()) || load.equals(LoadKind.IDLE.text()),
+                "--load must be transactions or idle, or omitted for the default workload");
         require(
                 !membership || (wholeClusters && !operatorFaults && load == null),
                 "--membership needs --cluster, without --operator-faults or --load");
@@ -192,7 +194,7 @@ final class SimulateCommand implements Callable<Integer> {
                 nodes,
                 threads == 0 ? Runtime.getRuntime().availableProcessors() : threads,
                 operatorFaults,
-                load != null,
+                load == null ? LoadKind.RAW : LoadKind.ofText(load).orElseThrow(),
                 membership,
                 replaySeed != null,
                 faults == null ? null : ids(faults),

@@ -139,6 +139,11 @@ final class VirtualMachine {
         return startupOperations;
     }
 
+    int quiescentReplicas() {
+        MultiRaftHost host = platform == null ? null : platform.loops();
+        return host == null ? 0 : host.quiescentReplicas();
+    }
+
     /** Returns how often the process has been stopped or paused. */
     int disruptions() {
         return disruptions;

@@ -1,6 +1,7 @@
 package dev.balsa.chaos.virtual;
 
 import dev.balsa.chaos.plan.Plan;
+import dev.balsa.chaos.workload.LoadKind;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -10,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param brokers number of brokers, or 0 to derive it from the seed
  * @param faultsMs simulated duration of the fault phase
  * @param operatorFaults number of operator faults; if positive, brokers also crash during bootstrap
- * @param transactions whether to run the transactional workload instead of the default one
+ * @param load the workload: {@code RAW}, {@code TRANSACTIONS} or {@code IDLE}
  * @param membership whether brokers are drained, decommissioned and added again, controllers change and replicas move
  * @param plan the fault plan, or null to generate it from the seed
  * @param lines receives every event as text; may be null
@@ -19,14 +20,15 @@ public record VirtualOptions(
         int brokers,
         long faultsMs,
         int operatorFaults,
-        boolean transactions,
+        LoadKind load,
         boolean membership,
         @Nullable Plan plan,
         @Nullable Consumer<String> lines) {
-    public static final VirtualOptions DEFAULT = new VirtualOptions(0, 25_000, 0, false, false, null, null);
+    public static final VirtualOptions DEFAULT = new VirtualOptions(0, 25_000, 0, LoadKind.RAW, false, null, null);
 
     /** The plan is shorter, because its clock stops during most operator faults. */
-    public static final VirtualOptions OPERATOR_FAULTS = new VirtualOptions(0, 6_000, 3, false, false, null, null);
+    public static final VirtualOptions OPERATOR_FAULTS =
+            new VirtualOptions(0, 6_000, 3, LoadKind.RAW, false, null, null);
 
     public VirtualOptions {
         if (brokers != 0 && (brokers < 3 || brokers > 9)) {
@@ -38,33 +40,38 @@ public record VirtualOptions(
     }
 
     public VirtualOptions withBrokers(int count) {
-        return new VirtualOptions(count, faultsMs, operatorFaults, transactions, membership, plan, lines);
+        return new VirtualOptions(count, faultsMs, operatorFaults, load, membership, plan, lines);
     }
 
     public VirtualOptions withFaultsMs(long lengthMs) {
-        return new VirtualOptions(brokers, lengthMs, operatorFaults, transactions, membership, plan, lines);
+        return new VirtualOptions(brokers, lengthMs, operatorFaults, load, membership, plan, lines);
     }
 
-    public VirtualOptions withTransactions(boolean enabled) {
-        return new VirtualOptions(brokers, faultsMs, operatorFaults, enabled, membership, plan, lines);
+    public boolean transactions() {
+        return load == LoadKind.TRANSACTIONS;
+    }
+
+    public VirtualOptions withLoad(LoadKind kind) {
+        return new VirtualOptions(brokers, faultsMs, operatorFaults, kind, membership, plan, lines);
     }
 
     public VirtualOptions withMembership(boolean enabled) {
-        return new VirtualOptions(brokers, faultsMs, operatorFaults, transactions, enabled, plan, lines);
+        return new VirtualOptions(brokers, faultsMs, operatorFaults, load, enabled, plan, lines);
     }
 
     public VirtualOptions withPlan(Plan other) {
-        return new VirtualOptions(brokers, faultsMs, operatorFaults, transactions, membership, other, lines);
+        return new VirtualOptions(brokers, faultsMs, operatorFaults, load, membership, other, lines);
     }
 
     public VirtualOptions withLines(Consumer<String> sink) {
-        return new VirtualOptions(brokers, faultsMs, operatorFaults, transactions, membership, plan, sink);
+        return new VirtualOptions(brokers, faultsMs, operatorFaults, load, membership, plan, sink);
     }
 
     /** Returns the command that runs one seed with these options. */
     public String replayCommand(long seed) {
         return "balsa simulate --cluster" + (operatorFaults > 0 ? " --operator-faults" : "")
-                + (transactions ? " --load transactions" : "") + (membership ? " --membership" : "") + " --replay "
+                + (load == LoadKind.RAW ? "" : " --load " + load.text()) + (membership ? " --membership" : "")
+                + " --replay "
                 + seed
                 + (brokers > 0 ? " --nodes " + brokers : "");
     }

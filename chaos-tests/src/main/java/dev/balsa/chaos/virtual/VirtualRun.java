@@ -12,6 +12,7 @@ import dev.balsa.chaos.plan.PlanGenerator;
 import dev.balsa.chaos.plan.PlanOptions;
 import dev.balsa.chaos.plan.PlanText;
 import dev.balsa.chaos.workload.FinalCommittedReader;
+import dev.balsa.chaos.workload.LoadKind;
 import dev.balsa.chaos.workload.RawClient;
 import dev.balsa.chaos.workload.TransactionLoad;
 import dev.balsa.chaos.workload.WorkloadContext;
@@ -37,6 +38,8 @@ public final class VirtualRun {
     private static final String TOPIC = "orders";
     private static final String GROUP = "readers";
     private static final int PARTITIONS = 2;
+    private static final int IDLE_PARTITIONS = 12;
+    private static final long MIN_IDLE_OPERATIONS = 100;
     private static final int REPLICAS = 3;
     private static final long MAX_EVENTS = 20_000_000;
     private static final long SETUP_MS = 30_000;
@@ -61,6 +64,7 @@ public final class VirtualRun {
 
     private final long seed;
     private final boolean hasTransactions;
+    private final boolean isIdle;
     private final EventQueue queue = new EventQueue(MAX_EVENTS);
     private final Trace trace;
     private final VirtualWorld world;
@@ -82,6 +86,7 @@ public final class VirtualRun {
     private VirtualRun(long seed, VirtualOptions options) {
         this.seed = seed;
         this.hasTransactions = options.transactions();
+        this.isIdle = options.load() == LoadKind.IDLE;
         trace = new Trace(queue, options.lines());
         world = VirtualWorld.of(seed, queue, trace);
         network = new VirtualNetwork(world);
@@ -96,7 +101,7 @@ public final class VirtualRun {
         context = new VirtualClientContext(
                 world,
                 network,
-                WorkloadContext.of(history, TOPIC, PARTITIONS, GROUP),
+                WorkloadContext.of(history, TOPIC, isIdle ? IDLE_PARTITIONS : PARTITIONS, GROUP),
                 machines.stream().map(VirtualMachine::id).toList(),
                 options.operatorFaults() > 0 || options.membership() ? OPERATOR_SLOWDOWN : 1);
         workload = new VirtualWorkload(context);
@@ -138,7 +143,7 @@ public final class VirtualRun {
                 IntStream.range(0, PARTITIONS)
                         .mapToObj(number -> TOPIC + "-" + number)
                         .toList(),
-                options.transactions() ? List.of() : List.of(GROUP),
+                options.load() == LoadKind.RAW ? List.of(GROUP) : List.of(),
                 transactionalIds(options));
         return options.operatorFaults() > 0
                 ? OperatorPlan.generate(seed, ordinary, options.operatorFaults())
@@ -158,10 +163,17 @@ public final class VirtualRun {
                 options.replayCommand(seed),
                 "1970-01-01T00:00:00Z",
                 false,
-                options.operatorFaults() > 0 || options.membership()
-                        ? new HistoryHeader.MinimumActivity(MIN_OPERATOR_OPERATIONS, 1)
-                        : HistoryHeader.MinimumActivity.DEFAULT,
+                minimumActivity(options),
                 HistoryHeader.Limits.DEFAULT);
+    }
+
+    private static HistoryHeader.MinimumActivity minimumActivity(VirtualOptions options) {
+        if (options.load() == LoadKind.IDLE) {
+            return new HistoryHeader.MinimumActivity(MIN_IDLE_OPERATIONS, 1);
+        }
+        return options.operatorFaults() > 0 || options.membership()
+                ? new HistoryHeader.MinimumActivity(MIN_OPERATOR_OPERATIONS, 1)
+                : HistoryHeader.MinimumActivity.DEFAULT;
     }
 
     /** Runs a seed to completion or to its first violation. Thread-safe. */
@@ -230,6 +242,9 @@ public final class VirtualRun {
         watcherProcess.start(watcher, () -> WATCH_PAUSE_MS * Math.ceilDiv(context.slowdown(), 2));
         if (hasTransactions) {
             workload.startTransactions();
+        } else if (isIdle) {
+            awaitQuiescence();
+            workload.startIdle();
         } else {
             workload.start();
         }
@@ -263,6 +278,9 @@ public final class VirtualRun {
         watcherProcess.stop();
         workload.stop();
         advance(LAST_CALLS_MS);
+        if (isIdle) {
+            awaitQuiescence();
+        }
         phase(Phase.FINAL_READ);
         List<FinalReader> readers = new ArrayList<>();
         for (TopicPartition partition : context.workload().partitions()) {
@@ -288,6 +306,16 @@ public final class VirtualRun {
         }
         phase(Phase.END);
         classicOracle.verify();
+    }
+
+    private void awaitQuiescence() {
+        await(
+                "the idle partitions are quiescent",
+                SETTLE_MS,
+                () -> machines.stream()
+                                .mapToInt(VirtualMachine::quiescentReplicas)
+                                .sum()
+                        == IDLE_PARTITIONS * REPLICAS);
     }
 
     private void awaitHealthy() {

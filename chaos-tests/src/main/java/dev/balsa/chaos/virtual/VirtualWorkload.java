@@ -77,6 +77,15 @@ final class VirtualWorkload {
         clients.forEach(this::start);
     }
 
+    /** Starts a workload that visits one partition after another, so that most of them are quiescent at any time. */
+    void startIdle() {
+        WorkloadContext shared = context.workload();
+        add(1, "idle-sender", new Pace(200, 600, 1), process -> RawSender.forIdlePartitions(process, shared));
+        add(2, "raw-read", new Pace(1, 100, 1), process -> new RawReader(process, shared, shared.partitions()));
+        add(1, "ends", new Pace(200, 1_000, 1), process -> new EndOffsetPoller(process, shared));
+        clients.forEach(this::start);
+    }
+
     private void add(int count, String load, Pace pace, Function<ClientProcess, RawClient> factory) {
         for (int i = 0; i < count; i++) {
             clients.add(new Running(new Kind(load, pace, factory), context.newProcess()));

@@ -38,6 +38,7 @@ public final class Load implements AutoCloseable {
     private static final int READS_PER_SECOND = 20;
     private static final int QUERIES_PER_SECOND = 5;
     private static final int MOVES_PER_SECOND = 3;
+    private static final int IDLE_SENDS_PER_SECOND = 20;
     private static final Duration END_OFFSET_TIMEOUT = Duration.ofSeconds(10);
     private static final String SETUP_TIMEOUT_MS = "30000";
 
@@ -112,6 +113,15 @@ public final class Load implements AutoCloseable {
             case ADMIN -> other(kind, QUERIES_PER_SECOND, raw(process -> new TopicChurn(process, context)));
             case MEMBERSHIP ->
                 other(kind, MOVES_PER_SECOND, raw(process -> new MembershipChurn(process, context, false)));
+            case IDLE -> {
+                sender(kind, IDLE_SENDS_PER_SECOND, raw(process -> RawSender.forIdlePartitions(process, context)));
+                other(
+                        kind,
+                        2 * READS_PER_SECOND,
+                        raw(process -> new RawReader(process, context, context.partitions())));
+                other(kind, READS_PER_SECOND, process -> new Reader(process, history, bootstrap, context.partitions()));
+                other(kind, 1, raw(process -> new EndOffsetPoller(process, context)));
+            }
             case MOVES -> other(kind, MOVES_PER_SECOND, process -> new Reassigner(process, context, admin()));
             case TRANSACTIONS -> transactions(sendsPerSecond);
         }

@@ -17,6 +17,7 @@ public enum LoadKind {
     REGISTER("topic configs, checked as linearizable registers"),
     ADMIN("topics created, expanded, altered and deleted, and described after each step"),
     MEMBERSHIP("drains, controller changes, throttled rebalances and changes of the replication factor; not a default"),
+    IDLE("one write every few seconds to each of many partitions, which quiesce in between; not a default"),
     MOVES("leadership transfers and partition reassignments under load"),
     TRANSACTIONS(
             "transactions that commit, abort, time out and are fenced, with late requests, and read_committed consumers");
@@ -47,9 +48,9 @@ public enum LoadKind {
         return kinds.contains(TRANSACTIONS) ? new TransactionLoad(group).ids() : List.of();
     }
 
-    /** Returns the default workloads: all that leave the cluster's brokers, controllers and other topics as they are. */
+    /** Returns the default workloads: all that keep the partitions busy and leave brokers, controllers and other topics as they are. */
     public static Set<LoadKind> all() {
-        return EnumSet.complementOf(EnumSet.of(MEMBERSHIP));
+        return EnumSet.complementOf(EnumSet.of(MEMBERSHIP, IDLE));
     }
 
     public static Optional<LoadKind> ofText(String text) {

@@ -11,17 +11,29 @@ public final class RawSender extends RawClient {
     private static final int MAX_BATCH = 3;
 
     private final AckLevel acks;
+    private final boolean waitsForPartition;
     private int turn;
 
     public RawSender(ClientProcess process, WorkloadContext context, AckLevel acks) {
+        this(process, context, acks, false);
+    }
+
+    /** Creates a sender that moves on only after an acknowledgement, so that its rare visits measure recovery times. */
+    public static RawSender forIdlePartitions(ClientProcess process, WorkloadContext context) {
+        return new RawSender(process, context, AckLevel.ALL, true);
+    }
+
+    private RawSender(ClientProcess process, WorkloadContext context, AckLevel acks, boolean waitsForPartition) {
         super(process, context);
+        this.waitsForPartition = waitsForPartition;
         this.acks = acks;
         this.turn = process.number();
     }
 
     @Override
     public void act() {
-        TopicPartition partition = context.partition(turn++);
+        TopicPartition partition = context.partition(turn);
+        turn += waitsForPartition ? 0 : 1;
         long[] values = context.nextValues(random.between(1, MAX_BATCH));
         PendingOperation operation = invoke(new Request.Send(partition.toString(), acks, false, values));
         call(
@@ -30,6 +42,7 @@ public final class RawSender extends RawClient {
                 response -> {
                     PartitionWriteResult result = response.getResults(0);
                     if (result.hasAppended()) {
+                        turn += waitsForPartition ? 1 : 0;
                         operation.succeeded(RawProduce.sent(result.getAppended()));
                     } else {
                         switchBroker();

@@ -9,6 +9,7 @@ import dev.balsa.chaos.plan.PlanText;
 import dev.balsa.chaos.virtual.VirtualOptions;
 import dev.balsa.chaos.virtual.VirtualResult;
 import dev.balsa.chaos.virtual.VirtualRun;
+import dev.balsa.chaos.workload.LoadKind;
 import dev.balsa.mutation.MutantLoader;
 import java.io.IOException;
 import java.util.List;
@@ -62,7 +63,7 @@ class SimulatedMutantsTest {
 
         @Override
         VirtualOptions options() {
-            return VirtualOptions.DEFAULT.withTransactions(true);
+            return VirtualOptions.DEFAULT.withLoad(LoadKind.TRANSACTIONS);
         }
     }
 

@@ -11,6 +11,7 @@ import dev.balsa.chaos.plan.Fault;
 import dev.balsa.chaos.plan.Plan;
 import dev.balsa.chaos.plan.PlannedFault;
 import dev.balsa.chaos.plan.Target;
+import dev.balsa.chaos.workload.LoadKind;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -50,7 +51,7 @@ class VirtualRunTest {
 
     @Test
     void transactionsAreDeterministicAndChecked() {
-        VirtualOptions options = SHORT.withBrokers(3).withTransactions(true);
+        VirtualOptions options = SHORT.withBrokers(3).withLoad(LoadKind.TRANSACTIONS);
         VirtualResult result = passing(1, options);
         assertEquals(result.traceHash(), passing(1, options).traceHash());
         Set<Anomaly> checked = EnumSet.noneOf(Anomaly.class);
@@ -64,7 +65,13 @@ class VirtualRunTest {
 
     @Test
     void transactionsPassWhileReplicasMove() {
-        passing(2, SHORT.withBrokers(5).withTransactions(true));
+        passing(2, SHORT.withBrokers(5).withLoad(LoadKind.TRANSACTIONS));
+    }
+
+    @Test
+    void mostlyIdlePartitionsPass() {
+        passing(1, VirtualOptions.DEFAULT.withLoad(LoadKind.IDLE));
+        passing(2, VirtualOptions.DEFAULT.withBrokers(5).withLoad(LoadKind.IDLE));
     }
 
     private static VirtualResult passing(long seed, VirtualOptions options) {

@@ -66,6 +66,7 @@ final class CandidateRole implements RoleState {
             }
             case RaftMessage.AppendEntries append -> new FollowerRole(state).onMessage(from, append, out);
             case RaftMessage.Heartbeat heartbeat -> new FollowerRole(state).onMessage(from, heartbeat, out);
+            case RaftMessage.Quiesce quiesce -> new FollowerRole(state).onMessage(from, quiesce, out);
             case RaftMessage.InstallSnapshot install -> new FollowerRole(state).onMessage(from, install, out);
             case RaftMessage.TimeoutNow timeoutNow -> new FollowerRole(state).onMessage(from, timeoutNow, out);
             // Late responses, such as those to the preceding pre-vote.
@@ -77,6 +78,7 @@ final class CandidateRole implements RoleState {
                     RaftMessage.PreVoteRequest _,
                     RaftMessage.RequestVote _,
                     RaftMessage.LeaderHint _,
+                    RaftMessage.Quiescence _,
                     RaftMessage.ObserverHello _ -> this;
         };
     }

@@ -15,6 +15,8 @@ final class CommitTracker {
     private static final ToLongFunction<PeerProgress> CONTACT_TICK = PeerProgress::contactTick;
     private static final ToLongFunction<PeerProgress> ACKED_ROUND = PeerProgress::ackedRound;
 
+    private static final ToLongFunction<PeerProgress> RENEWED_TICK = PeerProgress::renewedTick;
+
     private final GroupState state;
     private final PeerSet peers;
     private long[] values = new long[8];
@@ -32,6 +34,11 @@ final class CommitTracker {
     /** The latest tick since which a majority has been in contact. */
     long contactTick() {
         return quorumValue(CONTACT_TICK, state.tick());
+    }
+
+    /** The send tick of the latest pings that a majority accepted as heartbeats, or 0. */
+    long renewedTick() {
+        return quorumValue(RENEWED_TICK, state.tick());
     }
 
     /** The latest heartbeat round acknowledged by a majority, or 0. */

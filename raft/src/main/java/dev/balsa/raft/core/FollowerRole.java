@@ -1,6 +1,8 @@
 package dev.balsa.raft.core;
 
 import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.liveness.Priority;
+import dev.balsa.raft.log.DiskState;
 import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.message.RaftMessage;
 import java.util.List;
@@ -16,6 +18,17 @@ final class FollowerRole implements RoleState {
     private long lastHelloTick = Long.MIN_VALUE / 2;
     private boolean mayFollowHint;
 
+    /** The latest round in which the leader asked this replica to quiesce. Valid while it is in a session. */
+    private long quiescedRound;
+
+    /** Whether the leader's last message was a sign of an active group, whose election is not paced. */
+    private boolean isActive;
+
+    private boolean isAwaitingTurn;
+
+    /** Lowest by default, so that repeated campaigns cannot starve the first ones of other groups. */
+    private Priority priority = Priority.RETRY;
+
     FollowerRole(GroupState state) {
         this.state = state;
         this.timeoutTicks = state.randomTicks(state.settings.electionTicksMin(), state.settings.electionTicksMax());
@@ -29,6 +42,7 @@ final class FollowerRole implements RoleState {
     static FollowerRole afterStart(GroupState state) {
         FollowerRole role = new FollowerRole(state);
         int first = state.settings.firstElectionTicks();
+        role.priority = first > 0 && first < state.settings.electionTicksMin() ? Priority.DESIGNATED : Priority.NORMAL;
         if (first > 0) {
             role.deadlineTick = Math.max(state.tick() + first, state.priorLeaseEndTick());
         }
@@ -43,6 +57,13 @@ final class FollowerRole implements RoleState {
         return role;
     }
 
+    /** The role of a replica that is queued for a turn to campaign. */
+    static FollowerRole awaitingTurn(GroupState state) {
+        FollowerRole role = new FollowerRole(state);
+        role.isAwaitingTurn = true;
+        return role;
+    }
+
     @Override
     public Role role() {
         return Role.FOLLOWER;
@@ -50,16 +71,74 @@ final class FollowerRole implements RoleState {
 
     @Override
     public RoleState tick(Effects out) {
+        if (isAsleep()) {
+            return this;
+        }
         if (state.tick() >= deadlineTick) {
-            return Campaign.beginIfAllowed(state, out);
+            isAwaitingTurn = !tryBeginTurn();
+            return isAwaitingTurn ? this : Campaign.beginIfAllowed(state, out);
         }
         maybeSendHello(out);
         return this;
     }
 
+    private boolean isAsleep() {
+        return isAwaitingTurn || state.liveness.isInSession();
+    }
+
+    /** New groups are not paced: their creation is, and a delay would let other replicas overtake the preferred one. */
+    private boolean tryBeginTurn() {
+        if (state.term() == 0 || !state.mayCampaign()) {
+            return true;
+        }
+        if (isActive) {
+            state.liveness.beginTurn();
+            return true;
+        }
+        return state.liveness.tryBeginTurn(priority);
+    }
+
+    RoleState onTurn(Effects out) {
+        if (isAwaitingTurn) {
+            return Campaign.beginIfAllowed(state, out);
+        }
+        if (state.liveness.isInSession() && state.liveness.isLapsed()) {
+            onSessionLapsed(out);
+        } else {
+            state.liveness.endTurn();
+        }
+        return this;
+    }
+
+    /** All followers of the group notice the lapse together, so they are staggered as after a refused connection. */
+    private void onSessionLapsed(Effects out) {
+        out.mark("session-lapsed");
+        int waitTicks = reconnectTicks();
+        long earliestTick = state.liveness.isRefused()
+                ? state.liveness.refusedTick() + waitTicks
+                : state.tick() - state.ticksSinceLeaderContact() + state.settings.electionTicksMin();
+        deadlineTick = Math.max(earliestTick, state.tick() + waitTicks - state.settings.reconnectTicksMin());
+        state.withdrawFromSession();
+    }
+
+    /** Restarts the election timeout, which did not run while the replica was asleep. */
+    void onTermAdopted(boolean wasInSession) {
+        if (wasInSession) {
+            resetDeadline();
+        }
+    }
+
+    private void resetDeadline() {
+        deadlineTick = state.tick() + timeoutTicks;
+        isAwaitingTurn = false;
+    }
+
     /** An observer needs every tick, to schedule its hello messages. */
     @Override
     public long dueTick() {
+        if (isAsleep()) {
+            return RaftCore.NEVER;
+        }
         return state.configuration().isMember(state.self) ? deadlineTick : state.tick() + 1;
     }
 
@@ -85,6 +164,11 @@ final class FollowerRole implements RoleState {
                     onHeartbeat(from, heartbeat, out);
                 }
             }
+            case RaftMessage.Quiesce quiesce -> {
+                if (acceptLeader(from, out)) {
+                    onQuiesce(from, quiesce, out);
+                }
+            }
             // Late responses to requests this replica sent in another role in this term.
             case RaftMessage.PreVoteResponse _,
                     RaftMessage.VoteResponse _,
@@ -94,6 +178,7 @@ final class FollowerRole implements RoleState {
                     RaftMessage.SnapshotProgress _,
                     RaftMessage.PreVoteRequest _,
                     RaftMessage.RequestVote _,
+                    RaftMessage.Quiescence _,
                     RaftMessage.ObserverHello _ -> {}
         }
         return this;
@@ -130,18 +215,64 @@ final class FollowerRole implements RoleState {
             state.vote(from, out);
         }
         state.onLeaderContact(from);
-        deadlineTick = state.tick() + timeoutTicks;
+        resetDeadline();
+        isActive = true;
+        state.liveness.endTurn();
         return true;
     }
 
     /** Responds without waiting for the disk: the response reports only entries that are already durable. */
     private void onHeartbeat(ReplicaId leader, RaftMessage.Heartbeat heartbeat, Effects out) {
+        // A delayed heartbeat must not end the quiescence that followed it: the leader would still count on it.
+        if (state.liveness.isInSession() && heartbeat.round() > quiescedRound) {
+            state.leaveSession();
+        }
+        respond(leader, heartbeat, out);
+    }
+
+    private void respond(ReplicaId leader, RaftMessage.Heartbeat heartbeat, Effects out) {
         long matchedIndex = state.acks.matchedIndex();
         state.advanceCommit(Math.min(heartbeat.commitIndex(), matchedIndex), out);
         long durableMatchIndex = state.acks.durableMatchIndex(state);
         out.send(
                 leader,
                 new RaftMessage.HeartbeatResponse(state.term(), heartbeat.round(), durableMatchIndex, state.disk()));
+    }
+
+    private void onQuiesce(ReplicaId leader, RaftMessage.Quiesce quiesce, Effects out) {
+        if (state.acks.durableMatchIndex(state) < quiesce.commitIndex()
+                || state.disk().capacity() == DiskState.Capacity.CONGESTED) {
+            out.mark("quiesce-declined");
+            respond(leader, new RaftMessage.Heartbeat(quiesce.term(), quiesce.round(), quiesce.commitIndex()), out);
+            return;
+        }
+        state.advanceCommit(quiesce.commitIndex(), out);
+        quiescedRound = state.liveness.isInSession() ? Math.max(quiescedRound, quiesce.round()) : quiesce.round();
+        priority = successorRank() == 0 ? Priority.DESIGNATED : Priority.NORMAL;
+        boolean isUrgent = quiesce.hasWaitingClients() && priority == Priority.DESIGNATED;
+        state.liveness.join(leader, quiesce.endpoint(), state.term(), isUrgent ? Priority.CLIENTS : priority);
+        confirmSession(out);
+    }
+
+    /** Also serves as a question, since a replica that no longer leads responds with Wake. */
+    void confirmSession(Effects out) {
+        ReplicaId leader = state.leader();
+        if (leader != null && state.liveness.isInSession()) {
+            isActive = false;
+            out.send(
+                    leader,
+                    new RaftMessage.QuiesceResponse(
+                            state.term(), quiescedRound, state.liveness.sessionId(), state.disk()));
+        }
+    }
+
+    /** The sender has ceased to lead in the current term. */
+    void onReleased(ReplicaId from, Effects out) {
+        if (state.liveness.isInSession() && from.equals(state.leader())) {
+            out.mark("follower-released");
+            state.leaveSession();
+            resetDeadline();
+        }
     }
 
     @Override
@@ -158,12 +289,12 @@ final class FollowerRole implements RoleState {
      * campaigning.
      */
     void onVoteGranted() {
-        deadlineTick = state.tick() + timeoutTicks;
+        resetDeadline();
     }
 
     /** Schedules an early election because the leader is probably down. Any message from the leader cancels it. */
     void onLeaderConnectionRefused(Effects out) {
-        if (state.isLeaderSuspected()) {
+        if (state.isLeaderSuspected() || state.liveness.isInSession()) {
             return;
         }
         out.mark("leader-suspected");
@@ -179,16 +310,21 @@ final class FollowerRole implements RoleState {
     private int reconnectTicks() {
         int min = state.settings.reconnectTicksMin();
         int max = state.settings.reconnectTicksMax();
+        int slot = successorRank();
+        int slots = state.configuration().voters().size() - 1;
+        int slotTicks = slots < 1 ? 0 : (max - min + 1) / slots;
+        if (slot < 0 || slotTicks == 0) {
+            return state.randomTicks(min, max);
+        }
+        return min + slot * slotTicks;
+    }
+
+    /** The number of voters between the leader and this replica, or -1 if one of them is not a voter. */
+    private int successorRank() {
         List<ReplicaId> voters = state.configuration().voters();
         int leaderAt = voters.indexOf(state.leader());
         int selfAt = voters.indexOf(state.self);
-        int slots = voters.size() - 1;
-        int slotTicks = slots < 1 ? 0 : (max - min + 1) / slots;
-        if (leaderAt < 0 || selfAt < 0 || slotTicks == 0) {
-            return state.randomTicks(min, max);
-        }
-        int slot = Math.floorMod(selfAt - leaderAt - 1, voters.size());
-        return min + slot * slotTicks;
+        return leaderAt < 0 || selfAt < 0 ? -1 : Math.floorMod(selfAt - leaderAt - 1, voters.size());
     }
 
     /**

@@ -2,6 +2,7 @@ package dev.balsa.raft.core;
 
 import dev.balsa.raft.Check;
 import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.liveness.GroupLiveness;
 import dev.balsa.raft.log.DiskState;
 import dev.balsa.raft.log.DurabilityTracker;
 import dev.balsa.raft.log.Entry;
@@ -25,6 +26,7 @@ final class GroupState {
     final EntryFactory entryFactory;
     final LogView log;
     final DurabilityTracker durability;
+    final GroupLiveness liveness;
     final ConfigurationHistory configurations;
 
     final FollowerAcks acks = new FollowerAcks();
@@ -51,7 +53,9 @@ final class GroupState {
             ReplicaId self,
             RecoveredLog recovered,
             EntryFactory entryFactory,
-            RandomGenerator random) {
+            RandomGenerator random,
+            GroupLiveness liveness) {
+        this.liveness = liveness;
         this.settings = settings;
         this.self = self;
         this.entryFactory = entryFactory;
@@ -194,7 +198,7 @@ final class GroupState {
     /** Called before adopting a higher term from {@code sender}: the current leader has not seen that term and keeps its lease. */
     void preserveLease(ReplicaId sender) {
         if (leader != null && !leader.equals(self) && isStickyAgainst(sender)) {
-            priorLeaseEndTick = leaderContactTick + settings.electionTicksMin();
+            priorLeaseEndTick = leaderContactTick() + settings.electionTicksMin();
         }
     }
 
@@ -203,8 +207,28 @@ final class GroupState {
     }
 
     void clearLeader() {
+        if (liveness.isInSession()) {
+            withdrawFromSession();
+        }
         leader = null;
         leaderSuspected = false;
+    }
+
+    /** Ends quiescence without the leader's consent. Stickiness continues from the last ping. */
+    void withdrawFromSession() {
+        leaderContactTick = leaderContactTick();
+        leaderSuspected = isLeaderSuspected();
+        liveness.withdraw();
+    }
+
+    /** Ends quiescence because the leader no longer counts on the session. */
+    void leaveSession() {
+        leaderContactTick = leaderContactTick();
+        liveness.leaveSession();
+    }
+
+    private long leaderContactTick() {
+        return liveness.isInSession() ? Math.max(leaderContactTick, liveness.leaderContactTick()) : leaderContactTick;
     }
 
     /** Marks the leader as probably down, until its next message. */
@@ -213,11 +237,11 @@ final class GroupState {
     }
 
     boolean isLeaderSuspected() {
-        return leaderSuspected;
+        return liveness.isInSession() ? liveness.isRefused() : leaderSuspected;
     }
 
     long ticksSinceLeaderContact() {
-        return tick - leaderContactTick;
+        return tick - leaderContactTick();
     }
 
     /**
@@ -231,7 +255,7 @@ final class GroupState {
         if (leader.equals(candidate)) {
             return false;
         }
-        return leader.equals(self) || (!leaderSuspected && ticksSinceLeaderContact() < settings.electionTicksMin());
+        return leader.equals(self) || (!isLeaderSuspected() && ticksSinceLeaderContact() < settings.electionTicksMin());
     }
 
     /** Whether the candidate's log is at least as up-to-date as this one (Raft paper, section 5.4.1). */

@@ -77,6 +77,12 @@ public sealed interface Input {
     /** The connection to the peer was refused or reset, so the peer is probably down rather than slow. */
     record ConnectionRefused(ReplicaId peer) implements Input {}
 
+    /** The replica's turn has begun, to campaign or to act on a change of its liveness sessions. */
+    record Turn() implements Input {}
+
+    /** A client waits for records on this leader. Needed only if {@link RaftCore#needsClientNotice}. */
+    record ClientWaiting() implements Input {}
+
     /** Steps down for a graceful shutdown, sending TimeoutNow to the most up-to-date voter. */
     record Resign() implements Input {}
 

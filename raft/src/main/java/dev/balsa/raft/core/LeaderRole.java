@@ -20,11 +20,15 @@ final class LeaderRole implements RoleState {
     private final Replicator replicator;
     private final LeadershipTransfer transfer;
     private final MembershipRules membership;
+    private final LeaderQuiescence quiescence;
     private final ReadIndexQueue reads = new ReadIndexQueue();
     private final int leaderTerm;
     private final long campaignTick;
     private final long beginTick;
     private long nextHeartbeatTick;
+
+    /** The round with which the leader woke for its current turn, or 0. */
+    private long turnRound;
 
     private LeaderRole(GroupState state, long campaignTick) {
         this.state = state;
@@ -34,6 +38,7 @@ final class LeaderRole implements RoleState {
         this.replicator = new Replicator(state, rounds);
         this.transfer = new LeadershipTransfer(state, peers);
         this.membership = new MembershipRules(state, peers);
+        this.quiescence = new LeaderQuiescence(state, peers);
         this.leaderTerm = state.term();
         this.campaignTick = campaignTick;
         this.beginTick = state.tick();
@@ -50,7 +55,7 @@ final class LeaderRole implements RoleState {
         LeaderRole role = new LeaderRole(state, campaignTick);
         role.peers.syncWithConfiguration(state, role.rounds.latest());
         role.log.appendNoop(out);
-        role.beginPeriodicRound(out);
+        role.beginPeriodicRound(false, out);
         return role;
     }
 
@@ -60,6 +65,7 @@ final class LeaderRole implements RoleState {
     }
 
     RoleState onRequest(Input.Request request, Effects out) {
+        wake(out);
         switch (request) {
             case Input.ChangeMembership change -> {
                 return changeMembership(change, out);
@@ -105,6 +111,9 @@ final class LeaderRole implements RoleState {
 
     @Override
     public RoleState tick(Effects out) {
+        if (quiescence.isQuiescent()) {
+            return this;
+        }
         if (state.isDiskStalled()) {
             out.mark("stalled-disk-leader-resigns");
             return FollowerRole.afterStepDown(state);
@@ -120,7 +129,7 @@ final class LeaderRole implements RoleState {
             return Campaign.beginIfAllowed(state, out);
         }
         if (state.tick() >= nextHeartbeatTick) {
-            beginPeriodicRound(out);
+            beginPeriodicRound(quiescence.isIdle() && mayQuiesce(), out);
         }
         return this;
     }
@@ -128,6 +137,9 @@ final class LeaderRole implements RoleState {
     /** Observer expiry and transfer timeouts are checked on every tick. */
     @Override
     public long dueTick() {
+        if (quiescence.isQuiescent()) {
+            return RaftCore.NEVER;
+        }
         return transfer.isInProgress() || !peers.observers().isEmpty()
                 ? state.tick() + 1
                 : Math.min(nextHeartbeatTick, Math.min(checkQuorumDeadline(), state.diskStalledTick()));
@@ -141,22 +153,34 @@ final class LeaderRole implements RoleState {
         return Math.max(tracker.contactTick(), beginTick) + state.settings.electionTicksMin();
     }
 
-    private void beginPeriodicRound(Effects out) {
+    private boolean mayQuiesce() {
+        return state.isVoter() && reads.isEmpty() && !transfer.isInProgress() && !transfer.hasSentTimeoutNow();
+    }
+
+    private void beginPeriodicRound(boolean quiesces, Effects out) {
+        if (!quiesces) {
+            quiescence.cancel();
+        }
         nextHeartbeatTick = state.tick() + state.settings.heartbeatTicks();
         membership.onRoundStart();
         long round = rounds.beginPeriodic(state.tick());
-        beginPeriodicRound(peers.members(), round, out);
-        beginPeriodicRound(peers.observers(), round, out);
+        beginPeriodicRound(peers.members(), round, quiesces, out);
+        beginPeriodicRound(peers.observers(), round, quiesces, out);
+        if (quiesces) {
+            quiescence.beginRound(round, out);
+        }
         if (hasCommittedInTerm()) {
             reads.onRoundStart(round, state.commitIndex());
         }
         transfer.maybeSendTimeoutNow(out);
     }
 
-    private void beginPeriodicRound(List<PeerProgress> recipients, long round, Effects out) {
+    private void beginPeriodicRound(List<PeerProgress> recipients, long round, boolean quiesces, Effects out) {
         for (int i = 0; i < recipients.size(); i++) {
             PeerProgress peer = recipients.get(i);
-            sendHeartbeat(peer, round, out);
+            if (!quiesces) {
+                sendHeartbeat(peer, round, out);
+            }
             replicator.onRoundStart(peer, out);
             if (membership.isCaughtUp(peer)) {
                 peer.onCaughtUp();
@@ -180,11 +204,73 @@ final class LeaderRole implements RoleState {
         }
     }
 
+    // ---- quiescence ---------------------------------------------------------------------------------------------
+
+    boolean isQuiescent() {
+        return quiescence.isQuiescent();
+    }
+
+    /** Resumes the heartbeats, in the same term. The read lease continues from the last pings. */
+    void wake(Effects out) {
+        if (quiescence.cancel()) {
+            out.mark("leader-woke");
+            beginPeriodicRound(false, out);
+        }
+    }
+
+    /** A member that campaigns does not hear the pings, or has restarted. */
+    void onCampaignOf(ReplicaId candidate, Effects out) {
+        if (peers.find(candidate) != null) {
+            wake(out);
+        }
+    }
+
+    void onTurn(Effects out) {
+        if (quiescence.mustWake()) {
+            wake(out);
+            turnRound = rounds.latest();
+        } else {
+            state.liveness.endTurn();
+        }
+    }
+
+    private void maybeEndTurn() {
+        if (turnRound > 0 && peers.members().stream().allMatch(peer -> peer.ackedRound() >= turnRound)) {
+            turnRound = 0;
+            state.liveness.endTurn();
+        }
+    }
+
+    boolean needsClientNotice() {
+        return quiescence.owesAnnouncement();
+    }
+
+    void onClientWaiting(Effects out) {
+        quiescence.onClientWaiting(out);
+    }
+
+    private void onQuiesceResponse(ReplicaId from, RaftMessage.QuiesceResponse response, Effects out) {
+        PeerProgress peer = recordContact(from, out);
+        if (peer == null || response.round() > rounds.latest() || !peer.isOwnRound(response.round())) {
+            return;
+        }
+        if (response.round() >= peer.ackedRound()) {
+            replicator.onDiskState(peer, response.disk(), out);
+        }
+        peer.onHeartbeatAck(response.round());
+        quiescence.onResponse(peer, response, out);
+    }
+
     // ---- messages -----------------------------------------------------------------------------------------------
 
     @Override
     public RoleState onMessage(ReplicaId from, RaftMessage message, Effects out) {
+        if (quiescence.isQuiescent()) {
+            // Nothing is in flight, so this is a late response. A peer that needs the leader sends Wake or campaigns.
+            return this;
+        }
         switch (message) {
+            case RaftMessage.QuiesceResponse response -> onQuiesceResponse(from, response, out);
             case RaftMessage.AppendAccepted accepted -> onAppendAccepted(from, accepted, out);
             case RaftMessage.AppendRejected rejected -> {
                 PeerProgress peer = recordContact(from, out);
@@ -199,8 +285,10 @@ final class LeaderRole implements RoleState {
                     replicator.onSnapshotProgress(peer, progress, out);
                 }
             }
-            case RaftMessage.AppendEntries _, RaftMessage.Heartbeat _, RaftMessage.InstallSnapshot _ ->
-                out.mark("second-leader-of-term-dropped");
+            case RaftMessage.AppendEntries _,
+                    RaftMessage.Heartbeat _,
+                    RaftMessage.InstallSnapshot _,
+                    RaftMessage.Quiesce _ -> out.mark("second-leader-of-term-dropped");
             // Late responses to the election.
             case RaftMessage.PreVoteResponse _,
                     RaftMessage.VoteResponse _,
@@ -208,6 +296,7 @@ final class LeaderRole implements RoleState {
                     RaftMessage.RequestVote _,
                     RaftMessage.TimeoutNow _,
                     RaftMessage.LeaderHint _,
+                    RaftMessage.Quiescence _,
                     RaftMessage.ObserverHello _ -> {}
         }
         return stepDownIfRemoved(out);
@@ -254,6 +343,7 @@ final class LeaderRole implements RoleState {
             replicator.onDiskState(peer, response.disk(), out);
         }
         peer.onHeartbeatAck(response.round());
+        maybeEndTurn();
         advanceReads(out);
         // ReadIndex rounds run back to back, so only periodic rounds are used to detect a lost probe or a restarted
         // peer.
@@ -296,6 +386,7 @@ final class LeaderRole implements RoleState {
             out.mark("hello-of-later-term-ignored");
             return;
         }
+        wake(out);
         PeerProgress known = peers.find(from);
         if (known != null) {
             known.recordContact(state.tick());
@@ -352,6 +443,7 @@ final class LeaderRole implements RoleState {
     }
 
     List<PeerStatus> peers() {
+        quiescence.refresh();
         List<PeerStatus> statuses = new ArrayList<>();
         for (PeerProgress peer : peers.members()) {
             boolean isVoter = state.configuration().isVoter(peer.id);
@@ -364,10 +456,12 @@ final class LeaderRole implements RoleState {
     }
 
     int inSyncVoters(long index) {
+        quiescence.refresh();
         Configuration voters = state.configuration();
         int count = voters.isVoter(state.self) ? 1 : 0;
         for (PeerProgress peer : peers.members()) {
             boolean isInSync = peer.state() == PeerProgress.State.REPLICATE
+                    && !quiescence.isSilent(peer)
                     && index <= peer.matchIndex()
                     && state.tick() - peer.contactTick() < state.settings.electionTicksMax();
             count += isInSync && voters.isVoter(peer.id) ? 1 : 0;
@@ -420,16 +514,18 @@ final class LeaderRole implements RoleState {
     }
 
     void nominateSuccessor(Effects out) {
+        quiescence.cancel();
         transfer.nominate(out);
     }
 
     RoleState resign(Effects out) {
-        transfer.nominate(out);
+        nominateSuccessor(out);
         return FollowerRole.afterStepDown(state);
     }
 
     /** Completes pending reads and any transfer when leadership ends, for any reason. */
     void onLeadershipEnded(boolean isHalted, Effects out) {
+        state.liveness.releaseFollowers();
         reads.failAll(isHalted ? RejectReason.HALTED : RejectReason.NOT_LEADER, state.leader(), out);
         transfer.onLeadershipEnded(isHalted, leaderTerm, out);
     }
@@ -444,7 +540,7 @@ final class LeaderRole implements RoleState {
 
     void onPeerUnreachable(ReplicaId replica, Effects out) {
         PeerProgress peer = peers.find(replica);
-        if (peer != null) {
+        if (peer != null && !quiescence.isQuiescent()) {
             replicator.onPeerUnreachable(peer, out);
         }
     }
@@ -477,6 +573,7 @@ final class LeaderRole implements RoleState {
         }
         log.onCommit(before, index);
         state.advanceCommit(index, out);
+        state.liveness.endTurn();
         advanceReads(out);
     }
 
@@ -498,6 +595,11 @@ final class LeaderRole implements RoleState {
         }
         long round = tracker.ackedRound(rounds.latest());
         // Fall back to the election if no round is acknowledged yet or its send tick is no longer recorded.
-        return rounds.isKnown(round) ? rounds.sentTick(round) : campaignTick;
+        long roundTick = rounds.isKnown(round) ? rounds.sentTick(round) : campaignTick;
+        if (!state.liveness.mayQuiesce()) {
+            return roundTick;
+        }
+        quiescence.refresh();
+        return Math.max(roundTick, tracker.renewedTick());
     }
 }

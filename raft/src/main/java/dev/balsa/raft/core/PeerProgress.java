@@ -79,6 +79,9 @@ final class PeerProgress {
     /** The latest heartbeat round the peer acknowledged, or 0. Used for ReadIndex and the read lease. */
     private long ackedRound;
 
+    /** The send tick of the latest ping that the peer accepted as a heartbeat while quiescent, or 0. */
+    private long renewedTick;
+
     /** The value of {@link #matchIndex} when the latest periodic round started. */
     private long matchAtRoundStart;
 
@@ -149,6 +152,15 @@ final class PeerProgress {
 
     void recordContact(long tick) {
         contactTick = tick;
+    }
+
+    void onPingsAnswered(long answeredTick, long acceptedTick) {
+        contactTick = Math.max(contactTick, answeredTick);
+        renewedTick = Math.max(renewedTick, acceptedTick);
+    }
+
+    long renewedTick() {
+        return renewedTick;
     }
 
     // ---- heartbeats ---------------------------------------------------------------------------------------------

@@ -1,6 +1,7 @@
 package dev.balsa.raft.core;
 
 import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.liveness.Priority;
 import dev.balsa.raft.message.RaftMessage;
 import java.util.List;
 
@@ -62,7 +63,10 @@ final class PreCandidateRole implements RoleState {
     @Override
     public RoleState tick(Effects out) {
         if (state.tick() >= deadlineTick) {
-            return Campaign.beginIfAllowed(state, out);
+            state.liveness.endTurn();
+            return state.liveness.tryBeginTurn(Priority.RETRY)
+                    ? Campaign.beginIfAllowed(state, out)
+                    : FollowerRole.awaitingTurn(state);
         }
         if (state.tick() >= nextRetryTick) {
             sendPreVotes(out);
@@ -82,6 +86,7 @@ final class PreCandidateRole implements RoleState {
                 onPreVoteResponse(from, response.proposedTerm(), response.granted(), out);
             case RaftMessage.AppendEntries append -> new FollowerRole(state).onMessage(from, append, out);
             case RaftMessage.Heartbeat heartbeat -> new FollowerRole(state).onMessage(from, heartbeat, out);
+            case RaftMessage.Quiesce quiesce -> new FollowerRole(state).onMessage(from, quiesce, out);
             case RaftMessage.InstallSnapshot install -> new FollowerRole(state).onMessage(from, install, out);
             case RaftMessage.TimeoutNow timeoutNow -> new FollowerRole(state).onMessage(from, timeoutNow, out);
             // Late responses to an earlier election, or to requests this replica sent as leader of this term.
@@ -93,6 +98,7 @@ final class PreCandidateRole implements RoleState {
                     RaftMessage.PreVoteRequest _,
                     RaftMessage.RequestVote _,
                     RaftMessage.LeaderHint _,
+                    RaftMessage.Quiescence _,
                     RaftMessage.ObserverHello _ -> this;
         };
     }
@@ -109,6 +115,7 @@ final class PreCandidateRole implements RoleState {
         }
         if (votes.isLost()) {
             out.mark("pre-vote-lost");
+            state.liveness.endTurn();
             return new FollowerRole(state);
         }
         return this;

@@ -3,6 +3,8 @@ package dev.balsa.raft.core;
 import dev.balsa.raft.Check;
 import dev.balsa.raft.InvariantViolation;
 import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.liveness.GroupLiveness;
+import dev.balsa.raft.log.DiskState;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.Predecessor;
 import dev.balsa.raft.log.RecoveredLog;
@@ -19,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  * current role. Not thread-safe. The caller executes the resulting {@link Effects} between turns.
  */
 public final class RaftCore {
+    /** The {@link #dueTick} of a replica that has no timer running. */
+    public static final long NEVER = Long.MAX_VALUE;
+
     private final GroupState state;
     private RoleState role;
     private long dueTick;
@@ -29,7 +34,18 @@ public final class RaftCore {
      */
     public RaftCore(
             RaftSettings settings, ReplicaId self, RecoveredLog log, EntryFactory entries, RandomGenerator random) {
-        this.state = new GroupState(settings, self, log, entries, random);
+        this(settings, self, log, entries, random, GroupLiveness.standalone(self, settings.livenessTimeouts()));
+    }
+
+    /** Creates a replica that can quiesce. The ticks of {@code liveness} must equal the core's whenever it is used. */
+    public RaftCore(
+            RaftSettings settings,
+            ReplicaId self,
+            RecoveredLog log,
+            EntryFactory entries,
+            RandomGenerator random,
+            GroupLiveness liveness) {
+        this.state = new GroupState(settings, self, log, entries, random, liveness);
         this.role = FollowerRole.afterStart(state);
         this.dueTick = state.tick() + 1;
     }
@@ -119,7 +135,7 @@ public final class RaftCore {
                 yield role;
             }
             case Input.DiskChanged changed -> {
-                state.setDisk(changed.disk());
+                onDiskChanged(changed.disk());
                 yield role;
             }
             case Input.TermsRead read -> {
@@ -154,13 +170,38 @@ public final class RaftCore {
                 onConnectionRefused(refused.peer(), out);
                 yield role;
             }
+            case Input.Turn _ -> onTurn(out);
+            case Input.ClientWaiting _ -> {
+                if (role instanceof LeaderRole leaderRole) {
+                    leaderRole.onClientWaiting(out);
+                }
+                yield role;
+            }
             case Input.ForceQuorum force -> forceQuorum(force, out);
             case Input.Resign _ -> role instanceof LeaderRole leaderRole ? leaderRole.resign(out) : role;
         };
     }
 
+    private RoleState onTurn(Effects out) {
+        if (role instanceof LeaderRole leaderRole) {
+            leaderRole.onTurn(out);
+        }
+        return role instanceof FollowerRole followerRole ? followerRole.onTurn(out) : role;
+    }
+
+    /** A quiescent follower sends no heartbeat responses, which would carry the change. Congestion passes by itself. */
+    private void onDiskChanged(DiskState disk) {
+        if (state.liveness.isInSession()
+                && !disk.withoutCongestion().equals(state.disk().withoutCongestion())) {
+            state.liveness.wakeLeader();
+        }
+        state.setDisk(disk);
+    }
+
     private RoleState forceQuorum(Input.ForceQuorum force, Effects out) {
-        if (state.leader() != null
+        // A quiescent follower may still wait for its turn to give up on the leader.
+        boolean isLeaderGone = state.liveness.isInSession() && state.liveness.isLapsed();
+        if ((state.leader() != null && !isLeaderGone)
                 || force.term() <= state.term()
                 || !force.expectedLast().equals(state.log.lastId())) {
             return role;
@@ -173,6 +214,7 @@ public final class RaftCore {
     }
 
     private RoleState halt(@Nullable String reason, Effects out) {
+        state.liveness.close();
         state.clearLeader();
         out.halt(reason == null ? "invariant violated" : reason);
         return new HaltedRole();
@@ -196,6 +238,25 @@ public final class RaftCore {
         return switch (message) {
             case RaftMessage.PreVoteRequest request -> {
                 VoteHandler.handlePreVote(state, from, request, out);
+                onCampaignOf(from, out);
+                yield role;
+            }
+            case RaftMessage.Wake wake -> {
+                if (role instanceof LeaderRole leaderRole) {
+                    leaderRole.wake(out);
+                } else if (role instanceof FollowerRole followerRole && wake.term() == state.term()) {
+                    followerRole.onReleased(from, out);
+                }
+                yield role;
+            }
+            case RaftMessage.QuiesceResponse response
+            when !(role instanceof LeaderRole && response.term() == state.term()) -> {
+                out.send(from, new RaftMessage.Wake(response.term(), RaftMessage.Wake.NO_ACK));
+                yield role;
+            }
+            case RaftMessage.Quiesce quiesce
+            when quiesce.term() < state.term() -> {
+                out.send(from, new RaftMessage.HeartbeatResponse(state.term(), quiesce.round(), 0));
                 yield role;
             }
             case RaftMessage.RequestVote request -> onRequestVote(from, request, out);
@@ -241,8 +302,18 @@ public final class RaftCore {
                     RaftMessage.AppendRejected _,
                     RaftMessage.HeartbeatResponse _,
                     RaftMessage.LeaderHint _,
+                    RaftMessage.Quiescence _,
                     RaftMessage.TimeoutNow _ -> checkTermAndDispatch(from, message, out);
         };
+    }
+
+    /** A pre-vote in a quiescent group means that one of its members has missed something. */
+    private void onCampaignOf(ReplicaId candidate, Effects out) {
+        if (role instanceof LeaderRole leaderRole) {
+            leaderRole.onCampaignOf(candidate, out);
+        } else if (role instanceof FollowerRole followerRole && state.isStickyAgainst(candidate)) {
+            followerRole.confirmSession(out);
+        }
     }
 
     private void sendLeaderHint(ReplicaId observer, Effects out) {
@@ -299,8 +370,13 @@ public final class RaftCore {
      * resets.
      */
     private RoleState enterTerm(int term, Effects out) {
+        boolean wasInSession = state.liveness.isInSession();
         state.adoptTerm(term, out);
-        return role instanceof FollowerRole ? role : new FollowerRole(state);
+        if (role instanceof FollowerRole followerRole) {
+            followerRole.onTermAdopted(wasInSession);
+            return followerRole;
+        }
+        return new FollowerRole(state);
     }
 
     // ---- status -------------------------------------------------------------------------------------------------
@@ -336,6 +412,16 @@ public final class RaftCore {
 
     public Role role() {
         return role.role();
+    }
+
+    /** Whether this replica relies on liveness sessions instead of heartbeats. */
+    public boolean isQuiescent() {
+        return state.liveness.isInSession() || (role instanceof LeaderRole leaderRole && leaderRole.isQuiescent());
+    }
+
+    /** Whether {@link Input.ClientWaiting} would have an effect. */
+    public boolean needsClientNotice() {
+        return role instanceof LeaderRole leaderRole && leaderRole.needsClientNotice();
     }
 
     /** The replication status of each peer. Empty unless this replica is the leader. */

@@ -1,5 +1,7 @@
 package dev.balsa.raft.core;
 
+import dev.balsa.raft.liveness.LivenessTimeouts;
+
 /**
  * Raft timeouts, in ticks, and size limits.
  *
@@ -47,6 +49,12 @@ public record RaftSettings(
         if (!condition) {
             throw new IllegalArgumentException(message);
         }
+    }
+
+    /** Followers wake at about the time at which the first of their randomized timeouts would have expired. */
+    public LivenessTimeouts livenessTimeouts() {
+        return new LivenessTimeouts(
+                heartbeatTicks, electionTicksMin, electionTicksMin + (electionTicksMax - electionTicksMin) / 4);
     }
 
     public RaftSettings withFirstElectionTicks(int ticks) {

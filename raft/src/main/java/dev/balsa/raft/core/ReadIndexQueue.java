@@ -27,6 +27,10 @@ final class ReadIndexQueue {
         return true;
     }
 
+    boolean isEmpty() {
+        return queued.isEmpty() && inFlight.isEmpty();
+    }
+
     /** Whether reads are queued and no round is in flight. */
     boolean needsRound() {
         return inFlight.isEmpty() && !queued.isEmpty();

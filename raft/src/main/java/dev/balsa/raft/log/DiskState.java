@@ -28,6 +28,10 @@ public record DiskState(Capacity capacity, boolean isCorrupt, boolean isSlow) {
         return capacity == Capacity.AVAILABLE;
     }
 
+    public DiskState withoutCongestion() {
+        return capacity == Capacity.CONGESTED ? new DiskState(Capacity.AVAILABLE, isCorrupt, isSlow) : this;
+    }
+
     /** Whether another replica should lead if one can. */
     public boolean shouldNotLead() {
         return capacity == Capacity.FULL || isCorrupt || isSlow;

@@ -86,4 +86,53 @@ public sealed interface RaftMessage {
      * replaced. Does not imply that the leader is alive.
      */
     record LeaderHint(int term, ReplicaId leader) implements RaftMessage {}
+
+    /** The messages that stop and resume a group's heartbeats, and those of the liveness sessions that replace them. */
+    sealed interface Quiescence extends RaftMessage {
+        /** 0 for the messages of a session, which belong to no term. */
+        @Override
+        default int term() {
+            return 0;
+        }
+    }
+
+    /**
+     * A heartbeat that also asks the follower to accept the pings of the leader's event loop in place of further ones.
+     *
+     * @param commitIndex also the leader's last index and the receiver's match index
+     * @param endpoint identifies the leader's event loop and process
+     * @param hasWaitingClients the group should be among the first to hold an election if the leader fails
+     */
+    record Quiesce(int term, long round, long commitIndex, long endpoint, boolean hasWaitingClients)
+            implements Quiescence {}
+
+    /** The sender has the leader's whole log on disk and has joined this session, which is never 0. */
+    record QuiesceResponse(int term, long round, long session, DiskState disk) implements Quiescence {}
+
+    /**
+     * From a follower, asks the leader to resume its heartbeats. Otherwise, the sender no longer leads in this term.
+     *
+     * @param id repeated until a {@link WakeAck} returns it, unless it is {@link #NO_ACK}
+     */
+    record Wake(int term, long id) implements Quiescence {
+        public static final long NO_ACK = 0;
+    }
+
+    record WakeAck(long id) implements Quiescence {}
+
+    /**
+     * @param tick the sender's time, echoed in the response
+     * @param isProbe only asks for a response, and does not count as a heartbeat
+     */
+    record Ping(long session, long tick, boolean isProbe) implements Quiescence {}
+
+    record Pong(long session, long tick, SessionState state) implements Quiescence {}
+
+    enum SessionState {
+        /** The sender has no such session, as after a restart. */
+        UNKNOWN,
+        NOT_RENEWED,
+        /** Every follower that the receiver counts on accepted the ping as a heartbeat. */
+        RENEWED
+    }
 }

@@ -56,6 +56,11 @@ final class CommitDelivery {
         return isPaused ? null : appliedSnapshot;
     }
 
+    /** Whether nothing is left to deliver or to retry. */
+    boolean isIdle() {
+        return !isPaused && deliveredIndex >= targetIndex;
+    }
+
     /** Suspends delivery until {@link #resetTo} and discards any in-flight read. */
     void pause() {
         isPaused = true;

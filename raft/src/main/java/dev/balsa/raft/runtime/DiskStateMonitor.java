@@ -26,6 +26,11 @@ final class DiskStateMonitor {
         this.group = group;
     }
 
+    /** Whether no leadership transfer has to be retried. */
+    boolean isIdle() {
+        return !(disk.shouldNotLead() && group.isLeader());
+    }
+
     void poll() {
         DiskState current = group.log().diskState();
         // The core needs the repaired terms before a healthy disk makes it eligible to lead.
@@ -34,6 +39,9 @@ final class DiskStateMonitor {
             if (current.shouldNotLead() && !disk.shouldNotLead()) {
                 // Peers may have the same disk problem. Wait for their next heartbeat responses.
                 nextTransferTick = Math.max(nextTransferTick, group.status().tick() + INITIAL_DELAY_TICKS);
+            }
+            if (current.isSlow() != disk.isSlow() || isFull(current) != isFull(disk)) {
+                group.onSharedDiskChanged();
             }
             disk = current;
             group.step(new Input.DiskChanged(current));
@@ -45,6 +53,10 @@ final class DiskStateMonitor {
             isTransferring = true;
             group.transfer(null, new RetryScheduler());
         }
+    }
+
+    private static boolean isFull(DiskState state) {
+        return state.capacity() == DiskState.Capacity.FULL;
     }
 
     /** The core assumes an earlier term for entries that were unreadable at startup, and as leader would send it. */

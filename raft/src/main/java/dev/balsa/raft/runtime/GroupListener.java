@@ -5,6 +5,7 @@ import dev.balsa.raft.core.RejectReason;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.SnapshotMetadata;
 import java.util.List;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,6 +60,23 @@ public interface GroupListener {
      */
     default boolean isIdle() {
         return false;
+    }
+
+    /**
+     * Whether the group may stop its heartbeats while it is idle, and have its elections paced. Asked once, at startup.
+     */
+    default boolean mayQuiesce() {
+        return false;
+    }
+
+    /**
+     * How long {@link #onTick} may be delayed if no event occurs, {@link Long#MAX_VALUE} if there is no deadline. Polled
+     * after each tick of a quiescent group. Even without a deadline, the host ticks a few such groups in turn.
+     *
+     * @return empty to be ticked according to {@link #isIdle}
+     */
+    default OptionalLong sleepNanos(long nowNanos) {
+        return OptionalLong.empty();
     }
 
     /** The replica has halted permanently. */

@@ -4,8 +4,11 @@ import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.Input;
 import dev.balsa.raft.core.Persist;
+import dev.balsa.raft.liveness.PeerLiveness;
+import dev.balsa.raft.liveness.Route;
 import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
+import dev.balsa.raft.message.RaftMessage;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -14,6 +17,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -37,6 +41,8 @@ final class GroupLoop {
     private final BlockingIo blockingIo;
     private final TickSchedule ticks;
     private final TickDeadlines<HostedGroup> deadlines = new TickDeadlines<>();
+    private final Sleepers<HostedGroup> sleepers = new Sleepers<>();
+    private final PeerLiveness liveness;
     private final Map<LogJournal, JournalWriteQueue> writeQueues = new LinkedHashMap<>();
 
     /**
@@ -47,6 +53,7 @@ final class GroupLoop {
 
     private final AtomicLong offeredBytes = new AtomicLong();
     private final AtomicLong droppedMessages = new AtomicLong();
+    private final AtomicInteger quiescentReplicas = new AtomicInteger();
 
     private final AtomicReference<ElectionCounts> elections = new AtomicReference<>(ElectionCounts.NONE);
     private final Map<GroupId, HostedGroup> groups = new LinkedHashMap<>();
@@ -56,8 +63,12 @@ final class GroupLoop {
     private List<HostedGroup> flushing = new ArrayList<>();
     private boolean isStoreFailed;
 
-    /** @param wakeUp called from any thread after it enqueues work */
-    GroupLoop(HostSettings settings, HostPorts ports, Runnable wakeUp) {
+    /**
+     * @param endpoint identifies this loop and process in liveness sessions
+     * @param wakeUp called from any thread after it enqueues work
+     */
+    GroupLoop(HostSettings settings, HostPorts ports, long endpoint, Runnable wakeUp) {
+        this.liveness = new PeerLiveness(endpoint, this::post);
         this.settings = settings;
         this.ports = ports;
         this.wakeUp = wakeUp;
@@ -97,7 +108,10 @@ final class GroupLoop {
     }
 
     void onConnectionRefused(int brokerId) {
-        execute(() -> stepPeerEvent(brokerId, Input.ConnectionRefused::new));
+        execute(() -> {
+            liveness.onConnectionRefused(brokerId);
+            stepPeerEvent(brokerId, Input.ConnectionRefused::new);
+        });
     }
 
     void wakeUp() {
@@ -140,6 +154,14 @@ final class GroupLoop {
 
     ElectionCounts elections() {
         return elections.get();
+    }
+
+    void countQuiescent(int added) {
+        quiescentReplicas.addAndGet(added);
+    }
+
+    int quiescentReplicas() {
+        return quiescentReplicas.get();
     }
 
     long droppedMessages() {
@@ -215,6 +237,18 @@ final class GroupLoop {
         outbox.add(message);
     }
 
+    private void post(Route route, RaftMessage message) {
+        post(new GroupMessage(route.group(), route.self(), route.peer(), message));
+    }
+
+    PeerLiveness liveness() {
+        return liveness;
+    }
+
+    Sleepers<HostedGroup> sleepers() {
+        return sleepers;
+    }
+
     CatchUpThrottle throttle() {
         return ports.throttle();
     }
@@ -239,8 +273,11 @@ final class GroupLoop {
         int missed = ticks.due(nowNanos);
         for (int i = 0; i < missed; i++) {
             ticks.advance(nowNanos);
+            liveness.advance();
+            sleepers.onTick(ticks.tick(), HostedGroup::wakeListener);
             List<HostedGroup> due = deadlines.due(ticks.tick());
             due.forEach(HostedGroup::tick);
+            liveness.onTick();
             flush();
             due.forEach(group -> group.afterTick(nowNanos));
         }
@@ -289,6 +326,16 @@ final class GroupLoop {
     private void deliver(GroupMessage message) {
         lastSeen.put(message.from().brokerId(), message.from());
         HostedGroup group = groups.get(message.group());
+        if (message.message() instanceof RaftMessage.Quiescence quiescence) {
+            Route route = new Route(message.group(), message.to(), message.from());
+            if (liveness.onMessage(route, quiescence)) {
+                return;
+            }
+            if (quiescence instanceof RaftMessage.QuiesceResponse && (group == null || !group.isRunning())) {
+                // A core that no longer leads responds likewise.
+                post(route, new RaftMessage.Wake(quiescence.term(), RaftMessage.Wake.NO_ACK));
+            }
+        }
         if (group == null || !message.isFor(group.self())) {
             droppedMessages.incrementAndGet();
             return;
@@ -298,7 +345,7 @@ final class GroupLoop {
 
     private void stepPeerEvent(int brokerId, Function<ReplicaId, Input> event) {
         for (HostedGroup group : groups.values()) {
-            if (group.self().brokerId() != brokerId) {
+            if (!group.isQuiescent() && group.self().brokerId() != brokerId) {
                 forEachReplicaOn(brokerId, group, replica -> group.step(event.apply(replica)));
             }
         }

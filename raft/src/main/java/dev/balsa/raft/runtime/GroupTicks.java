@@ -18,6 +18,9 @@ final class GroupTicks {
      */
     private static final int IDLE_TICKS = 10;
 
+    /** Bounds a sleep, so that tick arithmetic cannot overflow. */
+    private static final long MAX_SLEEP_TICKS = Integer.MAX_VALUE;
+
     private final HostedGroup group;
     private final TickSchedule schedule;
     private final TickDeadlines<HostedGroup> deadlines;
@@ -29,6 +32,7 @@ final class GroupTicks {
     private long firstTick;
     private long coreDueTick;
     private long maintenanceDueTick;
+    private boolean isSleeping;
 
     GroupTicks(
             HostedGroup group,
@@ -59,7 +63,10 @@ final class GroupTicks {
     void step(Input input, Effects effects) {
         catchUp(input instanceof Input.Tick ? 1 : 0);
         core.step(input, effects);
-        coreDueTick = firstTick + core.dueTick();
+        coreDueTick = core.dueTick() == RaftCore.NEVER ? TickDeadlines.NEVER : firstTick + core.dueTick();
+        if (isSleeping && !(input instanceof Input.Tick)) {
+            maintenanceDueTick = 0;
+        }
         updateDeadline();
     }
 
@@ -86,7 +93,21 @@ final class GroupTicks {
 
     /** @param isIdle whether maintenance can be deferred if no event occurs */
     void onMaintenanceDone(boolean isIdle) {
+        isSleeping = false;
         maintenanceDueTick = schedule.tick() + (isIdle ? IDLE_TICKS : 1);
+        updateDeadline();
+    }
+
+    /** Whether the core needs no ticks until its next input. */
+    boolean isCoreAsleep() {
+        return coreDueTick == TickDeadlines.NEVER;
+    }
+
+    /** Defers maintenance until the next event, or until this time has passed. */
+    void sleep(long nanos) {
+        long ticks = Math.max(1, Math.ceilDiv(nanos, schedule.tickNanos()));
+        isSleeping = true;
+        maintenanceDueTick = ticks > MAX_SLEEP_TICKS ? TickDeadlines.NEVER : schedule.tick() + ticks;
         updateDeadline();
     }
 

@@ -13,6 +13,7 @@ import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.core.RejectReason;
 import dev.balsa.raft.core.Role;
+import dev.balsa.raft.liveness.GroupLiveness;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
@@ -31,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class HostedGroup implements RaftGroup {
     private static final Input TICK = new Input.Tick();
+    private static final Input TURN = new Input.Turn();
     private static final System.Logger LOG = System.getLogger(HostedGroup.class.getName());
 
     private final GroupLoop loop;
@@ -38,6 +40,7 @@ final class HostedGroup implements RaftGroup {
     private final GroupId id;
     private final ReplicaId self;
     private final RaftCore core;
+    private final GroupLiveness liveness;
     private final GroupTicks ticks;
     private final Effects effects = new Effects();
     private final ListenerEventQueue events;
@@ -60,20 +63,23 @@ final class HostedGroup implements RaftGroup {
     private @Nullable String haltReason;
     private boolean wasLeader;
     private boolean isStopping;
+    private boolean isQuiescent;
 
     HostedGroup(
             GroupLoop loop,
             GroupLog log,
-            RaftCore core,
+            Function<GroupLiveness, RaftCore> newCore,
             RaftSettings settings,
             EntryFactory entries,
             AppliedPosition applied,
             Function<RaftGroup, GroupListener> listener) {
         this.loop = loop;
         this.log = log;
-        this.core = core;
+
         this.id = log.descriptor().group();
         this.self = log.descriptor().self();
+        this.liveness = new GroupLiveness(loop.liveness(), id, self, settings.livenessTimeouts(), () -> step(TURN));
+        this.core = newCore.apply(liveness);
         this.ticks = new GroupTicks(this, loop.ticks(), loop.deadlines(), core, settings.electionTicksMin());
         this.events = new ListenerEventQueue(core, effects);
         this.peerReads = new PeerReads(this, loop.blockingIo(), loop.throttle());
@@ -129,8 +135,16 @@ final class HostedGroup implements RaftGroup {
             fail("the consensus core failed on a proposal", bug);
             return;
         }
-        events.observe();
+        onStepped();
         loop.markDirty(this);
+    }
+
+    @Override
+    public void onClientWaiting() {
+        liveness.onClientWaiting();
+        if (core.needsClientNotice()) {
+            step(new Input.ClientWaiting());
+        }
     }
 
     @Override
@@ -204,7 +218,7 @@ final class HostedGroup implements RaftGroup {
 
     @Override
     public OptionalLong readsUntilNanos() {
-        RaftStatus status = core.status();
+        RaftStatus status = status();
         return isHalted || status.role() != Role.LEADER || !status.committedInTerm()
                 ? OptionalLong.empty()
                 : ticks.leaseEndNanos(status.quorumTick());
@@ -286,8 +300,23 @@ final class HostedGroup implements RaftGroup {
         return !isHalted && !isStopping;
     }
 
+    boolean isQuiescent() {
+        return isQuiescent;
+    }
+
+    /** Runs the maintenance at the next tick. */
+    void wakeListener() {
+        ticks.wake();
+    }
+
+    /** The other groups on this disk have not noticed the change if they sleep. */
+    void onSharedDiskChanged() {
+        loop.sleepers().hurry();
+    }
+
     void start() {
         ticks.begin();
+        liveness.start(listener.mayQuiesce());
         diskMonitor.poll();
         if (appliedAtStart < core.base().id().index()) {
             installer.resume(core.base());
@@ -303,9 +332,14 @@ final class HostedGroup implements RaftGroup {
 
     /** Most ticks have no effects, so the group is marked dirty only if needed. */
     void tick() {
-        if (ticks.isCoreDue() && tryStep(TICK) && !(effects.isEmpty() && events.isEmpty())) {
+        if (!ticks.isCoreDue() || !tryStep(TICK)) {
+            return;
+        }
+        if (!(effects.isEmpty() && events.isEmpty())) {
             monitor.onTick();
             loop.markDirty(this);
+        } else if (isQuiescent) {
+            monitor.onTick();
         }
     }
 
@@ -319,8 +353,26 @@ final class HostedGroup implements RaftGroup {
             fail("the consensus core failed on " + input.getClass().getSimpleName(), bug);
             return false;
         }
-        events.observe();
+        onStepped();
         return true;
+    }
+
+    private void onStepped() {
+        events.observe();
+        setQuiescent(core.isQuiescent());
+    }
+
+    private void setQuiescent(boolean quiescent) {
+        if (quiescent != isQuiescent) {
+            isQuiescent = quiescent;
+            loop.countQuiescent(quiescent ? 1 : -1);
+        }
+    }
+
+    private void leaveSessions() {
+        liveness.close();
+        loop.sleepers().remove(this);
+        setQuiescent(false);
     }
 
     /** @return false if the group was already dirty */
@@ -386,12 +438,26 @@ final class HostedGroup implements RaftGroup {
             installer.advance();
             delivery.run();
             callListener(application -> application.onTick(nowNanos));
-            ticks.onMaintenanceDone(isIdle());
+            scheduleMaintenance(nowNanos);
         }
     }
 
-    private boolean isIdle() {
-        return peerReads.isIdle() && snapshotReads.isIdle() && readsInFlight == 0 && listener.isIdle();
+    private void scheduleMaintenance(long nowNanos) {
+        boolean isIdle = peerReads.isIdle() && snapshotReads.isIdle() && readsInFlight == 0;
+        boolean maySleep = isIdle
+                && ticks.isCoreAsleep()
+                && isRunning()
+                && delivery.isIdle()
+                && installer.isIdle()
+                && diskMonitor.isIdle();
+        OptionalLong sleepNanos = maySleep ? listener.sleepNanos(nowNanos) : OptionalLong.empty();
+        if (sleepNanos.isPresent()) {
+            ticks.sleep(sleepNanos.getAsLong());
+            loop.sleepers().add(this, loop.ticks().tick());
+        } else {
+            ticks.onMaintenanceDone(isIdle && listener.isIdle());
+            loop.sleepers().remove(this);
+        }
     }
 
     /** Delivers queued events. The listener may propose from a callback, which marks the group dirty again. */
@@ -420,6 +486,7 @@ final class HostedGroup implements RaftGroup {
     /** Stops the group and runs {@code task} once no I/O is in flight. */
     void stop(Runnable task) {
         isStopping = true;
+        leaveSessions();
         failPendingCalls();
         snapshotReads.closeAll();
         whenStopped.add(task);
@@ -480,6 +547,7 @@ final class HostedGroup implements RaftGroup {
 
     private void halt(String reason) {
         isHalted = true;
+        leaveSessions();
         if (haltReason == null) {
             haltReason = reason;
             monitor.onHalted();

@@ -6,12 +6,14 @@ import dev.balsa.raft.core.EntryFactory;
 import dev.balsa.raft.core.Input;
 import dev.balsa.raft.core.RaftCore;
 import dev.balsa.raft.core.RaftSettings;
+import dev.balsa.raft.liveness.GroupLiveness;
 import dev.balsa.raft.log.RecoveredLog;
 import dev.balsa.raft.membership.Configuration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -23,6 +25,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Distributes a broker's Raft groups over a few event loops. A group never changes its loop. */
 public final class MultiRaftHost implements RaftHost {
+    private static final int PRIORITIZE_BYTES = 128;
+
     private final HostPorts ports;
     private final List<GroupLoop> loops = new ArrayList<>();
     private final List<LoopDriver> drivers = new ArrayList<>();
@@ -59,7 +63,7 @@ public final class MultiRaftHost implements RaftHost {
     public static MultiRaftHost stepped(HostSettings settings, HostPorts ports) {
         MultiRaftHost host = new MultiRaftHost(reportingOnce(ports));
         for (int i = 0; i < settings.loops(); i++) {
-            host.loops.add(new GroupLoop(settings, host.ports, () -> {}));
+            host.loops.add(new GroupLoop(settings, host.ports, host.nextEndpoint(), () -> {}));
         }
         return host;
     }
@@ -89,12 +93,13 @@ public final class MultiRaftHost implements RaftHost {
             Function<RaftGroup, GroupListener> listener) {
         GroupId id = log.descriptor().group();
         RecoveredLog recovered = log.recovered();
-        RaftCore core = new RaftCore(
+        Function<GroupLiveness, RaftCore> core = liveness -> new RaftCore(
                 settings,
                 log.descriptor().self(),
                 recovered,
                 new GuardedEntryFactory(entries),
-                ports.random().apply(id));
+                ports.random().apply(id),
+                liveness);
         GroupLoop loop = loopOf(id);
         HostedGroup group =
                 new HostedGroup(loop, log, core, settings, entries, appliedPosition(recovered, appliedIndex), listener);
@@ -173,6 +178,29 @@ public final class MultiRaftHost implements RaftHost {
         return loops.stream().map(GroupLoop::elections).reduce(ElectionCounts.NONE, ElectionCounts::plus);
     }
 
+    /** Lets idle groups quiesce. Call it once every peer supports that. Thread-safe and idempotent. */
+    public void enableQuiescence() {
+        loops.forEach(loop -> loop.execute(loop.liveness()::enable));
+    }
+
+    /** Ticks all sleeping listeners soon, in batches, because something that they poll has changed. Thread-safe. */
+    public void wakeListeners() {
+        loops.forEach(loop -> loop.execute(loop.sleepers()::hurry));
+    }
+
+    /** Calls {@link RaftGroup#onClientWaiting} if the group runs here. Thread-safe; skipped if the loop is overloaded. */
+    public void prioritize(GroupId id) {
+        HostedGroup group = groups.get(id);
+        if (group != null) {
+            group.offer(PRIORITIZE_BYTES, group::onClientWaiting);
+        }
+    }
+
+    /** The number of replicas that neither send nor expect heartbeats. Thread-safe; does not involve the event loops. */
+    public int quiescentReplicas() {
+        return loops.stream().mapToInt(GroupLoop::quiescentReplicas).sum();
+    }
+
     /** Completes once every event loop has run the tasks that are queued now. Thread-safe. */
     public CompletableFuture<Void> probeLoops() {
         return CompletableFuture.allOf(loops.stream()
@@ -237,10 +265,17 @@ public final class MultiRaftHost implements RaftHost {
     }
 
     private void addLoop(HostSettings settings, LoopDriver driver) {
-        GroupLoop loop = new GroupLoop(settings, ports, driver::wake);
+        GroupLoop loop = new GroupLoop(settings, ports, nextEndpoint(), driver::wake);
         loops.add(loop);
         drivers.add(driver);
         driver.start(loop);
+    }
+
+    /** The clock tells processes apart even if they use the same seed. */
+    private long nextEndpoint() {
+        long seed = ports.random().apply(GroupId.METADATA).nextLong()
+                + ports.clock().nanos();
+        return new SplittableRandom(seed + loops.size()).nextLong();
     }
 
     private GroupLoop loopOf(GroupId id) {

@@ -63,6 +63,12 @@ public interface RaftGroup {
     /** Asks whichever of these replicas leads to replicate to this one, so that it learns of membership changes that it missed. */
     default void requestReplication(List<ReplicaId> replicas) {}
 
+    /**
+     * Records that a client waits for this group, so that it is among the first to hold an election after a failure. A
+     * quiescent leader passes this on to its followers, without waking.
+     */
+    default void onClientWaiting() {}
+
     /** The replication status of each peer. Empty unless this replica is the leader. */
     List<PeerStatus> peers();
 

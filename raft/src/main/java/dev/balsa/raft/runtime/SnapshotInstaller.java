@@ -62,6 +62,10 @@ final class SnapshotInstaller {
         advance();
     }
 
+    boolean isIdle() {
+        return toStage.isEmpty() && pendingReset == null && toInstall == null;
+    }
+
     /** Starts the next step. Also retries if the executor was full. */
     void advance() {
         if (isTaskRunning || !group.isRunning()) {

@@ -9,6 +9,11 @@ import java.util.List;
  * cache twenty times a second. Event loop only.
  */
 final class TickDeadlines<M> {
+    /** The due tick of a member without a deadline. It leaves the array, so that it costs nothing per tick. */
+    static final long NEVER = Long.MAX_VALUE;
+
+    private static final int ABSENT = -1;
+
     /** A handle to a member's array position, which changes on removals. */
     static final class Slot<M> {
         private final M member;
@@ -25,26 +30,37 @@ final class TickDeadlines<M> {
 
     /** Adds a member that is due immediately. */
     Slot<M> add(M member) {
-        Slot<M> slot = new Slot<>(member, slots.size());
-        slots.add(slot);
-        if (slots.size() > dueTicks.length) {
-            dueTicks = Arrays.copyOf(dueTicks, dueTicks.length * 2);
-        }
-        dueTicks[slot.index] = 0;
+        Slot<M> slot = new Slot<>(member, ABSENT);
+        setDue(slot, 0);
         return slot;
     }
 
     /** Fills the gap with the last member. */
     void remove(Slot<M> slot) {
+        if (slot.index == ABSENT) {
+            return;
+        }
         Slot<M> last = slots.removeLast();
         if (last != slot) {
             dueTicks[slot.index] = dueTicks[last.index];
             slots.set(slot.index, last);
             last.index = slot.index;
         }
+        slot.index = ABSENT;
     }
 
     void setDue(Slot<M> slot, long tick) {
+        if (tick == NEVER) {
+            remove(slot);
+            return;
+        }
+        if (slot.index == ABSENT) {
+            slot.index = slots.size();
+            slots.add(slot);
+            if (slots.size() > dueTicks.length) {
+                dueTicks = Arrays.copyOf(dueTicks, dueTicks.length * 2);
+            }
+        }
         dueTicks[slot.index] = tick;
     }
 

@@ -1,6 +1,7 @@
 package dev.balsa.raft.core;
 
 import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.liveness.GroupLiveness;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.EntryKind;
@@ -52,7 +53,13 @@ final class Replicas {
     }
 
     static GroupState state(int self, RecoveredLog log) {
-        return new GroupState(SETTINGS, replica(self), log, new TestFactory(), new Random(1));
+        return new GroupState(
+                SETTINGS,
+                replica(self),
+                log,
+                new TestFactory(),
+                new Random(1),
+                GroupLiveness.standalone(replica(self), SETTINGS.livenessTimeouts()));
     }
 
     static RaftCore core(int self, RecoveredLog log) {

@@ -76,6 +76,15 @@ final class TestCluster {
     final List<Broker> brokers = new ArrayList<>();
     final StringBuilder trace = new StringBuilder();
     Predicate<Frame> lost = frame -> false;
+    Predicate<GroupMessage> dropped = message -> false;
+    boolean isTraced = true;
+
+    /** Applies to brokers that boot later. */
+    boolean quiesces;
+
+    /** The broker that campaigns early after a boot, or 0. */
+    int preferredLeader;
+
     CatchUpThrottle throttle = CatchUpThrottle.NONE;
     long nowNanos = 1_000 * MS;
 
@@ -120,10 +129,14 @@ final class TestCluster {
                 throttle);
         MultiRaftHost host = MultiRaftHost.stepped(settings, ports);
         broker.host = host;
+        if (quiesces) {
+            host.enableQuiescence();
+        }
+        RaftSettings raft = broker.id == preferredLeader ? raftSettings.withFirstElectionTicks(2) : raftSettings;
         for (GroupLog log : broker.store.groups()) {
             TestSnapshots snapshots = broker.snapshots.get(log.descriptor().group());
             long appliedIndex = snapshots == null ? 0 : snapshots.appliedIndex();
-            host.start(log, raftSettings, new TestEntries(), appliedIndex, group -> {
+            host.start(log, raft, new TestEntries(), appliedIndex, group -> {
                 TestListener listener = new TestListener(group, appliedIndex, snapshots);
                 broker.listeners.put(group.id(), listener);
                 return listener;
@@ -256,9 +269,13 @@ final class TestCluster {
         for (Frame frame : due) {
             Broker to = brokers.get(frame.to - 1);
             if (to.host != null && !lost.test(frame)) {
-                frame.messages.forEach(
-                        message -> trace.append(nowNanos).append(message).append('\n'));
-                to.host.onMessages(frame.messages);
+                List<GroupMessage> kept =
+                        frame.messages.stream().filter(dropped.negate()).toList();
+                if (isTraced) {
+                    kept.forEach(
+                            message -> trace.append(nowNanos).append(message).append('\n'));
+                }
+                to.host.onMessages(kept);
             }
         }
     }

@@ -10,6 +10,7 @@ import dev.balsa.raft.log.SnapshotMetadata;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -106,6 +107,16 @@ final class TestListener implements GroupListener {
     @Override
     public boolean isIdle() {
         return isIdle;
+    }
+
+    @Override
+    public boolean mayQuiesce() {
+        return true;
+    }
+
+    @Override
+    public OptionalLong sleepNanos(long nowNanos) {
+        return OptionalLong.of(Long.MAX_VALUE);
     }
 
     @Override

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Samples sent messages by link and type, so that stale ones can be replayed. */
 final class MessageSampler {
-    private static final int KINDS = 14;
+    private static final int KINDS = 20;
     private static final int SAMPLE = 8;
     /** Probability that a message replaces a sampled one. Low, so that old messages survive. */
     private static final double SAMPLE_RATE = 0.2;
@@ -63,6 +63,12 @@ final class MessageSampler {
             case RaftMessage.InstallSnapshot m -> 11;
             case RaftMessage.SnapshotProgress m -> 12;
             case RaftMessage.LeaderHint m -> 13;
+            case RaftMessage.Quiesce m -> 14;
+            case RaftMessage.QuiesceResponse m -> 15;
+            case RaftMessage.Wake m -> 16;
+            case RaftMessage.WakeAck m -> 17;
+            case RaftMessage.Ping m -> 18;
+            case RaftMessage.Pong m -> 19;
         };
     }
 }

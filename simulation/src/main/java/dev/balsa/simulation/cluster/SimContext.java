@@ -21,8 +21,14 @@ public record SimContext(
         Counters marks,
         Counters rareStates,
         List<ClusterObserver> observers) {
+
     Randomness stream(String purpose) {
         return Randomness.stream(seed, purpose);
+    }
+
+    /** Whether the seed's group quiesces when idle. The other seeds behave like a cluster below that feature level. */
+    public boolean quiesces() {
+        return seed % 3 == 0;
     }
 
     public void reached(RareState state) {

@@ -1,5 +1,6 @@
 package dev.balsa.simulation.cluster;
 
+import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.Effects;
 import dev.balsa.raft.core.Input;
@@ -10,13 +11,18 @@ import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.core.RejectReason;
 import dev.balsa.raft.core.Role;
+import dev.balsa.raft.liveness.GroupLiveness;
+import dev.balsa.raft.liveness.PeerLiveness;
+import dev.balsa.raft.liveness.Route;
 import dev.balsa.raft.log.RecoveredLog;
 import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
+import dev.balsa.raft.message.RaftMessage;
 import dev.balsa.simulation.engine.InvariantViolation;
 import dev.balsa.simulation.engine.Randomness;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +34,7 @@ public final class SimNode implements SimDisk.Owner {
     private static final int MAX_INBOX = 2_000;
 
     private static final int MAX_TICKS_AFTER_PAUSE = 5;
+    private static final GroupId GROUP = new GroupId(1);
 
     public enum State {
         RUNNING,
@@ -57,6 +64,7 @@ public final class SimNode implements SimDisk.Owner {
 
     private @Nullable SimNetwork network;
     private @Nullable RaftCore core;
+    private @Nullable PeerLiveness liveness;
     private @Nullable RaftStatus status;
     private State state = State.DOWN;
     /** Incremented on each start, to invalidate events of earlier processes. */
@@ -121,6 +129,10 @@ public final class SimNode implements SimDisk.Owner {
         return isUp() && status().role() == Role.LEADER;
     }
 
+    public boolean isQuiescent() {
+        return isUp() && core != null && core.isQuiescent();
+    }
+
     public SimDisk disk() {
         return disk;
     }
@@ -170,13 +182,26 @@ public final class SimNode implements SimDisk.Owner {
         int firstElectionTicks = number == 0 ? settings.firstElectionTicks() : 0;
         Randomness coreRandom = context.stream("core-" + number + "-" + process);
         RecoveredLog recovered = disk.recover();
+        PeerLiveness sessions = new PeerLiveness(
+                context.stream("endpoint-" + number + "-" + process).nextLong(),
+                (route, message) -> send(new Effects.Send(route.peer(), message)));
+        sessions.enable();
+        liveness = sessions;
+        GroupLiveness member = new GroupLiveness(
+                sessions,
+                GROUP,
+                id,
+                settings.livenessTimeouts(),
+                () -> step(Objects.requireNonNull(core), new Input.Turn()));
+        member.start(context.quiesces());
         try {
             return new RaftCore(
                     settings.withFirstElectionTicks(firstElectionTicks),
                     id,
                     recovered,
                     new SimEntryFactory(),
-                    coreRandom);
+                    coreRandom,
+                    member);
         } catch (RuntimeException e) {
             throw new InvariantViolation("no-throw", "n" + number + " cannot start from " + recovered, e);
         }
@@ -357,7 +382,7 @@ public final class SimNode implements SimDisk.Owner {
     private void processArrival(RaftCore running, Arrival arrival) {
         switch (arrival) {
             case Arrival.Step(Input input) -> {
-                step(running, input);
+                dispatch(running, Objects.requireNonNull(liveness), input);
                 if (input instanceof Input.LogStartAdvanced advanced
                         && log.has(advanced.snapshot().id().index())) {
                     log.startAfter(advanced.snapshot().id().index());
@@ -369,6 +394,24 @@ public final class SimNode implements SimDisk.Owner {
                 }
                 step(running, new Input.Persisted(writes.getLast().seq()));
             }
+        }
+    }
+
+    /** Shares the inputs between the liveness sessions and the core like the production event loop. */
+    private void dispatch(RaftCore running, PeerLiveness sessions, Input input) {
+        if (input instanceof Input.Tick) {
+            sessions.advance();
+            step(running, input);
+            sessions.onTick();
+            return;
+        }
+        if (input instanceof Input.ConnectionRefused(ReplicaId peer)) {
+            sessions.onConnectionRefused(peer.brokerId());
+        }
+        boolean isConsumed = input instanceof Input.Received(ReplicaId from, RaftMessage.Quiescence message)
+                && sessions.onMessage(new Route(GROUP, id, from), message);
+        if (!isConsumed) {
+            step(running, input);
         }
     }
 

@@ -34,6 +34,7 @@ public final class Invariants {
                 offsets,
                 new LogStart(cluster.context(), committed),
                 new ConfigurationChanges(committed),
-                new IndexOrder());
+                new IndexOrder(),
+                new LeaseRenewal(cluster.context()));
     }
 }

@@ -34,6 +34,7 @@ public final class Readers implements ClusterObserver {
     private final ReadHistory history;
     private final Reader[] readers;
     private boolean stopped;
+    private boolean paused;
 
     /** Must be registered as an observer after the committed log. */
     public Readers(SimCluster cluster, ReadHistory history) {
@@ -53,6 +54,10 @@ public final class Readers implements ClusterObserver {
         }
     }
 
+    void setPaused(boolean isPaused) {
+        paused = isPaused;
+    }
+
     /** No new reads. */
     public void stop() {
         stopped = true;
@@ -60,7 +65,9 @@ public final class Readers implements ClusterObserver {
 
     private void think(Reader reader) {
         cluster.context().queue().in(random.between(THINK_MIN_US, THINK_MAX_US), () -> {
-            if (!stopped) {
+            if (paused) {
+                think(reader);
+            } else if (!stopped) {
                 sendRead(reader);
             }
         });

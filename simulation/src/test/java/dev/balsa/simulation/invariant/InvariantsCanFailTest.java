@@ -281,12 +281,22 @@ class InvariantsCanFailTest {
 
     /** Guards against checkers that work but are never called. */
     @Test
+    void i17LeaseRenewedAfterALaterElection() {
+        LeaseRenewal checker = new LeaseRenewal(context);
+        checker.onTurn(new Turn(leader, following(leader.status()), leader.status(), null));
+        checker.onTurn(new Turn(follower, follower.status(), leading(follower, 9), null));
+        checker.onTurn(turn(leader, leader.status(), null));
+        context.queue().runUntil(7_000_000);
+        assertViolates("I17", () -> checker.onTurn(turn(leader, leader.status(), null)));
+    }
+
+    @Test
     void allCheckersAreRegistered() {
         List<String> wired = context.observers().stream()
                 .filter(Invariant.class::isInstance)
                 .map(checker -> checker.getClass().getSimpleName())
                 .toList();
-        assertEquals(14, wired.size(), wired::toString);
+        assertEquals(15, wired.size(), wired::toString);
         assertTrue(wired.contains("LogMatching") && wired.contains("DenseOffsets"), wired::toString);
     }
 

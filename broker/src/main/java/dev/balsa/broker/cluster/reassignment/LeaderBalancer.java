@@ -31,13 +31,15 @@ final class LeaderBalancer {
     private long healthySinceNanos;
     private long failedNanos;
     private long backoffNanos;
+    private boolean isBackingOff;
 
     LeaderBalancer(GroupId group) {
         wave = Math.floorMod(group.value(), WAVES);
     }
 
     /**
-     * Returns the voter that should take over now, if any. Call it at least once per second while leading.
+     * Returns the voter that should take over now, if any. Call it at least once per second while leading, unless {@link
+     * #isSettled}.
      *
      * @param target in order of preference
      */
@@ -52,7 +54,8 @@ final class LeaderBalancer {
         ReplicaId watched = status.term() == term ? candidate : null;
         term = status.term();
         candidate = null;
-        if (preferred.equals(status.self()) || (backoffNanos > 0 && nowNanos - failedNanos < backoffNanos)) {
+        isBackingOff = backoffNanos > 0 && nowNanos - failedNanos < backoffNanos;
+        if (preferred.equals(status.self()) || isBackingOff) {
             return null;
         }
         if (preference.drained().contains(status.self().brokerId())) {
@@ -70,6 +73,11 @@ final class LeaderBalancer {
         boolean isDue = nowNanos - healthySinceNanos >= delayNanos + delayNanos / 2 / WAVES * wave;
         // Under load a healthy follower is often one round behind, so only the moment of the transfer requires more.
         return isDue ? bestAvailable(List.of(preferred), preference, peers.get()) : null;
+    }
+
+    /** Whether the last call of {@link #successor} left no delay running. */
+    boolean isSettled() {
+        return candidate == null && !isBackingOff;
     }
 
     /** Returns the first voter of the target that can take over without delay. */

@@ -32,6 +32,7 @@ public final class ReassignmentDriver {
     private long checkedNanos;
     private boolean checkedOnce;
     private boolean stepInFlight;
+    private boolean isSettled;
 
     private long intervalNanos = CHECK_NANOS;
 
@@ -41,7 +42,13 @@ public final class ReassignmentDriver {
         this.balancer = new LeaderBalancer(group.id());
     }
 
+    /** Whether the last tick found nothing to do until the metadata, the group or a peer changes. */
+    public boolean isSettled() {
+        return isSettled;
+    }
+
     public void tick(long nowNanos) {
+        isSettled = false;
         if (stepInFlight || (checkedOnce && nowNanos - checkedNanos < intervalNanos)) {
             return;
         }
@@ -49,6 +56,7 @@ public final class ReassignmentDriver {
         checkedNanos = nowNanos;
         intervalNanos = CHECK_NANOS;
         RaftStatus status = group.status();
+        isSettled = status.role() != Role.LEADER;
         if (status.leader() == null && status.configuration().isMember(status.self())) {
             checkForRemoval(status.self());
         }
@@ -64,6 +72,7 @@ public final class ReassignmentDriver {
                 intervalNanos = IDLE_CHECK_NANOS;
                 assignment.onReached(target);
                 balanceLeadership(status, target);
+                isSettled = !stepInFlight && balancer.isSettled() && assignment.isRecorded(target);
             }
             case ReassignmentPlanner.Step.Wait() -> balanceLeadership(status, target);
             case ReassignmentPlanner.Step.Change(Configuration configuration) -> change(configuration);
@@ -78,6 +87,7 @@ public final class ReassignmentDriver {
         List<ReplicaId> target = assignment.target().replicas();
         if (!target.isEmpty() && !target.contains(self)) {
             intervalNanos = IDLE_CHECK_NANOS;
+            isSettled = false;
             group.requestReplication(target);
         }
     }

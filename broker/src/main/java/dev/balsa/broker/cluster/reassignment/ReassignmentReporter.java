@@ -49,16 +49,21 @@ public final class ReassignmentReporter {
             }
 
             @Override
-            public void onReached(Target target) {
+            public boolean isRecorded(Target target) {
                 PartitionAssignment assignment = metadata.image().partition(group);
-                if (assignment != null && !isRecorded(assignment.partition(), target.replicas())) {
+                return assignment == null || hasVoters(assignment.partition(), target.replicas());
+            }
+
+            @Override
+            public void onReached(Target target) {
+                if (!isRecorded(target)) {
                     unsent.put(group, target);
                 }
             }
         };
     }
 
-    private static boolean isRecorded(PartitionImage partition, List<ReplicaId> voters) {
+    private static boolean hasVoters(PartitionImage partition, List<ReplicaId> voters) {
         return partition.target().isEmpty()
                 && partition.leaving().isEmpty()
                 && partition.replicas().equals(voters);

@@ -23,6 +23,11 @@ public interface TargetAssignment {
         return LeaderPreference.NONE;
     }
 
+    /** Whether the metadata shows that the target was reached, so that {@link #onReached} need not be repeated. */
+    default boolean isRecorded(Target target) {
+        return true;
+    }
+
     /** Called repeatedly while the group's voters match the target. */
     void onReached(Target target);
 }

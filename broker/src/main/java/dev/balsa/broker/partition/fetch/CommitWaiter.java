@@ -34,6 +34,10 @@ public final class CommitWaiter {
         done.set(true);
     }
 
+    long deadlineNanos() {
+        return deadlineNanos;
+    }
+
     boolean isDone() {
         return done.get();
     }

@@ -38,6 +38,18 @@ final class CommitWaiters {
         update(committed, waiter -> waiter.expire(nowNanos));
     }
 
+    long nanosToExpiry(long nowNanos) {
+        return Math.min(nanosToExpiry(uncommitted, nowNanos), nanosToExpiry(committed, nowNanos));
+    }
+
+    private static long nanosToExpiry(List<CommitWaiter> waiters, long nowNanos) {
+        long nanos = Long.MAX_VALUE;
+        for (int i = 0; i < waiters.size(); i++) {
+            nanos = Math.min(nanos, waiters.get(i).deadlineNanos() - nowNanos);
+        }
+        return nanos;
+    }
+
     void wakeAll() {
         update(uncommitted, CommitWaiter::wake);
         update(committed, CommitWaiter::wake);

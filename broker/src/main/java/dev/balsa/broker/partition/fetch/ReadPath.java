@@ -25,6 +25,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
@@ -148,6 +149,11 @@ public final class ReadPath {
 
     public boolean isIdle() {
         return waiterCount() == 0;
+    }
+
+    /** The time until the first long poll expires, or {@link Long#MAX_VALUE}. Empty while a barrier is pending. */
+    public OptionalLong sleepNanos(long nowNanos) {
+        return barriers.size() > 0 ? OptionalLong.empty() : OptionalLong.of(waiters.nanosToExpiry(nowNanos));
     }
 
     // Requests

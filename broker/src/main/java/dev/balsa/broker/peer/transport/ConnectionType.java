@@ -42,6 +42,7 @@ enum ConnectionType {
             case RaftMessage.TimeoutNow timeoutNow -> CONTROL;
             case RaftMessage.InstallSnapshot install -> DATA;
             case RaftMessage.LeaderHint hint -> CONTROL;
+            case RaftMessage.Quiescence quiescence -> CONTROL;
             case RaftMessage.SnapshotProgress progress -> CONTROL;
         };
     }

@@ -6,6 +6,7 @@ import dev.balsa.log.entry.AppendState;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.log.DiskState;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.EntryKind;
@@ -22,7 +23,7 @@ import java.util.UUID;
 
 /** Generates Raft messages of every type over the full range of valid values. */
 final class RandomMessages {
-    static final int KINDS = 14;
+    static final int KINDS = 20;
 
     private final Random random;
 
@@ -52,6 +53,15 @@ final class RandomMessages {
             case 13 ->
                 new RaftMessage.LeaderHint(
                         term(), new ReplicaId(random.nextInt(), new UUID(random.nextLong(), random.nextLong())));
+            case 14 -> new RaftMessage.Quiesce(term(), index(), index(), random.nextLong(), random.nextBoolean());
+            case 15 ->
+                new RaftMessage.QuiesceResponse(
+                        term(), index(), random.nextLong(), DiskState.ofCode(random.nextInt(16)));
+            case 16 -> new RaftMessage.Wake(term(), random.nextLong());
+            case 17 -> new RaftMessage.WakeAck(random.nextLong());
+            case 18 -> new RaftMessage.Ping(random.nextLong(), index(), random.nextBoolean());
+            case 19 ->
+                new RaftMessage.Pong(random.nextLong(), index(), RaftMessage.SessionState.values()[random.nextInt(3)]);
             default -> throw new IllegalArgumentException("there are " + KINDS + " kinds");
         };
     }

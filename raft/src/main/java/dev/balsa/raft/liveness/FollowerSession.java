@@ -1,0 +1,90 @@
+package dev.balsa.raft.liveness;
+
+import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.message.RaftMessage;
+import java.util.LinkedHashSet;
+import java.util.Set;
+
+/**
+ * The follower end of a session: the quiescent followers of one event loop whose leaders share an event loop. Each ping
+ * counts as a heartbeat for all of them.
+ */
+final class FollowerSession {
+    /** @param endpoint identifies the leaders' event loop and process */
+    record Key(ReplicaId leader, long endpoint) {}
+
+    final Key key;
+    final long id;
+    final Set<GroupLiveness> members = new LinkedHashSet<>();
+    final WakeNotices withdrawals;
+
+    private final PeerLiveness liveness;
+    private final int lapseTicks;
+    private long heardTick;
+    private boolean isLapsed;
+    private boolean isRefused;
+    private long refusedTick;
+
+    FollowerSession(PeerLiveness liveness, Key key, int lapseTicks) {
+        this.liveness = liveness;
+        this.key = key;
+        this.id = liveness.nextId();
+        this.withdrawals = new WakeNotices(liveness);
+        this.lapseTicks = lapseTicks;
+    }
+
+    /** Also resumes a lapsed session, for the members that have not had their turn to leave it. */
+    void onLeaderContact() {
+        heardTick = liveness.tick();
+        isLapsed = false;
+        isRefused = false;
+    }
+
+    RaftMessage.SessionState onPing(RaftMessage.Ping ping) {
+        withdrawals.resend();
+        if (ping.isProbe()) {
+            return RaftMessage.SessionState.NOT_RENEWED;
+        }
+        onLeaderContact();
+        // A renewal vouches for every follower that the leaders count on, including those whose departure they have
+        // yet to learn of.
+        return withdrawals.blocksRenewal() ? RaftMessage.SessionState.NOT_RENEWED : RaftMessage.SessionState.RENEWED;
+    }
+
+    void onConnectionRefused() {
+        if (!isRefused) {
+            isRefused = true;
+            refusedTick = liveness.tick();
+            lapse();
+        }
+    }
+
+    void onTick() {
+        if (liveness.tick() - heardTick >= lapseTicks) {
+            lapse();
+        }
+    }
+
+    private void lapse() {
+        if (!isLapsed) {
+            isLapsed = true;
+            members.forEach(GroupLiveness::requestTurn);
+        }
+    }
+
+    long heardTick() {
+        return heardTick;
+    }
+
+    boolean isLapsed() {
+        return isLapsed;
+    }
+
+    boolean isRefused() {
+        return isRefused;
+    }
+
+    long refusedTick() {
+        return refusedTick;
+    }
+}

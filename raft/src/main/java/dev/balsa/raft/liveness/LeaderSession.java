@@ -1,0 +1,101 @@
+package dev.balsa.raft.liveness;
+
+import dev.balsa.raft.message.RaftMessage;
+import java.util.LinkedHashSet;
+import java.util.Set;
+
+/**
+ * The leader end of a session: pings one event loop of a peer on behalf of the quiescent leaders that count on it. The
+ * session {@link #WATCH} instead waits for the first response of a broker that may be down.
+ */
+final class LeaderSession {
+    static final long WATCH = 0;
+
+    /** An unused watch is kept for this many silence timeouts, so that groups need not each wait for a new one. */
+    private static final int WATCH_RETENTION = 10;
+
+    final Route route;
+    final long id;
+    final Set<GroupLiveness> members = new LinkedHashSet<>();
+
+    private final PeerLiveness liveness;
+    private final LivenessTimeouts timeouts;
+    private final long createdTick;
+    private long usedTick;
+    private long heardTick;
+    private long answeredPingTick = -1;
+    private long renewedTick = -1;
+    private boolean isSilent;
+    private boolean isEnded;
+
+    LeaderSession(PeerLiveness liveness, Route route, long id, LivenessTimeouts timeouts) {
+        this.liveness = liveness;
+        this.route = route;
+        this.id = id;
+        this.timeouts = timeouts;
+        this.createdTick = liveness.tick();
+        this.heardTick = createdTick;
+    }
+
+    void onUsed() {
+        usedTick = liveness.tick();
+    }
+
+    boolean isUnused() {
+        return members.isEmpty()
+                && (id != WATCH || liveness.tick() - usedTick > (long) WATCH_RETENTION * timeouts.silenceTicks());
+    }
+
+    void onTick() {
+        long tick = liveness.tick();
+        if (!members.isEmpty()) {
+            onUsed();
+        }
+        if (!isSilent && tick - heardTick >= timeouts.silenceTicks()) {
+            isSilent = true;
+            members.forEach(GroupLiveness::requestTurn);
+        }
+        if (tick % timeouts.pingTicks() == 0) {
+            // Leaders that hear no responses cannot commit, so they must not keep their followers asleep.
+            liveness.send(route, new RaftMessage.Ping(id, tick, isSilent));
+        }
+    }
+
+    void onPong(RaftMessage.Pong pong) {
+        if (pong.tick() < createdTick || pong.tick() <= answeredPingTick || pong.tick() > liveness.tick()) {
+            return;
+        }
+        answeredPingTick = pong.tick();
+        if (pong.state() == RaftMessage.SessionState.UNKNOWN) {
+            isEnded = true;
+            members.forEach(GroupLiveness::requestTurn);
+            return;
+        }
+        heardTick = liveness.tick();
+        if (pong.state() == RaftMessage.SessionState.RENEWED) {
+            renewedTick = pong.tick();
+        }
+        if (isSilent) {
+            isSilent = false;
+            members.forEach(GroupLiveness::requestTurn);
+        }
+    }
+
+    long heardTick() {
+        return heardTick;
+    }
+
+    /** The send tick of the latest ping that the peer renewed, or -1. */
+    long renewedTick() {
+        return renewedTick;
+    }
+
+    boolean isSilent() {
+        return isSilent;
+    }
+
+    /** Whether the peer responded that it has no such session. An ended session is never resumed. */
+    boolean isEnded() {
+        return isEnded;
+    }
+}

@@ -1,0 +1,187 @@
+package dev.balsa.raft.liveness;
+
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.message.RaftMessage;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.function.BiConsumer;
+
+/**
+ * The liveness sessions of one event loop with the event loops of its peers. Its work depends on the number of peers,
+ * not of groups. Not thread-safe.
+ *
+ * <p>For each tick, the host calls {@link #advance}, ticks its groups and then calls {@link #onTick}.
+ */
+public final class PeerLiveness {
+    private record SessionId(ReplicaId peer, long id) {}
+
+    private final long endpoint;
+    private final BiConsumer<Route, RaftMessage> transport;
+    private final Pacer pacer = new Pacer();
+    private final Map<SessionId, LeaderSession> leading = new LinkedHashMap<>();
+    private final Map<FollowerSession.Key, FollowerSession> following = new LinkedHashMap<>();
+    private final Map<SessionId, FollowerSession> followingById = new HashMap<>();
+
+    /** By follower, the groups whose leader has stepped down here while that follower may be quiescent. */
+    private final Map<ReplicaId, WakeNotices> releases = new HashMap<>();
+
+    private long tick;
+    private long lastId;
+    private boolean isEnabled;
+
+    /**
+     * @param endpoint random, so that no other event loop or process uses it or the ids that follow it
+     * @param transport sends a message without calling back; may lose, duplicate and reorder messages
+     */
+    public PeerLiveness(long endpoint, BiConsumer<Route, RaftMessage> transport) {
+        this.endpoint = endpoint;
+        this.lastId = endpoint;
+        this.transport = transport;
+    }
+
+    /** Lets leaders quiesce. Call it once all peers understand the messages. Followers always take part. */
+    public void enable() {
+        isEnabled = true;
+    }
+
+    /** Advances the time without calling any group. */
+    public void advance() {
+        tick++;
+    }
+
+    /** Sends pings, detects silence and gives waiting groups their turns. */
+    public void onTick() {
+        leading.values().removeIf(LeaderSession::isUnused);
+        leading.values().forEach(LeaderSession::onTick);
+        following.values().forEach(FollowerSession::onTick);
+        // Pending withdrawals may go too: the peer ends a session that is unknown here, and wakes all of its groups.
+        following.values().removeIf(session -> {
+            boolean isOver = session.isLapsed() && session.members.isEmpty();
+            if (isOver) {
+                followingById.remove(new SessionId(session.key.leader(), session.id));
+            }
+            return isOver;
+        });
+        pacer.onTick(tick);
+    }
+
+    /**
+     * Handles any message from a peer.
+     *
+     * @return false if the message is for the group, which must process it before the host sends anything else
+     */
+    public boolean onMessage(Route route, RaftMessage.Quiescence message) {
+        switch (message) {
+            case RaftMessage.Ping ping -> onPing(route, ping);
+            case RaftMessage.Pong pong -> onPong(route.peer(), pong);
+            case RaftMessage.WakeAck ack -> onWakeAck(route, ack.id());
+            case RaftMessage.Wake wake -> {
+                if (wake.id() != RaftMessage.Wake.NO_ACK) {
+                    send(route, new RaftMessage.WakeAck(wake.id()));
+                }
+                return false;
+            }
+            case RaftMessage.Quiesce _, RaftMessage.QuiesceResponse _ -> {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** The connection to this broker was refused or reset, so it is probably down. */
+    public void onConnectionRefused(int brokerId) {
+        for (FollowerSession session : following.values()) {
+            if (session.key.leader().brokerId() == brokerId) {
+                session.onConnectionRefused();
+            }
+        }
+    }
+
+    private void onPing(Route route, RaftMessage.Ping ping) {
+        FollowerSession session = followingById.get(new SessionId(route.peer(), ping.session()));
+        RaftMessage.SessionState state = session == null ? RaftMessage.SessionState.UNKNOWN : session.onPing(ping);
+        send(route, new RaftMessage.Pong(ping.session(), ping.tick(), state));
+    }
+
+    private void onPong(ReplicaId peer, RaftMessage.Pong pong) {
+        SessionId id = new SessionId(peer, pong.session());
+        LeaderSession session = leading.get(id);
+        if (session != null) {
+            session.onPong(pong);
+            if (session.isEnded()) {
+                leading.remove(id);
+            }
+        }
+        // Without pings the peer's sessions lapse, which wakes its followers as well.
+        WakeNotices notices = releases.get(peer);
+        if (notices != null) {
+            notices.resend();
+        }
+    }
+
+    private void onWakeAck(Route route, long id) {
+        WakeNotices notices = releases.get(route.peer());
+        if (notices != null) {
+            notices.onAcknowledged(route.group(), id);
+        }
+        for (FollowerSession session : following.values()) {
+            if (session.key.leader().equals(route.peer())) {
+                session.withdrawals.onAcknowledged(route.group(), id);
+            }
+        }
+    }
+
+    // ---- for the sessions and groups ----------------------------------------------------------------------------
+
+    /** A replica that stopped could not vote, so its departure did not block renewals. Its successor can. */
+    void onGroupStarted(GroupId group) {
+        following.values().forEach(session -> session.withdrawals.escalate(group));
+    }
+
+    LeaderSession leaderSession(Route route, long id, LivenessTimeouts timeouts) {
+        LeaderSession session = leading.computeIfAbsent(
+                new SessionId(route.peer(), id), _ -> new LeaderSession(this, route, id, timeouts));
+        session.onUsed();
+        return session;
+    }
+
+    FollowerSession followerSession(FollowerSession.Key key, LivenessTimeouts timeouts) {
+        return following.computeIfAbsent(key, _ -> {
+            FollowerSession session = new FollowerSession(this, key, timeouts.lapseTicks());
+            followingById.put(new SessionId(key.leader(), session.id), session);
+            return session;
+        });
+    }
+
+    void release(Route route, int term) {
+        releases.computeIfAbsent(route.peer(), _ -> new WakeNotices(this)).add(route, term, false, true);
+    }
+
+    void send(Route route, RaftMessage message) {
+        transport.accept(route, message);
+    }
+
+    /** Never 0, which has a meaning of its own for sessions and notices. */
+    long nextId() {
+        lastId += lastId == -1 ? 2 : 1;
+        return lastId;
+    }
+
+    long endpoint() {
+        return endpoint;
+    }
+
+    long tick() {
+        return tick;
+    }
+
+    boolean isEnabled() {
+        return isEnabled;
+    }
+
+    Pacer pacer() {
+        return pacer;
+    }
+}

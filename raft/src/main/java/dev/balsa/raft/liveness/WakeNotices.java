@@ -1,0 +1,66 @@
+package dev.balsa.raft.liveness;
+
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.message.RaftMessage;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** The {@link RaftMessage.Wake} messages that one peer has not acknowledged, at most one per group. */
+final class WakeNotices {
+    /** Paces the wake-ups that a backlog causes at the peer. */
+    private static final int MAX_RESENT = 256;
+
+    private record Notice(Route route, RaftMessage.Wake wake, boolean blocksRenewal) {}
+
+    private final PeerLiveness liveness;
+    private final Map<GroupId, Notice> pending = new LinkedHashMap<>();
+    private int blocking;
+
+    WakeNotices(PeerLiveness liveness) {
+        this.liveness = liveness;
+    }
+
+    void add(Route route, int term, boolean blocksRenewal, boolean sendNow) {
+        Notice replaced = remove(route.group());
+        boolean blocks = blocksRenewal || (replaced != null && replaced.blocksRenewal());
+        Notice notice = new Notice(route, new RaftMessage.Wake(term, liveness.nextId()), blocks);
+        pending.put(route.group(), notice);
+        blocking += blocks ? 1 : 0;
+        if (sendNow) {
+            liveness.send(route, notice.wake());
+        }
+    }
+
+    /** Makes the group's pending notice, if any, block renewals. */
+    void escalate(GroupId group) {
+        Notice notice = pending.get(group);
+        if (notice != null) {
+            add(notice.route(), notice.wake().term(), true, false);
+        }
+    }
+
+    /** The id tells a delayed acknowledgement of an earlier notice from that of the current one. */
+    void onAcknowledged(GroupId group, long id) {
+        Notice notice = pending.get(group);
+        if (notice != null && notice.wake().id() == id) {
+            remove(group);
+        }
+    }
+
+    private @Nullable Notice remove(GroupId group) {
+        Notice removed = pending.remove(group);
+        blocking -= removed != null && removed.blocksRenewal() ? 1 : 0;
+        return removed;
+    }
+
+    void resend() {
+        if (!pending.isEmpty()) {
+            pending.values().stream().limit(MAX_RESENT).forEach(notice -> liveness.send(notice.route(), notice.wake()));
+        }
+    }
+
+    boolean blocksRenewal() {
+        return blocking > 0;
+    }
+}

@@ -1,0 +1,428 @@
+package dev.balsa.raft.runtime;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.core.PeerStatus;
+import dev.balsa.raft.core.RaftSettings;
+import dev.balsa.raft.core.RaftStatus;
+import dev.balsa.raft.core.Role;
+import dev.balsa.raft.log.DiskState;
+import dev.balsa.raft.message.RaftMessage;
+import dev.balsa.raft.runtime.TestCluster.Broker;
+import java.util.List;
+import java.util.Random;
+import java.util.function.Predicate;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests groups that share liveness sessions. The simulator has one group, whose sessions end with it. */
+class QuiescenceTest {
+    private static final GroupId GROUP = new GroupId(1);
+
+    private TestCluster cluster = new TestCluster(0, 0, HostSettings.DEFAULT, RaftSettings.DEFAULT);
+    private List<GroupId> groups = List.of();
+
+    /** Broker 1 leads every group, so that the others keep a session alive whatever happens to one of them. */
+    private Broker start(long seed, int groupCount) {
+        return start(seed, groupCount, 1);
+    }
+
+    private Broker start(long seed, int groupCount, int loops) {
+        cluster = new TestCluster(seed, 3, HostSettings.DEFAULT.withLoops(loops), RaftSettings.DEFAULT);
+        cluster.quiesces = true;
+        cluster.isTraced = false;
+        cluster.preferredLeader = 1;
+        cluster.createGroups(groupCount);
+        cluster.brokers.forEach(cluster::boot);
+        groups = LongStream.rangeClosed(1, groupCount).mapToObj(GroupId::new).toList();
+        awaitQuiescence();
+        assertEquals(groupCount, led(broker(1)));
+        return broker(1);
+    }
+
+    private Broker broker(int id) {
+        return cluster.brokers.get(id - 1);
+    }
+
+    private void awaitQuiescence() {
+        cluster.runUntil(
+                "all replicas are quiescent",
+                20_000,
+                () -> running().allMatch(this::isQuiescent)
+                        && running().mapToLong(this::led).sum() == groups.size());
+    }
+
+    private boolean isQuiescent(Broker broker) {
+        return broker.running().quiescentReplicas() == groups.size();
+    }
+
+    private Stream<Broker> running() {
+        return cluster.brokers.stream().filter(broker -> broker.host != null && !broker.isPaused);
+    }
+
+    private long led(Broker broker) {
+        return broker.listeners.values().stream()
+                .filter(listener -> listener.lastRole != null && listener.lastRole.role() == Role.LEADER)
+                .count();
+    }
+
+    private long elections() {
+        return running()
+                .map(broker -> broker.running().elections())
+                .mapToLong(counts -> counts.won() + counts.lost())
+                .sum();
+    }
+
+    private List<RaftMessage> sentDuring(int ms) {
+        cluster.brokers.forEach(broker -> broker.sent.clear());
+        cluster.run(ms);
+        return cluster.brokers.stream()
+                .flatMap(broker -> broker.sent.stream())
+                .flatMap(frame -> frame.messages().stream())
+                .map(GroupMessage::message)
+                .toList();
+    }
+
+    private boolean serves(Broker broker, GroupId group) {
+        return broker.listener(group).group.mayServeReads(cluster.nowNanos);
+    }
+
+    private PeerStatus peer(Broker leader, Broker follower) {
+        return leader.listener(GROUP).group.peers().stream()
+                .filter(peer -> peer.replica().equals(follower.replica))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private int inSync(Broker leader) {
+        ReplicaStats stats = leader.running().replicaStats().get(GROUP);
+        assertNotNull(stats);
+        return stats.inSyncVoters();
+    }
+
+    private void awaitSuccessor(Broker leader, GroupId group, int maxMs) {
+        cluster.runUntil(
+                "another leader serves " + group,
+                maxMs,
+                () -> running().anyMatch(broker -> broker != leader && serves(broker, group)));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void idleGroupsSendOnlyPingsAndKeepTheirLease(int loops) {
+        Broker leader = start(1, 60, loops);
+
+        List<RaftMessage> sent = sentDuring(5_000);
+
+        assertEquals(
+                loops * 2 * 50,
+                sent.stream().filter(RaftMessage.Ping.class::isInstance).count());
+        assertTrue(sent.stream().allMatch(m -> m instanceof RaftMessage.Ping || m instanceof RaftMessage.Pong));
+        for (int ms = 0; ms < 2_000; ms++) {
+            cluster.step();
+            assertTrue(serves(leader, GROUP));
+        }
+        assertTrue(peer(leader, broker(2)).ticksSinceContact() <= RaftSettings.DEFAULT.heartbeatTicks());
+    }
+
+    @Test
+    void nothingQuiescesBeforeItIsEnabled() {
+        cluster = TestCluster.ofThree(1, 3);
+        cluster.awaitLeader(GROUP);
+
+        assertTrue(sentDuring(5_000).stream().noneMatch(RaftMessage.Quiescence.class::isInstance));
+    }
+
+    @Test
+    void sleepingListenersAreTickedAtAFixedRateOrWhenAsked() {
+        Broker leader = start(2, 1_000);
+        cluster.run(1_000);
+        leader.listeners.values().forEach(listener -> listener.ticks = 0);
+
+        cluster.run(1_000);
+
+        assertEquals(
+                20 * Sleepers.WAKES_PER_TICK,
+                leader.listeners.values().stream()
+                        .mapToInt(listener -> listener.ticks)
+                        .sum());
+        leader.listeners.values().forEach(listener -> listener.ticks = 0);
+        leader.running().wakeListeners();
+        cluster.run(300);
+        assertTrue(leader.listeners.values().stream().allMatch(listener -> listener.ticks > 0));
+    }
+
+    @Test
+    void firstWriteNeedsOneRoundTripAndNoElection() {
+        Broker leader = start(3, 5);
+        cluster.run(10_000);
+        long elections = elections();
+
+        cluster.propose(leader, GROUP, 1, "a");
+        cluster.runUntil(
+                "the write commits", 4, () -> leader.listener(GROUP).texts().equals(List.of("a")));
+
+        assertTrue(serves(leader, GROUP));
+        assertEquals(groups.size() - 1, leader.running().quiescentReplicas());
+        awaitQuiescence();
+        assertEquals(List.of("a"), broker(3).listener(GROUP).texts());
+        assertEquals(elections, elections());
+    }
+
+    @Test
+    void frozenLeaderIsReplacedAndServesNothingOnResume() {
+        Broker leader = start(4, 5);
+
+        leader.isPaused = true;
+        awaitSuccessor(leader, GROUP, 2_000);
+
+        assertFalse(serves(leader, GROUP));
+        leader.isPaused = false;
+        for (int ms = 0; ms < 500; ms++) {
+            cluster.step();
+            assertFalse(serves(leader, GROUP));
+        }
+        awaitQuiescence();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void oneWayPartitionOfTheLeaderIsNoticed(boolean inbound) {
+        Broker leader = start(5, 5);
+
+        cluster.lost = frame -> (inbound ? frame.to() : frame.from()) == leader.id;
+        awaitSuccessor(leader, GROUP, 4_500);
+
+        assertEquals(0, led(leader));
+    }
+
+    @Test
+    void lossOfOneFollowerWakesNothingButIsReported() {
+        Broker leader = start(6, 5);
+
+        cluster.kill(broker(3));
+        cluster.run(1_300);
+
+        assertEquals(2, inSync(leader));
+        assertTrue(peer(leader, broker(3)).ticksSinceContact() >= 25);
+        assertTrue(isQuiescent(leader) && serves(leader, GROUP));
+    }
+
+    @Test
+    void returningBrokerCatchesUpWithoutAnElection() {
+        Broker leader = start(7, 600);
+        cluster.kill(leader);
+        awaitQuiescence();
+        Broker successor = cluster.awaitLeader(GROUP);
+        cluster.propose(successor, GROUP, 1, "a");
+        cluster.run(100);
+        awaitQuiescence();
+        long elections = elections();
+
+        cluster.boot(leader);
+        awaitQuiescence();
+
+        assertEquals(elections, elections());
+        assertEquals(List.of("a"), leader.listener(GROUP).texts());
+        cluster.run(100);
+        assertEquals(3, inSync(successor));
+    }
+
+    @Test
+    void electionsArePacedAndWaitingClientsGoFirst() {
+        Broker leader = start(8, 2_000);
+        GroupId consumed = new GroupId(1_500);
+        GroupId requested = new GroupId(1_400);
+        GroupId active = new GroupId(1_300);
+        leader.running().prioritize(consumed);
+        cluster.propose(leader, active, 1, "a");
+        cluster.run(100);
+        assertEquals(groups.size() - 1, leader.running().quiescentReplicas());
+        long before = elections() - groups.size();
+
+        cluster.kill(leader);
+        broker(2).running().prioritize(requested);
+        cluster.run(160);
+
+        assertTrue(Stream.of(consumed, requested, active).allMatch(group -> serves(broker(2), group)));
+        assertTrue(led(broker(2)) + led(broker(3)) < 300);
+        awaitQuiescence();
+        long split = elections() - before - groups.size();
+        assertTrue(split < groups.size() / 10, () -> split + " elections were lost");
+    }
+
+    @Test
+    void fullRestartElectsAllGroups() {
+        start(9, 600);
+
+        cluster.brokers.forEach(cluster::kill);
+        cluster.brokers.forEach(cluster::boot);
+
+        awaitQuiescence();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void leaderThatHaltsOrStopsWakesItsFollowersDespiteLoss(boolean halts) {
+        Broker leader = start(10, 5);
+        cluster.lost = frame -> true;
+
+        end(leader, halts);
+        cluster.run(300);
+        cluster.lost = frame -> false;
+
+        awaitSuccessor(leader, GROUP, 3_000);
+        assertEquals(groups.size() - 1, leader.running().quiescentReplicas());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void followerThatHaltsOrStopsIsReportedDespiteLoss(boolean halts) {
+        Broker leader = start(11, 5);
+        cluster.lost = frame -> true;
+
+        end(broker(2), halts);
+        cluster.run(300);
+        cluster.lost = frame -> false;
+        cluster.run(2_500);
+
+        assertEquals(2, inSync(leader));
+        assertFalse(peer(leader, broker(2)).isCaughtUp());
+    }
+
+    private void end(Broker broker, boolean halts) {
+        if (halts) {
+            broker.listener(GROUP).group.execute(() -> {
+                throw new IllegalStateException("injected");
+            });
+        } else {
+            broker.running().stop(GROUP, () -> {});
+        }
+    }
+
+    @Test
+    void leaderWithAStalledDiskIsReplacedAtTheFirstWrite() {
+        Broker leader = start(12, 5);
+
+        leader.isDiskStalled = true;
+        cluster.propose(leader, GROUP, 1, "a");
+
+        awaitSuccessor(leader, GROUP, 3_500);
+    }
+
+    @Test
+    void diskStateOfAQuiescentFollowerReachesTheLeader() {
+        Broker leader = start(13, 5);
+
+        broker(2).store.log(GROUP).setDiskState(new DiskState(DiskState.Capacity.FULL, false, false));
+        cluster.runUntil(
+                "the leader knows", 1_000, () -> !peer(leader, broker(2)).mayLead());
+        awaitQuiescence();
+        broker(2).store.log(GROUP).setDiskState(DiskState.HEALTHY);
+
+        cluster.runUntil(
+                "the leader knows", 1_000, () -> peer(leader, broker(2)).mayLead());
+    }
+
+    /** The other groups keep both sessions alive, so only the pending withdrawals tell the leader that it is deposed. */
+    @Test
+    void deposedLeaderLosesItsLeaseWhileItsPingsAreAnswered() {
+        Broker leader = start(14, 2_000);
+        cluster.dropped =
+                message -> message.to().equals(leader.replica) && !(message.message() instanceof RaftMessage.Pong);
+        broker(2).running().onConnectionRefused(leader.id);
+        broker(3).running().onConnectionRefused(leader.id);
+        broker(2).running().prioritize(GROUP);
+        broker(3).running().prioritize(GROUP);
+
+        awaitSuccessor(leader, GROUP, 3_000);
+        cluster.run(1_000);
+
+        assertFalse(serves(leader, GROUP));
+    }
+
+    @Test
+    void delayedHeartbeatDoesNotEndQuiescence() {
+        Broker leader = start(15, 5);
+        int term = leader.listener(GROUP).group.status().term();
+
+        broker(2)
+                .running()
+                .onMessages(List.of(new GroupMessage(
+                        GROUP, leader.replica, broker(2).replica, new RaftMessage.Heartbeat(term, 1, 0))));
+        cluster.run(10);
+
+        assertTrue(isQuiescent(broker(2)));
+        assertSame(leader, cluster.leader(GROUP));
+    }
+
+    /** Without refused connections, stickiness makes leases exclusive. */
+    @Test
+    void leasesNeverOverlapALaterLeaderUnderRandomLoss() {
+        for (long seed = 1; seed <= Integer.getInteger("balsa.seeds", 10); seed++) {
+            start(seed, 6, (int) (1 + seed % 2));
+            Random random = new Random(seed);
+            for (int fault = 0; fault < 20; fault++) {
+                cluster.dropped = randomLoss(random);
+                cluster.brokers.forEach(broker -> broker.isPaused = random.nextInt(10) == 0);
+                for (int ms = random.nextInt(3_000); ms > 0; ms -= 5) {
+                    cluster.run(5);
+                    maybeWrite(random);
+                    for (GroupId group : groups) {
+                        checkLease(group, seed);
+                    }
+                }
+            }
+            cluster.dropped = message -> false;
+            cluster.brokers.forEach(broker -> broker.isPaused = false);
+            cluster.run(3_000);
+            awaitQuiescence();
+            groups.forEach(cluster::awaitLeader);
+        }
+    }
+
+    /** Drops some types of message on some links, so that pings and group messages often fare differently. */
+    private static Predicate<GroupMessage> randomLoss(Random random) {
+        int links = random.nextInt(3) == 0 ? 0 : random.nextInt(1 << 9);
+        boolean dropsPings = random.nextBoolean();
+        boolean dropsOthers = random.nextBoolean();
+        double share = random.nextBoolean() ? 1 : 0.7;
+        return message -> {
+            int link = 3 * (message.from().brokerId() - 1) + message.to().brokerId() - 1;
+            boolean isPing =
+                    message.message() instanceof RaftMessage.Ping || message.message() instanceof RaftMessage.Pong;
+            return (links >> link & 1) == 1 && (isPing ? dropsPings : dropsOthers) && random.nextDouble() < share;
+        };
+    }
+
+    private void maybeWrite(Random random) {
+        GroupId group = groups.get(random.nextInt(groups.size()));
+        Broker leader = random.nextInt(200) == 0 ? cluster.leader(group) : null;
+        if (leader != null) {
+            cluster.propose(leader, group, 1, "a");
+        }
+    }
+
+    private void checkLease(GroupId group, long seed) {
+        for (Broker holder : cluster.brokers) {
+            if (!serves(holder, group)) {
+                continue;
+            }
+            RaftStatus held = holder.listener(group).group.status();
+            for (Broker other : cluster.brokers) {
+                RaftStatus status = other.listener(group).group.status();
+                assertFalse(
+                        status.role() == Role.LEADER && status.term() > held.term(),
+                        () -> "seed " + seed + ": " + held + " holds the lease of " + group + " despite " + status);
+            }
+        }
+    }
+}

@@ -1,0 +1,65 @@
+package dev.balsa.simulation.invariant;
+
+import dev.balsa.raft.core.RaftStatus;
+import dev.balsa.raft.core.Role;
+import dev.balsa.simulation.cluster.RareState;
+import dev.balsa.simulation.cluster.SimContext;
+import dev.balsa.simulation.cluster.SimNode;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * I17: a read lease never starts after the election of a later leader, so a deposed leader serves reads for at most one
+ * election timeout. This holds at any clock rates, and after a refused connection has lifted stickiness.
+ */
+final class LeaseRenewal extends Invariant {
+    /** The first later leader that was elected while a node led {@code term}, and that node's tick at the time. */
+    private record Deposed(int term, int byNode, long tick) {}
+
+    private final SimContext context;
+    private final Map<Integer, SimNode> leaders = new TreeMap<>();
+    private final Map<Integer, Deposed> deposed = new TreeMap<>();
+
+    LeaseRenewal(SimContext context) {
+        super("I17");
+        this.context = context;
+    }
+
+    @Override
+    public void onTurn(Turn turn) {
+        SimNode node = turn.node();
+        RaftStatus status = turn.after();
+        if (status.role() != Role.LEADER) {
+            return;
+        }
+        if (turn.before().role() != Role.LEADER || turn.before().term() != status.term()) {
+            onElected(node, status.term());
+        }
+        if (node.isQuiescent() && status.quorumTick() > turn.before().quorumTick()) {
+            context.reached(RareState.LEASE_RENEWED_BY_PING);
+        }
+        Deposed by = deposed.get(node.number());
+        if (by != null && by.term() == status.term() && status.committedInTerm() && status.quorumTick() > by.tick()) {
+            throw violated("n" + node.number() + " renews its lease of term " + status.term() + " as of tick "
+                    + status.quorumTick() + ", but n" + by.byNode() + " replaced it at tick " + by.tick());
+        }
+    }
+
+    private void onElected(SimNode node, int term) {
+        deposed.remove(node.number());
+        leaders.put(node.number(), node);
+        for (SimNode other : leaders.values()) {
+            if (other.isLeader() && other.status().term() < term) {
+                deposed.putIfAbsent(
+                        other.number(),
+                        new Deposed(
+                                other.status().term(),
+                                node.number(),
+                                other.status().tick()));
+                if (other.isQuiescent()) {
+                    context.reached(RareState.QUIESCENT_LEADER_DEPOSED);
+                }
+            }
+        }
+    }
+}
