@@ -81,6 +81,10 @@ final class VerifyCommand implements Callable<Integer> {
         requireInRange("--seconds", seconds, 10, 86_400);
         requireInRange("--rate", rate, 1, 1_000);
         Set<LoadKind> kinds = load.kinds();
+        if (kinds.contains(LoadKind.KAFKA)) {
+            throw new CommandFailure(
+                    ExitCode.USAGE, "the kafka workload needs a temporary cluster", "balsa chaos run --load kafka");
+        }
         long chosenSeed = seed != null ? seed : ThreadLocalRandom.current().nextInt(1, Integer.MAX_VALUE);
         Map<String, String> client = connection.options();
         Path directory = (output != null ? output : Path.of("verify-" + chosenSeed)).toAbsolutePath();

@@ -45,6 +45,7 @@ public final class LabCluster implements AutoCloseable {
     private final Map<Integer, BrokerHost> hosts = new LinkedHashMap<>();
 
     private final Thread shutdownHook;
+    private boolean servesKafka;
 
     private LabCluster(LabSettings settings, BrokerNetwork network) {
         this.settings = settings;
@@ -118,6 +119,19 @@ public final class LabCluster implements AutoCloseable {
                 exits);
     }
 
+    /** Gives every broker a Kafka listener, from its next start. */
+    public void enableKafkaListeners() throws IOException {
+        servesKafka = true;
+        for (int id : hosts.keySet()) {
+            configure(id, Misconfiguration.NONE);
+        }
+    }
+
+    /** Returns the addresses of the listeners of {@link #enableKafkaListeners}. */
+    public String kafkaBootstrap() {
+        return hosts.keySet().stream().map(network::kafkaEndpoint).collect(Collectors.joining(","));
+    }
+
     /** Writes a broker's configuration file, which takes effect at its next start. */
     public void configure(int id, Misconfiguration mistake) throws IOException {
         int controllers = Math.min(CONTROLLERS, settings.brokers());
@@ -127,6 +141,9 @@ public final class LabCluster implements AutoCloseable {
                 "log.dir=" + host(id).disk().data()));
         mistake.options(id, controllers, network::endpoint, network::peerEndpoint)
                 .forEach((key, value) -> lines.add(key + "=" + value));
+        if (servesKafka) {
+            lines.add("kafka.listener=" + network.kafkaEndpoint(id));
+        }
         lines.addAll(settings.configs());
         host(id).writeConfig(lines, mistake != Misconfiguration.NONE);
     }

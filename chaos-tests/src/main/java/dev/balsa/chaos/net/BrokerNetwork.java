@@ -11,6 +11,9 @@ public interface BrokerNetwork extends AutoCloseable {
     /** Returns the broker's peer listener as {@code host:port}. */
     String peerEndpoint(int broker);
 
+    /** Returns the address for the broker's Kafka listener as {@code host:port}. */
+    String kafkaEndpoint(int broker);
+
     /** Returns the prefix of the broker's command line. */
     List<String> launcher(int broker);
 

@@ -10,6 +10,7 @@ import java.util.concurrent.ThreadLocalRandom;
 /** Loopback ports, for machines without network namespaces. Supports no network faults. */
 public final class Loopback implements BrokerNetwork {
     private static final int PEER_PORT_DISTANCE = 100;
+    private static final int KAFKA_PORT_DISTANCE = 300;
     private static final int MAX_ATTEMPTS = 100;
 
     // Below the ephemeral range, so that no outgoing connection takes the port of a stopped broker.
@@ -34,6 +35,7 @@ public final class Loopback implements BrokerNetwork {
                 for (int port = firstPort; port < firstPort + brokers; port++) {
                     new ServerSocket(port, 1, InetAddress.getLoopbackAddress()).close();
                     new ServerSocket(port + PEER_PORT_DISTANCE, 1, InetAddress.getLoopbackAddress()).close();
+                    new ServerSocket(port + KAFKA_PORT_DISTANCE, 1, InetAddress.getLoopbackAddress()).close();
                 }
                 return new Loopback(firstPort);
             } catch (BindException inUse) {
@@ -52,6 +54,11 @@ public final class Loopback implements BrokerNetwork {
     @Override
     public String peerEndpoint(int broker) {
         return "127.0.0.1:" + (firstPort + PEER_PORT_DISTANCE + broker - 1);
+    }
+
+    @Override
+    public String kafkaEndpoint(int broker) {
+        return "127.0.0.1:" + (firstPort + KAFKA_PORT_DISTANCE + broker - 1);
     }
 
     @Override

@@ -23,6 +23,7 @@ public final class NetworkLab implements BrokerNetwork {
     private static final int MAX_LAB = 250;
     private static final int PORT = 9092;
     private static final int PEER_PORT = 9192;
+    private static final int KAFKA_PORT = 9392;
 
     private final String name;
     private final String prefix;
@@ -87,6 +88,11 @@ public final class NetworkLab implements BrokerNetwork {
     @Override
     public String peerEndpoint(int broker) {
         return prefix + broker + ":" + PEER_PORT;
+    }
+
+    @Override
+    public String kafkaEndpoint(int broker) {
+        return prefix + broker + ":" + KAFKA_PORT;
     }
 
     @Override

@@ -11,6 +11,7 @@ import dev.balsa.chaos.nemesis.Nemesis;
 import dev.balsa.chaos.nemesis.PlanTime;
 import dev.balsa.chaos.plan.PlanText;
 import dev.balsa.chaos.workload.Load;
+import dev.balsa.chaos.workload.LoadKind;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.NewTopic;
 import dev.balsa.client.admin.ReplicaDescription;
@@ -85,12 +86,16 @@ public final class ChaosRun {
 
     private void run(LabCluster cluster, HistoryWriter history) throws IOException, InterruptedException {
         progress.accept("starting " + options.lab().brokers() + " brokers");
+        if (options.loads().contains(LoadKind.KAFKA)) {
+            cluster.enableKafkaListeners();
+        }
         BootstrapCrashes.start(cluster, options.plan(), history);
         cluster.awaitHealth(START_TIMEOUT_MS);
         try (ElectionWatch elections = new ElectionWatch(history, cluster.hosts(), createTopic(cluster));
                 Load load = new Load(
                         options.loads(),
                         cluster.bootstrap(),
+                        cluster.kafkaBootstrap(),
                         history,
                         RunOptions.TOPIC,
                         options.partitions(),

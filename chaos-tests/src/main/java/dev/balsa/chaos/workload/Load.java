@@ -29,6 +29,8 @@ public final class Load implements AutoCloseable {
             new Sender.Style(AckLevel.ALL, false, 1),
             new Sender.Style(AckLevel.LEADER, false, 2),
             new Sender.Style(AckLevel.NONE, false, 2));
+    private static final List<String> COMPRESSIONS = List.of("none", "gzip", "snappy", "lz4", "zstd");
+    private static final int KAFKA_MEMBERS = 2;
     private static final int MEMBERS = 3;
     private static final int SESSION_MS = 6_000;
     private static final int READERS = 2;
@@ -43,6 +45,7 @@ public final class Load implements AutoCloseable {
     private static final String SETUP_TIMEOUT_MS = "30000";
 
     private final String bootstrap;
+    private final String kafkaBootstrap;
     private final HistoryWriter history;
     private final WorkloadContext context;
     private final Set<LoadKind> kinds;
@@ -53,11 +56,7 @@ public final class Load implements AutoCloseable {
     /** Clients worth crashing: producers and partition owners. */
     private final List<ClientRunner> crashTargets = new ArrayList<>();
 
-    /**
-     * @param topic an existing topic with {@code partitionCount} partitions
-     * @param sendsPerSecond rate of each sender
-     * @param group the consumer group id
-     */
+    /** Creates workloads that need no Kafka listener. */
     public Load(
             Set<LoadKind> kinds,
             String bootstrap,
@@ -66,8 +65,27 @@ public final class Load implements AutoCloseable {
             int partitionCount,
             int sendsPerSecond,
             String group) {
+        this(kinds, bootstrap, "", history, topic, partitionCount, sendsPerSecond, group);
+    }
+
+    /**
+     * @param kafkaBootstrap the Kafka listeners, for {@link LoadKind#KAFKA}
+     * @param topic an existing topic with {@code partitionCount} partitions
+     * @param sendsPerSecond rate of each sender
+     * @param group the consumer group id
+     */
+    public Load(
+            Set<LoadKind> kinds,
+            String bootstrap,
+            String kafkaBootstrap,
+            HistoryWriter history,
+            String topic,
+            int partitionCount,
+            int sendsPerSecond,
+            String group) {
         this.kinds = Set.copyOf(kinds);
         this.bootstrap = bootstrap;
+        this.kafkaBootstrap = kafkaBootstrap;
         this.history = history;
         this.context = WorkloadContext.of(history, topic, partitionCount, group);
         for (LoadKind kind : LoadKind.values()) {
@@ -122,6 +140,7 @@ public final class Load implements AutoCloseable {
                 other(kind, READS_PER_SECOND, process -> new Reader(process, history, bootstrap, context.partitions()));
                 other(kind, 1, raw(process -> new EndOffsetPoller(process, context)));
             }
+            case KAFKA -> kafka(sendsPerSecond);
             case MOVES -> other(kind, MOVES_PER_SECOND, process -> new Reassigner(process, context, admin()));
             case TRANSACTIONS -> transactions(sendsPerSecond);
         }
@@ -138,6 +157,36 @@ public final class Load implements AutoCloseable {
         if (!kinds.contains(LoadKind.MIXED) && !kinds.contains(LoadKind.RAW)) {
             // Plain records between those of transactions.
             sender(kind, sendsPerSecond, raw(process -> new RawSender(process, context, AckLevel.ALL)));
+        }
+    }
+
+    private void kafka(int sendsPerSecond) {
+        LoadKind kind = LoadKind.KAFKA;
+        KafkaClients clients = new KafkaClients(kafkaBootstrap, context);
+        for (TopicPartition partition : context.partitions()) {
+            String compression = COMPRESSIONS.get(partition.partition() % COMPRESSIONS.size());
+            sender(
+                    kind,
+                    sendsPerSecond,
+                    process -> new KafkaSender(process, clients, List.of(partition), AckLevel.ALL, compression));
+        }
+        sender(
+                kind,
+                sendsPerSecond,
+                process -> new KafkaSender(process, clients, context.partitions(), AckLevel.LEADER, "none"));
+        String transactionalId = new TransactionLoad(context.group()).kafkaId();
+        sender(
+                kind,
+                Math.ceilDiv(sendsPerSecond, SENDS_PER_TRANSACTION),
+                process -> new KafkaTransactor(process, clients, transactionalId));
+        other(kind, READS_PER_SECOND, process -> new KafkaReader(process, clients, false));
+        other(kind, READS_PER_SECOND, process -> new KafkaReader(process, clients, true));
+        for (KafkaMember.Protocol protocol : KafkaMember.Protocol.values()) {
+            for (int i = 0; i < KAFKA_MEMBERS; i++) {
+                crashTargets.add(
+                        other(kind, QUERIES_PER_SECOND, process -> new KafkaMember(process, clients, protocol)));
+            }
+            other(kind, 1, process -> inspector(process, protocol.group(context.group())));
         }
     }
 
@@ -232,7 +281,7 @@ public final class Load implements AutoCloseable {
         for (TopicPartition partition : context.partitions()) {
             readAll(partition, System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs));
         }
-        if (kinds.contains(LoadKind.TRANSACTIONS)) {
+        if (kinds.contains(LoadKind.TRANSACTIONS) || kinds.contains(LoadKind.KAFKA)) {
             readCommitted(TimeUnit.MILLISECONDS.toNanos(timeoutMs));
         }
     }

@@ -1,5 +1,6 @@
 package dev.balsa.chaos.workload;
 
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
@@ -18,6 +19,7 @@ public enum LoadKind {
     ADMIN("topics created, expanded, altered and deleted, and described after each step"),
     MEMBERSHIP("drains, controller changes, throttled rebalances and changes of the replication factor; not a default"),
     IDLE("one write every few seconds to each of many partitions, which quiesce in between; not a default"),
+    KAFKA("producers, consumers, transactions and groups of every protocol, using kafka-clients; not a default"),
     MOVES("leadership transfers and partition reassignments under load"),
     TRANSACTIONS(
             "transactions that commit, abort, time out and are fenced, with late requests, and read_committed consumers");
@@ -40,17 +42,26 @@ public enum LoadKind {
 
     /** Returns the consumer groups whose coordinators these workloads use. */
     public static List<String> groups(Set<LoadKind> kinds, String group) {
-        return kinds.contains(MIXED) ? List.of(group) : List.of();
+        List<String> groups = new ArrayList<>(kinds.contains(MIXED) ? List.of(group) : List.of());
+        if (kinds.contains(KAFKA)) {
+            Arrays.stream(KafkaMember.Protocol.values()).forEach(protocol -> groups.add(protocol.group(group)));
+        }
+        return groups;
     }
 
     /** Returns the transactional ids that these workloads use throughout a run. */
     public static List<String> transactionalIds(Set<LoadKind> kinds, String group) {
-        return kinds.contains(TRANSACTIONS) ? new TransactionLoad(group).ids() : List.of();
+        TransactionLoad load = new TransactionLoad(group);
+        List<String> ids = new ArrayList<>(kinds.contains(TRANSACTIONS) ? load.ids() : List.of());
+        if (kinds.contains(KAFKA)) {
+            ids.add(load.kafkaId());
+        }
+        return ids;
     }
 
-    /** Returns the default workloads: all that keep the partitions busy and leave brokers, controllers and other topics as they are. */
+    /** Returns the default workloads: all that need no Kafka listener, keep the partitions busy, and leave brokers, controllers and other topics as they are. */
     public static Set<LoadKind> all() {
-        return EnumSet.complementOf(EnumSet.of(MEMBERSHIP, IDLE));
+        return EnumSet.complementOf(EnumSet.of(MEMBERSHIP, IDLE, KAFKA));
     }
 
     public static Optional<LoadKind> ofText(String text) {

@@ -30,6 +30,11 @@ public record TransactionLoad(String prefix) {
         return prefix + "-txn-library";
     }
 
+    /** Returns the id of the producer that uses kafka-clients. It commits no offsets. */
+    String kafkaId() {
+        return prefix + "-txn-kafka";
+    }
+
     /** Returns the ids of the {@link #producers}. */
     public List<String> rawIds() {
         return Stream.concat(interactiveIds().stream(), Stream.of(atomicId())).toList();

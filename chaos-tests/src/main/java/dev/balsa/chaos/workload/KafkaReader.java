@@ -1,0 +1,50 @@
+package dev.balsa.chaos.workload;
+
+import dev.balsa.chaos.history.HistoryEvent;
+import dev.balsa.chaos.history.Request;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.consumer.CloseOptions;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.TopicPartition;
+
+/** Reads all partitions from the beginning with kafka-clients, without a group. */
+final class KafkaReader implements Client {
+    private final int process;
+    private final KafkaClients clients;
+    private final boolean readCommitted;
+    private final KafkaConsumer<byte[], byte[]> consumer;
+
+    KafkaReader(int process, KafkaClients clients, boolean readCommitted) {
+        this.process = process;
+        this.clients = clients;
+        this.readCommitted = readCommitted;
+        this.consumer = clients.consumer(
+                process, Map.of("isolation.level", readCommitted ? "read_committed" : "read_uncommitted"));
+        List<TopicPartition> partitions = clients.context().partitions().stream()
+                .map(partition -> new TopicPartition(partition.topic(), partition.partition()))
+                .toList();
+        clients.context()
+                .history()
+                .event(new HistoryEvent.Assigned(
+                        process,
+                        partitions.stream().map(TopicPartition::toString).toList()));
+        consumer.assign(partitions);
+    }
+
+    @Override
+    public void act() {
+        clients.poll(process, consumer, new Request.Poll(null, readCommitted, Request.NO_TRANSACTION));
+    }
+
+    @Override
+    public void crash() {
+        close();
+    }
+
+    @Override
+    public void close() {
+        consumer.close(CloseOptions.timeout(Duration.ZERO));
+    }
+}

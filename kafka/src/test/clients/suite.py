@@ -1,0 +1,304 @@
+"""Runs Kafka's clients and tools against Balsa. Started by ./check with: CLIENTS_DIRECTORY WORK_DIRECTORY [PART...]
+
+Each echo client takes BOOTSTRAP TOPIC NAME. It produces the lines of its input, "key<TAB>value", with the header
+source=NAME. It consumes the topic in the group NAME, and prints partition, offset, timestamp, key, value and headers.
+At the end of its input it closes. All settings are the library's defaults, except that it starts at the earliest offset.
+"""
+
+import itertools
+import json
+import os
+import re
+import signal
+import sys
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from confluent_kafka.admin import AdminClient, NewTopic
+from harness import ROOT, Cluster, Failure, Program, check
+
+HERE = Path(__file__).resolve().parent
+CLIENTS, WORK = Path(sys.argv[1]), Path(sys.argv[2])
+JDK = Path(os.environ["JAVA_HOME"], "bin") if "JAVA_HOME" in os.environ else Path()
+KAFKA_4 = (CLIENTS / "kafka-tools-4.4.0.classpath").read_text()
+KAFKA_3 = (CLIENTS / "kafka-clients-3.9.1.classpath").read_text()
+cluster = Cluster(WORK)
+
+
+def java(name, class_path, *arguments):
+    return Program(
+        name, JDK / "java", "-XX:+UseSerialGC", "-Xmx256m", "--enable-native-access=ALL-UNNAMED",
+        "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-cp", f"{WORK / 'classes'}:{class_path}", *arguments)
+
+
+def javac(class_path, *sources):
+    Program("javac", JDK / "javac", "-J-XX:TieredStopAtLevel=1", "-proc:none", "-cp", class_path, "-d", WORK / "classes", *sources).finish()
+
+
+def tool(name, *arguments):
+    return java(name, KAFKA_4, "org.apache.kafka.tools." + name, *arguments)
+
+
+def kcat(*arguments):
+    return Program("kcat", "kcat", "-b", cluster.kafka, *arguments)
+
+
+def create_topic(name, partitions):
+    admin = AdminClient({"bootstrap.servers": cluster.kafka})
+    admin.create_topics([NewTopic(name, partitions, 3)])[name].result()
+    cluster.leaders(name)
+
+
+def read_natively(topic, template, *options):
+    return cluster.balsa("consume", topic, "--from", "earliest", "--until-end", "--format", template + r"\n", *options).finish()
+
+
+class Writer(threading.Thread):
+    """Feeds numbered records to every producer until it is stopped."""
+
+    def __init__(self, producers):
+        super().__init__(daemon=True)
+        self.producers = producers
+        self.count = 0
+        self.stopping = threading.Event()
+
+    @staticmethod
+    def record(name, number):
+        return f"{name}:{number}", f"größe 🪵 {number} " + "x" * (number % 200)
+
+    def run(self):
+        while not self.stopping.wait(0.1):
+            for name, producer in self.producers.items():
+                producer.write(["\t".join(self.record(name, self.count))])
+            self.count += 1
+
+
+def clients():
+    """Every client writes to one topic and reads all of it, while a leader that is also their coordinator is killed."""
+    topic = "shared"
+    create_topic(topic, 6)
+    javac(KAFKA_3, HERE / "Echo.java")
+    os.environ["NODE_PATH"] = str(CLIENTS / "js" / "node_modules")
+    consumers = {
+        name: java(name, class_path, "Echo", cluster.kafka, topic, name, *options)
+        for name, class_path, options in (
+            ("java-4.4", KAFKA_4, []), ("java-4.4-kip-848", KAFKA_4, ["group.protocol", "consumer"]), ("java-3.9", KAFKA_3, []))}
+    for name in ("confluent-kafka", "confluent-kafka-kip-848", "kafka-python"):
+        consumers[name] = Program(name, sys.executable, HERE / "echo.py", cluster.kafka, topic, name)
+    consumers["kafkajs"] = Program("kafkajs", "node", HERE / "echo.js", cluster.kafka, topic, "kafkajs")
+    producers = dict(consumers)
+    # Without -E, kcat exits as soon as any connection breaks.
+    consumers["kcat"] = kcat("-G", "kcat", "-X", "auto.offset.reset=earliest", "-E", "-u", "-f", r"%p\t%o\t%T\t%k\t%s\t%h\n", topic)
+    producers["kcat"] = kcat("-P", "-E", "-t", topic, "-K", r"\t", "-H", "source=kcat")
+    producers["grpc"] = cluster.balsa("produce", topic, "--key-separator", "\t")
+
+    def keys(consumer):
+        return {line.split("\t")[3] for line in list(consumer.lines)}
+
+    def await_records(number):
+        """Waits until every consumer has a record with at least this number from every producer."""
+        for consumer in consumers.values():
+            consumer.until(f"it read record {number} of every producer", lambda: set(producers) == {
+                key.split(":")[0] for key in keys(consumer) if int(key.split(":")[1]) >= number})
+
+    writer = Writer(producers)
+    writer.start()
+    await_records(10)
+    victim = cluster.leaders("__groups")[0]
+    if victim not in cluster.leaders(topic):
+        cluster.balsa("partition", "transfer-leader", topic, 0, "--to", victim).finish()
+    cluster.kill(victim)
+    await_records(writer.count + 10)
+    recovered = writer.count
+    await_records(recovered + 10)
+    writer.stopping.set()
+    writer.join()
+    producers["kcat"].finish()
+    producers["grpc"].finish()
+
+    # Only kafka-python defaults to acks=1, which may lose records in a failover.
+    required = {
+        Writer.record(name, number)[0]
+        for name, number in itertools.product(producers, range(writer.count))
+        if name != "kafka-python" or number >= recovered}
+    for consumer in consumers.values():
+        consumer.until("it read every record", lambda: required <= keys(consumer))
+
+    log = set(read_natively(topic, r"%p\t%o\t%T\t%k\t%v"))
+    expected = set()
+    for line in log:
+        key, value = line.split("\t")[3:]
+        name, number = key.split(":")
+        check((key, value) == Writer.record(name, int(number)), f"gRPC returned a record that was not written: {line}")
+        expected.add(line + ("\t" if name == "grpc" else f"\tsource={name}"))
+    for consumer in consumers.values():
+        consumer.until("it read the whole log", lambda: len(set(consumer.lines)) >= len(expected))
+        different = set(consumer.lines) ^ expected
+        check(not different, f"{consumer.name} and gRPC differ in {sorted(different)[:4]}")
+
+    listed = {group["name"]: group for group in json.loads("".join(cluster.balsa("group", "list", "-o", "json").finish()))}
+    for name in consumers:
+        check(listed[name]["protocol_type"] == ("" if name.endswith("kip-848") else "consumer"), f"unexpected listing {listed[name]}")
+    with ThreadPoolExecutor(len(consumers)) as pool:
+        list(pool.map(lambda name: consumers[name].finish(terminate=name == "kcat"), consumers))
+    cluster.restart_killed()
+    rows = describe_groups("--all-groups")
+    for name in consumers:
+        committed = sum(int(row["CURRENT-OFFSET"]) for row in rows if row["GROUP"] == name)
+        check(committed == len(log), f"{name} committed {committed} of {len(log)} records")
+    return f"{len(consumers)} clients and gRPC agree on {len(log)} records"
+
+
+def group_command(*arguments):
+    return tool("consumer.group.ConsumerGroupCommand", "--bootstrap-server", cluster.kafka, "--timeout", 60000, *arguments).finish()
+
+
+def describe_groups(*arguments):
+    lines = [line.split() for line in group_command("--describe", *arguments) if line.strip()]
+    header = next(line for line in lines if line[0] == "GROUP")
+    return [dict(zip(header, line)) for line in lines if len(line) == len(header) and line != header]
+
+
+def verifiable():
+    """VerifiableProducer, VerifiableConsumer and TransactionalMessageCopier, while each coordinator is killed once."""
+    for topic, partitions in (("verifiable", 3), ("input", 1), ("output", 3)):
+        create_topic(topic, partitions)
+    server = ["--bootstrap-server", cluster.kafka, "--topic", "verifiable"]
+    producer = tool("VerifiableProducer", *server, "--throughput", 100, "--acks", -1)
+    consumer = tool("VerifiableConsumer", *server, "--group-id", "verifiable", "--verbose")
+
+    def values(program, name):
+        return {event["value"] for event in program.events() if event["name"] == name}
+
+    consumer.until("it read a record", lambda: values(consumer, "record_data"))
+    inputs = []
+    for coordinator in ("__transactions", "__groups"):
+        batch = [str(len(inputs) + number) for number in range(1500)]
+        inputs += batch
+        kcat("-P", "-t", "input").write(batch).finish()
+        copier = tool(
+            "TransactionalMessageCopier", "--broker-list", cluster.kafka, "--input-topic", "input", "--input-partition", 0,
+            "--output-topic", "output", "--consumer-group", "copier", "--transactional-id", "copier", "--transaction-size", 25,
+            "--enable-random-aborts", "--group-mode", "--use-group-metadata")
+        copier.until("it committed", lambda: any(event["totalProcessed"] > 0 for event in copier.events()))
+        # Pausing the copier ensures that it still has work when the broker dies.
+        copier.process.send_signal(signal.SIGSTOP)
+        cluster.kill(cluster.leaders(coordinator)[0])
+        copier.process.send_signal(signal.SIGCONT)
+        copier.finish()
+        cluster.restart_killed()
+    copied = read_natively("output", "%v", "--isolation-level", "read_committed")
+    check(sorted(copied) == sorted(inputs), f"the copier turned {len(inputs)} records into {len(copied)}, {len(set(copied))} of them distinct")
+    check(sorted(kcat("-C", "-t", "output", "-e", "-q").finish()) == sorted(inputs), "kcat and gRPC differ in the committed output")
+    aborted = len(read_natively("output", "%v", "--isolation-level", "read_uncommitted")) - len(copied)
+    check(aborted > 0, "no transaction was aborted")
+
+    before = len(values(producer, "producer_send_success"))
+    producer.until("it wrote again", lambda: len(values(producer, "producer_send_success")) > before)
+    producer.finish(terminate=True)
+    acknowledged = values(producer, "producer_send_success")
+    consumer.until("it read every acknowledged record", lambda: acknowledged <= values(consumer, "record_data"))
+    members = describe_groups("--group", "verifiable")
+    check(len(members) == 3 and all(row["CONSUMER-ID"] != "-" for row in members), f"unexpected description {members}")
+    consumer.finish(terminate=True)
+    check(any(event["name"] == "offsets_committed" and event["success"] for event in consumer.events()), "VerifiableConsumer never committed")
+    return f"{len(acknowledged)} acknowledged records read; {len(copied)} copied exactly once, {aborted} aborted"
+
+
+def tools():
+    """ClientCompatibilityTest, TopicCommand and ConsumerGroupCommand."""
+
+    def compatibility():
+        create_topic("compatibility", 1)
+        output = tool(
+            "ClientCompatibilityTest", "--bootstrap-server", cluster.kafka, "--topic", "compatibility", "--num-cluster-nodes", 3,
+            "--offsets-for-times-supported", "true", "--cluster-id-supported", "true", "--expect-record-too-large-exception", "false",
+            "--create-topics-supported", "true", "--describe-acls-supported", "true", "--describe-configs-supported", "true",
+            "--idempotent-producer-supported", "true").finish()
+        check("SUCCESS." in output, f"ClientCompatibilityTest printed {output}")
+
+    def topic_command(*arguments):
+        return "\n".join(tool("TopicCommand", "--bootstrap-server", cluster.kafka, *arguments).finish())
+
+    def topics():
+        topic_command("--create", "--topic", "managed", "--partitions", 2, "--replication-factor", 3, "--config", "retention.ms=3600000")
+        topic_command("--alter", "--topic", "managed", "--partitions", 3)
+        described = topic_command("--describe", "--topic", "managed")
+        check(re.search(r"PartitionCount: 3\s+ReplicationFactor: 3.*retention.ms=3600000", described), f"unexpected description {described}")
+        topic_command("--delete", "--topic", "managed")
+        check("managed" not in topic_command("--list").split(), "the deleted topic is listed")
+
+    def groups():
+        create_topic("reset", 1)
+        kcat("-P", "-t", "reset").write("abcde").finish()
+        group_command("--reset-offsets", "--group", "reset", "--topic", "reset", "--to-offset", 2, "--execute")
+        rows = describe_groups("--group", "reset")
+        check([(row["CURRENT-OFFSET"], row["LAG"]) for row in rows] == [("2", "3")], f"unexpected description {rows}")
+        check("reset" in group_command("--list"), "the group is not listed")
+        deleted = "".join(group_command("--delete", "--group", "reset"))
+        check("was successful" in deleted, f"unexpected result {deleted}")
+
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(lambda part: part(), (compatibility, topics, groups)))
+    return "passed"
+
+
+# Ports the examples to kafka-clients, in this order.
+RENAMES = [
+    (r"import dev\.balsa\.client\.BalsaException;\n", ""),
+    (r"failure instanceof BalsaException e && e\.definitelyNotWritten\(\)", "false"),
+    (r"dev\.balsa\.client\.(ClientTimeout|TransactionAbortable)", r"org.apache.kafka.common.errors.\1"),
+    (r"dev\.balsa\.client\.(consumer|producer)", r"org.apache.kafka.clients.\1"),
+    (r"dev\.balsa\.client", "org.apache.kafka.common"),
+    (r"ClientTimeoutException", "TimeoutException"),
+    (r"Balsa(Consumer|Producer)", r"Kafka\1"),
+    (r"Map<String, String> options", "Map<String, Object> options"),
+]
+
+
+def examples():
+    """The programs of examples/java, with kafka-clients in place of Balsa's client."""
+    sources = []
+    for example in (ROOT / "examples" / "java").glob("*.java"):
+        text = example.read_text()
+        for pattern, replacement in RENAMES:
+            text = re.sub(pattern, replacement, text)
+        sources.append(WORK / example.name)
+        sources[-1].write_text(text)
+    javac(KAFKA_4, *sources)
+    create_topic("examples", 4)
+    create_topic("upper-case", 4)
+
+    def run(expected, names, *arguments):
+        for program in [java(name, KAFKA_4, name, cluster.kafka, "examples", *arguments) for name in names]:
+            check(expected in "".join(program.finish()), f"{program.name} did not print '{expected}'{program.tail()}")
+
+    run(" 100 records", ["FireAndForgetProducer", "SynchronousProducer", "AsynchronousProducer"])
+    run("read 300 records", ["AutoCommitConsumer", "SynchronousCommitConsumer", "AsynchronousCommitConsumer"], 300)
+    run("both together read", ["SharedGroup"], 300)
+    run("", ["ConsumeTransformProduce"], "upper-case", "upper-case-1", "--until-end")
+    copied = read_natively("upper-case", "%v", "--isolation-level", "read_committed")
+    check(len(set(copied)) == len(copied) == 300, f"ConsumeTransformProduce wrote {len(copied)} of 300 records")
+    return f"{len(sources)} programs passed"
+
+
+def main():
+    parts = {part.__name__: part for part in (clients, verifiable, tools, examples)}
+    names = sys.argv[3:] or list(parts)
+    if not set(names) <= set(parts):
+        sys.exit(f"error: the parts are {', '.join(parts)}")
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
+    try:
+        cluster.start()
+        for name in names:
+            started = time.monotonic()
+            print(f"{name}: {parts[name]()} ({time.monotonic() - started:.0f} s)", flush=True)
+    except Failure as failure:
+        sys.exit("\n".join([f"error: {failure}", *cluster.warnings()]))
+    finally:
+        cluster.stop()
+
+
+main()
