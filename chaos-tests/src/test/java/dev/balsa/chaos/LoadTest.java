@@ -14,6 +14,7 @@ import dev.balsa.chaos.history.HistoryFile;
 import dev.balsa.chaos.history.HistoryHeader;
 import dev.balsa.chaos.history.HistoryWriter;
 import dev.balsa.chaos.history.Request;
+import dev.balsa.chaos.workload.Bootstrap;
 import dev.balsa.chaos.workload.Load;
 import dev.balsa.chaos.workload.LoadKind;
 import java.io.IOException;
@@ -21,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -83,7 +85,14 @@ class LoadTest {
     }
 
     private static void run(ProcessCluster cluster, HistoryWriter history, Path file) throws Exception {
-        try (Load load = new Load(LoadKind.all(), cluster.bootstrap(), history, "load", PARTITIONS, 20, "load-group")) {
+        try (Load load = new Load(
+                LoadKind.all(),
+                new Bootstrap(cluster.bootstrap(), Map.of()),
+                history,
+                "load",
+                PARTITIONS,
+                20,
+                "load-group")) {
             history.event(new HistoryEvent.PhaseBegan(Phase.QUIET));
             load.start();
             long startNanos = System.nanoTime();

@@ -67,7 +67,7 @@ public final class Connection {
     }
 
     /** The default profile's credentials must not be sent to another cluster. */
-    private static boolean appliesTo(Profile profile, String servers) {
+    static boolean appliesTo(Profile profile, String servers) {
         String own = profile.bootstrap();
         return own == null || addresses(own).containsAll(addresses(servers));
     }

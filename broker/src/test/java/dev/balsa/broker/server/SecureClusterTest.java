@@ -18,6 +18,7 @@ import dev.balsa.client.AuthenticationException;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.NewTopic;
+import dev.balsa.client.config.ConfigException;
 import dev.balsa.client.consumer.BalsaConsumer;
 import dev.balsa.client.net.ClientSecurity;
 import dev.balsa.client.producer.BalsaProducer;
@@ -41,12 +42,14 @@ import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.security.GeneralSecurityException;
+import java.security.KeyStore;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
@@ -204,6 +207,78 @@ class SecureClusterTest {
                 Status.Code.UNAVAILABLE,
                 metadataStatus(
                         "localhost:" + brokers.clientPort(1), with(anyHost, "ssl.ca.location", other.toString())));
+    }
+
+    @Test
+    void kafkasKeystoreOptionsWork() throws Exception {
+        TlsIdentity identity = TlsIdentity.read(alice.certificate(), alice.key());
+        KeyStore store = KeyStore.getInstance("PKCS12");
+        store.load(null, null);
+        store.setKeyEntry(
+                "alice",
+                identity.key(),
+                "s3cret".toCharArray(),
+                identity.chain().toArray(X509Certificate[]::new));
+        store.setCertificateEntry("ca", Pem.read(trusted).certificates().getFirst());
+        Path file = file("");
+        try (OutputStream out = Files.newOutputStream(file)) {
+            store.store(out, "s3cret".toCharArray());
+        }
+        Map<String, String> stores = Map.of(
+                "security.protocol", "SSL",
+                "ssl.keystore.location", file.toString(),
+                "ssl.keystore.password", "s3cret",
+                "ssl.truststore.location", file.toString(),
+                "ssl.truststore.password", "s3cret",
+                "ssl.enabled.protocols", "TLSv1.2");
+        Map<String, String> inline = Map.of(
+                "security.protocol", "SSL",
+                "ssl.keystore.type", "PEM",
+                "ssl.keystore.certificate.chain", Files.readString(alice.certificate()),
+                "ssl.keystore.key", Files.readString(alice.key()).replace('\n', ' '),
+                "ssl.truststore.certificates", Files.readString(trusted));
+        String endpoint = "127.0.0.1:" + brokers.clientPort(1);
+        assertEquals(Status.Code.OK, metadataStatus(endpoint, stores));
+        assertEquals(Status.Code.OK, metadataStatus(endpoint, inline));
+        ConfigException error = assertThrows(
+                ConfigException.class, () -> ClientSecurity.of(with(stores, "ssl.keystore.password", "guess")));
+        assertFalse(String.valueOf(error.getMessage()).contains("guess"), error::getMessage);
+    }
+
+    @Test
+    void aClientPicksUpItsRenewedCertificate() throws IOException {
+        Issued files = ca.issue("renewed", List.of(), Instant.now().minusSeconds(60));
+        try (BalsaAdmin admin = new BalsaAdmin(certificate(files))) {
+            assertThrows(AuthenticationException.class, admin::listTopics);
+            ca.issue("renewed", List.of(), LATER);
+            await().atMost(WAIT).ignoreException(AuthenticationException.class).untilAsserted(admin::listTopics);
+        }
+    }
+
+    @Test
+    void theConnectionLimitIsReportedInsideTls() throws Exception {
+        try (LocalBrokers limited = new LocalBrokers(directory.resolve("limited"), 1, 1)
+                .option("ssl.certificate.location", brokerFiles.certificate().toString())
+                .option("ssl.key.location", brokerFiles.key().toString())
+                .option("peer.ssl.ca.location", trusted.toString())
+                .option("max.connections", "1")) {
+            limited.start(1);
+            String endpoint = "127.0.0.1:" + limited.clientPort(1);
+            ManagedChannel first = channel(endpoint, tls());
+            try {
+                getMetadata(first);
+                // On a busy machine the broker may close the connection before the handshake ends.
+                await().atMost(WAIT).untilAsserted(() -> {
+                    ManagedChannel second = channel(endpoint, tls());
+                    StatusRuntimeException error =
+                            assertThrows(StatusRuntimeException.class, () -> getMetadata(second));
+                    second.shutdownNow();
+                    assertTrue(String.valueOf(error.getMessage()).contains("raise max.connections"), error::toString);
+                });
+            } finally {
+                first.shutdownNow();
+            }
+        }
     }
 
     @Test

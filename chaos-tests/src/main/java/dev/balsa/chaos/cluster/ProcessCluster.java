@@ -1,6 +1,7 @@
 package dev.balsa.chaos.cluster;
 
 import dev.balsa.broker.config.PortBlock;
+import dev.balsa.cli.local.LocalSecurity;
 import dev.balsa.cli.local.PidFile;
 import java.io.IOException;
 import java.io.InputStream;
@@ -11,6 +12,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -36,6 +38,7 @@ public final class ProcessCluster implements AutoCloseable {
     private final PortBlock ports;
     private final List<String> configs;
     private final Thread shutdownHook;
+    private volatile boolean isSecure;
 
     private ProcessCluster(Path home, int brokers, PortBlock ports, List<String> configs) {
         this.home = home;
@@ -63,6 +66,20 @@ public final class ProcessCluster implements AutoCloseable {
         return cluster;
     }
 
+    /** Makes the first {@link #up} create the cluster with {@code --secure}. */
+    public ProcessCluster secure() {
+        isSecure = true;
+        return this;
+    }
+
+    /** Returns {@code bootstrap.servers} and, for a secure cluster, the options that log in as the administrator. */
+    public Map<String, String> clientOptions() {
+        Map<String, String> options =
+                new HashMap<>(isSecure ? new LocalSecurity(directory()).adminOptions() : Map.of());
+        options.put("bootstrap.servers", bootstrap());
+        return options;
+    }
+
     /** Starts all brokers that are not running and waits until they are ready. */
     public CommandResult up() throws IOException {
         List<String> arguments = new ArrayList<>(List.of(
@@ -73,6 +90,9 @@ public final class ProcessCluster implements AutoCloseable {
                 directory().toString()));
         if (!Files.exists(directory().resolve("cluster.properties"))) {
             arguments.addAll(List.of("--port", Integer.toString(ports.first())));
+        }
+        if (isSecure) {
+            arguments.add("--secure");
         }
         if (configs.stream().noneMatch(config -> config.startsWith(AUTO_CREATE_TOPICS))) {
             arguments.addAll(List.of("--config", AUTO_CREATE_TOPICS + false));

@@ -42,7 +42,7 @@ final class FaultHealCommand implements Callable<Integer> {
                     ExitCode.USAGE, "fault ids require --broker", "--broker ID, see balsa chaos fault list");
         }
         try (BalsaAdmin admin = new BalsaAdmin(connection.options());
-                FaultApi api = FaultApi.of(admin)) {
+                FaultApi api = FaultApi.of(admin, connection.options())) {
             if (only != null) {
                 FaultFailures.checkBroker(api, only);
             }

@@ -51,7 +51,7 @@ final class FaultInjectCommand implements Callable<Integer> {
         Fault fault = spec.fault();
         int broker = spec.broker();
         try (BalsaAdmin admin = new BalsaAdmin(connection.options());
-                FaultApi api = FaultApi.of(admin)) {
+                FaultApi api = FaultApi.of(admin, connection.options())) {
             FaultFailures.checkBroker(api, broker);
             ActiveFault active = api.inject(broker, fault, (long) (seconds * 1_000));
             terminal.line("broker " + broker + ": fault " + active.getId() + ", " + spec.name() + ", for "

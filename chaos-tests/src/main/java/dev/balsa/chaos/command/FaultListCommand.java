@@ -30,7 +30,7 @@ final class FaultListCommand implements Callable<Integer> {
         FaultApi.FaultApiException lastError = null;
         int responses = 0;
         try (BalsaAdmin admin = new BalsaAdmin(connection.options());
-                FaultApi api = FaultApi.of(admin)) {
+                FaultApi api = FaultApi.of(admin, connection.options())) {
             for (int broker : api.brokers()) {
                 try {
                     for (ActiveFault active : api.list(broker).getFaultsList()) {

@@ -109,6 +109,9 @@ final class RunCommand implements Callable<Integer> {
     @Mixin
     private LoadOption load = new LoadOption();
 
+    @Option(names = "--secure", description = "Use TLS, authentication and ACLs, with a temporary CA.")
+    private boolean secure;
+
     @Option(names = "--plan", paramLabel = "FILE", description = "Plan file to run instead of a scenario and seed.")
     private @Nullable Path planFile;
 
@@ -150,6 +153,10 @@ final class RunCommand implements Callable<Integer> {
         requireInRange("--network", network, 1, 249);
         requireInRange("--tries", tries, 0, 1_000);
         requireInRange("--try-minutes", tryMinutes, 1, 1_440);
+        if (secure && load.kinds().contains(LoadKind.KAFKA)) {
+            throw new CommandFailure(
+                    ExitCode.USAGE, "the workload kafka cannot log in", "another --load, or no --secure");
+        }
         Plan plan = plan(load.kinds());
         Path directory = (output != null ? output : Path.of("chaos-" + plan.seed())).toAbsolutePath();
         Files.createDirectories(directory);
@@ -184,12 +191,15 @@ final class RunCommand implements Callable<Integer> {
 
     private String replay(Path planFile) {
         return "balsa chaos run --plan " + planFile + " --brokers " + brokers + " --rate " + rate + " --load "
-                + load.text();
+                + load.text() + (secure ? " --secure" : "");
     }
 
     private RunOptions options(Plan plan, Path home, String replay) {
         LabSettings lab =
                 LabSettings.of(home, brokers, privilegedFaults(plan).isEmpty() ? LabSettings.PLAIN_PROCESSES : network);
+        if (secure) {
+            lab = lab.secure();
+        }
         return new RunOptions(
                 scenario,
                 plan.durationMs() <= SHORT_MS ? lab.shortLived() : lab,

@@ -19,6 +19,7 @@ import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +27,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,6 +49,7 @@ public final class LabCluster implements AutoCloseable {
 
     private final Thread shutdownHook;
     private boolean servesKafka;
+    private LabSecurity security = LabSecurity.NONE;
 
     private LabCluster(LabSettings settings, BrokerNetwork network) {
         this.settings = settings;
@@ -86,6 +90,18 @@ public final class LabCluster implements AutoCloseable {
 
     private void build(BrokerHost.ExitListener exits) throws IOException {
         FaultyLibc libc = settings.isPlain() ? null : FaultyLibc.compile(settings.home());
+        if (settings.isSecure()) {
+            List<String> endpoints = IntStream.rangeClosed(1, settings.brokers())
+                    .mapToObj(network::endpoint)
+                    .toList();
+            List<String> addresses = IntStream.rangeClosed(1, settings.brokers())
+                    .boxed()
+                    .flatMap(id -> Stream.of(network.endpoint(id), network.peerEndpoint(id)))
+                    .map(endpoint -> Endpoint.parse(endpoint).host())
+                    .distinct()
+                    .toList();
+            security = LabSecurity.create(settings.home(), addresses, String.join(",", endpoints));
+        }
 
         for (int id = 1; id <= settings.brokers(); id++) {
             Path home = settings.home().resolve("broker-" + id);
@@ -144,6 +160,7 @@ public final class LabCluster implements AutoCloseable {
         if (servesKafka) {
             lines.add("kafka.listener=" + network.kafkaEndpoint(id));
         }
+        security.broker().forEach((key, value) -> lines.add(key + "=" + value));
         lines.addAll(settings.configs());
         host(id).writeConfig(lines, mistake != Misconfiguration.NONE);
     }
@@ -232,8 +249,20 @@ public final class LabCluster implements AutoCloseable {
     /** Returns an admin client with the given call timeout. */
     public BalsaAdmin admin(long timeoutMs) {
         String timeout = Long.toString(timeoutMs);
-        return new BalsaAdmin(Map.of(
+        Map<String, String> options = new HashMap<>(security.operator());
+        options.putAll(Map.of(
                 "bootstrap.servers", bootstrap(), "request.timeout.ms", timeout, "default.api.timeout.ms", timeout));
+        return new BalsaAdmin(options);
+    }
+
+    /** Returns the security options of the administrator, which include no secret; empty for plaintext. */
+    public Map<String, String> operatorSecurity() {
+        return security.operator();
+    }
+
+    /** Returns the security options of the clients under test; empty for plaintext. */
+    public Map<String, String> workloadSecurity() {
+        return security.workload();
     }
 
     /**

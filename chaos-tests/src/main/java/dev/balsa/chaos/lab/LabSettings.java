@@ -17,6 +17,7 @@ import java.util.List;
  * @param configs broker options, each as {@code key=value}
  * @param patches class directories prepended to the brokers' class path
  * @param isShortLived whether to disable the optimizing JIT compiler
+ * @param isSecure whether the brokers use TLS, authentication and ACLs
  */
 public record LabSettings(
         Path home,
@@ -25,7 +26,8 @@ public record LabSettings(
         long diskBytes,
         List<String> configs,
         List<Path> patches,
-        boolean isShortLived) {
+        boolean isShortLived,
+        boolean isSecure) {
     /** Network number for brokers that run unprivileged, on loopback ports and ordinary directories. */
     public static final int PLAIN_PROCESSES = 0;
 
@@ -51,6 +53,7 @@ public record LabSettings(
                         "shutdown.timeout.ms=3000",
                         BrokerDisk.BUFFERED_JOURNAL_OPTION),
                 List.of(),
+                false,
                 false);
     }
 
@@ -59,14 +62,19 @@ public record LabSettings(
      * cores: without it, a short run completes three times as many operations.
      */
     public LabSettings shortLived() {
-        return new LabSettings(home, brokers, network, diskBytes, configs, patches, true);
+        return new LabSettings(home, brokers, network, diskBytes, configs, patches, true, isSecure);
+    }
+
+    /** Enables TLS, authentication and ACLs. */
+    public LabSettings secure() {
+        return new LabSettings(home, brokers, network, diskBytes, configs, patches, isShortLived, true);
     }
 
     /** Prepends a class directory to the brokers' class path. */
     public LabSettings patchedBy(Path classes) {
         List<Path> all = new ArrayList<>(patches);
         all.add(classes.toAbsolutePath());
-        return new LabSettings(home, brokers, network, diskBytes, configs, all, isShortLived);
+        return new LabSettings(home, brokers, network, diskBytes, configs, all, isShortLived, isSecure);
     }
 
     boolean isPlain() {

@@ -15,6 +15,8 @@ import dev.balsa.cli.Balsa;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /** Executes an {@link OperatorScript} on real broker processes. Thread-safe; scripts may overlap. */
@@ -57,14 +59,13 @@ record LabOperator(LabCluster cluster, Downtime downtime, HealthMonitor health) 
     /** Runs the operator's command, and repeats it while the wiped brokers are still joining. */
     private void recover() throws IOException, InterruptedException {
         long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(RECOVERY_TIMEOUT_MS);
+        List<String> arguments =
+                new ArrayList<>(List.of("cluster", "recover", "--execute", "--bootstrap", cluster.bootstrap()));
+        cluster.operatorSecurity().forEach((key, value) -> arguments.addAll(List.of("-X", key + "=" + value)));
         while (true) {
             StringWriter output = new StringWriter();
             PrintWriter out = new PrintWriter(output, true);
-            if (Balsa.commandLine()
-                            .setOut(out)
-                            .setErr(out)
-                            .execute("cluster", "recover", "--execute", "--bootstrap", cluster.bootstrap())
-                    == 0) {
+            if (Balsa.commandLine().setOut(out).setErr(out).execute(arguments.toArray(String[]::new)) == 0) {
                 return;
             }
             if (System.nanoTime() - deadlineNanos > 0) {

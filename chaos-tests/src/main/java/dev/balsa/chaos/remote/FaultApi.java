@@ -3,6 +3,8 @@ package dev.balsa.chaos.remote;
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.BrokerDescription;
+import dev.balsa.client.net.ClientSecurity;
+import dev.balsa.common.net.ChannelSecurity;
 import dev.balsa.common.net.GrpcChannels;
 import dev.balsa.proto.fault.v1alpha1.ActiveFault;
 import dev.balsa.proto.fault.v1alpha1.Fault;
@@ -30,29 +32,34 @@ public final class FaultApi implements AutoCloseable {
     private static final long DEADLINE_MS = 5_000;
 
     private final Map<Integer, String> endpoints;
+    private final ChannelSecurity security;
     private final Map<Integer, ManagedChannel> channels = new ConcurrentHashMap<>();
 
-    private FaultApi(Map<Integer, String> endpoints) {
+    private FaultApi(Map<Integer, String> endpoints, ChannelSecurity security) {
+        this.security = security;
         this.endpoints = new TreeMap<>(endpoints);
     }
 
     /**
-     * Creates a client for known brokers, without a metadata request.
+     * Creates a client for known plaintext brokers, without a metadata request.
      *
      * @param endpoints client listeners by broker id
      */
     public static FaultApi at(Map<Integer, String> endpoints) {
-        return new FaultApi(endpoints);
+        return new FaultApi(endpoints, ChannelSecurity.PLAINTEXT);
     }
 
     /**
      * Creates a client for all brokers of a cluster.
      *
+     * @param options the configuration of the admin client, for its security options
      * @throws BalsaException if the brokers cannot be listed
      */
-    public static FaultApi of(BalsaAdmin admin) {
-        return new FaultApi(admin.describeCluster().brokers().stream()
-                .collect(Collectors.toMap(BrokerDescription::id, BrokerDescription::endpoint)));
+    public static FaultApi of(BalsaAdmin admin, Map<String, String> options) {
+        return new FaultApi(
+                admin.describeCluster().brokers().stream()
+                        .collect(Collectors.toMap(BrokerDescription::id, BrokerDescription::endpoint)),
+                ClientSecurity.of(options));
     }
 
     /** Thrown when a broker rejects a request or is unreachable. */
@@ -116,7 +123,7 @@ public final class FaultApi implements AutoCloseable {
             throw new IllegalArgumentException("there is no broker " + broker + "; there are " + endpoints.keySet());
         }
         ManagedChannel channel = channels.computeIfAbsent(
-                broker, id -> GrpcChannels.builder(endpoint).build());
+                broker, id -> GrpcChannels.builder(endpoint, security).build());
         try {
             return call.apply(
                     FaultServiceGrpc.newBlockingStub(channel).withDeadlineAfter(DEADLINE_MS, TimeUnit.MILLISECONDS));

@@ -10,6 +10,7 @@ import dev.balsa.chaos.plan.Plan;
 import dev.balsa.chaos.plan.PlanGenerator;
 import dev.balsa.chaos.plan.PlanOptions;
 import dev.balsa.chaos.plan.PlanText;
+import dev.balsa.chaos.workload.Bootstrap;
 import dev.balsa.chaos.workload.Load;
 import dev.balsa.chaos.workload.LoadKind;
 import dev.balsa.client.BalsaException;
@@ -60,7 +61,7 @@ public final class VerifyRun {
     public void run(Path historyFile) throws IOException, InterruptedException {
         try (BalsaAdmin admin = new BalsaAdmin(options.client())) {
             ClusterDescription cluster = admin.describeCluster();
-            try (FaultApi api = FaultApi.of(admin)) {
+            try (FaultApi api = FaultApi.of(admin, options.client())) {
                 Plan plan = options.wantsFaults() && allowsFaults(api) ? plan() : null;
                 try (HistoryWriter history =
                         HistoryWriter.create(historyFile, header(cluster, plan), System::nanoTime)) {
@@ -118,7 +119,7 @@ public final class VerifyRun {
             admin.createTopic(new NewTopic(options.topic(), options.partitions(), Math.min(MAX_REPLICAS, alive)));
             try (Load load = new Load(
                     loads(admin, alive),
-                    endpoints(cluster),
+                    new Bootstrap(endpoints(cluster), options.client()),
                     history,
                     options.topic(),
                     options.partitions(),

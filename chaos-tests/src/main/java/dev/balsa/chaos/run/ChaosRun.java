@@ -10,6 +10,7 @@ import dev.balsa.chaos.nemesis.BootstrapCrashes;
 import dev.balsa.chaos.nemesis.Nemesis;
 import dev.balsa.chaos.nemesis.PlanTime;
 import dev.balsa.chaos.plan.PlanText;
+import dev.balsa.chaos.workload.Bootstrap;
 import dev.balsa.chaos.workload.Load;
 import dev.balsa.chaos.workload.LoadKind;
 import dev.balsa.client.admin.BalsaAdmin;
@@ -94,7 +95,7 @@ public final class ChaosRun {
         try (ElectionWatch elections = new ElectionWatch(history, cluster.hosts(), createTopic(cluster));
                 Load load = new Load(
                         options.loads(),
-                        cluster.bootstrap(),
+                        new Bootstrap(cluster.bootstrap(), cluster.workloadSecurity()),
                         cluster.kafkaBootstrap(),
                         history,
                         RunOptions.TOPIC,

@@ -44,8 +44,8 @@ public final class Load implements AutoCloseable {
     private static final Duration END_OFFSET_TIMEOUT = Duration.ofSeconds(10);
     private static final String SETUP_TIMEOUT_MS = "30000";
 
-    private final String bootstrap;
     private final String kafkaBootstrap;
+    private final Bootstrap bootstrap;
     private final HistoryWriter history;
     private final WorkloadContext context;
     private final Set<LoadKind> kinds;
@@ -59,7 +59,7 @@ public final class Load implements AutoCloseable {
     /** Creates workloads that need no Kafka listener. */
     public Load(
             Set<LoadKind> kinds,
-            String bootstrap,
+            Bootstrap bootstrap,
             HistoryWriter history,
             String topic,
             int partitionCount,
@@ -76,7 +76,7 @@ public final class Load implements AutoCloseable {
      */
     public Load(
             Set<LoadKind> kinds,
-            String bootstrap,
+            Bootstrap bootstrap,
             String kafkaBootstrap,
             HistoryWriter history,
             String topic,
@@ -218,8 +218,7 @@ public final class Load implements AutoCloseable {
 
     /** Creates an admin client with short timeouts. */
     private BalsaAdmin admin() {
-        return new BalsaAdmin(
-                Map.of("bootstrap.servers", bootstrap, "request.timeout.ms", "2000", "default.api.timeout.ms", "4000"));
+        return new BalsaAdmin(bootstrap.with(Map.of("request.timeout.ms", "2000", "default.api.timeout.ms", "4000")));
     }
 
     private Sender sender(int process, List<TopicPartition> targets, Sender.Style style) {
@@ -245,8 +244,8 @@ public final class Load implements AutoCloseable {
     /** Starts all clients. The cluster must be healthy. */
     public void start() {
         if (kinds.contains(LoadKind.REGISTER)) {
-            try (BalsaAdmin admin = new BalsaAdmin(
-                    Map.of("bootstrap.servers", bootstrap, "default.api.timeout.ms", SETUP_TIMEOUT_MS))) {
+            try (BalsaAdmin admin =
+                    new BalsaAdmin(bootstrap.with(Map.of("default.api.timeout.ms", SETUP_TIMEOUT_MS)))) {
                 admin.createTopic(new NewTopic(context.registerTopic(), 1, 0));
             }
         }

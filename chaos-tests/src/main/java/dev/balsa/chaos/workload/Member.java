@@ -26,10 +26,10 @@ final class Member implements Client {
     private final String group;
     private final String topic;
     private final HistoryWriter history;
-    private final String bootstrap;
+    private final Bootstrap bootstrap;
     private BalsaConsumer<byte[], byte[]> consumer;
 
-    Member(int process, HistoryWriter history, String bootstrap, String group, String topic) {
+    Member(int process, HistoryWriter history, Bootstrap bootstrap, String group, String topic) {
         this.process = process;
         this.group = group;
         this.topic = topic;
@@ -40,14 +40,19 @@ final class Member implements Client {
 
     private BalsaConsumer<byte[], byte[]> open() {
         BalsaConsumer<byte[], byte[]> opened = new BalsaConsumer<>(
-                Map.of(
-                        "bootstrap.servers", bootstrap,
-                        "group.id", group,
-                        "enable.auto.commit", "false",
-                        "auto.offset.reset", "earliest",
-                        "session.timeout.ms", "6000",
-                        "heartbeat.interval.ms", "1000",
-                        "client.id", "chaos-" + process),
+                bootstrap.with(Map.of(
+                        "group.id",
+                        group,
+                        "enable.auto.commit",
+                        "false",
+                        "auto.offset.reset",
+                        "earliest",
+                        "session.timeout.ms",
+                        "6000",
+                        "heartbeat.interval.ms",
+                        "1000",
+                        "client.id",
+                        "chaos-" + process)),
                 new ByteArrayDeserializer(),
                 new ByteArrayDeserializer());
         opened.subscribe(List.of(topic), new Ownership());

@@ -21,27 +21,25 @@ final class Reader implements Client {
     private final HistoryWriter history;
     private final BalsaConsumer<byte[], byte[]> consumer;
 
-    Reader(int process, HistoryWriter history, String bootstrap, List<TopicPartition> partitions) {
+    Reader(int process, HistoryWriter history, Bootstrap bootstrap, List<TopicPartition> partitions) {
         this(process, history, bootstrap, partitions, false);
     }
 
     Reader(
             int process,
             HistoryWriter history,
-            String bootstrap,
+            Bootstrap bootstrap,
             List<TopicPartition> partitions,
             boolean readCommitted) {
         this.readCommitted = readCommitted;
         this.process = process;
         this.history = history;
         this.consumer = new BalsaConsumer<>(
-                Map.of(
-                        "bootstrap.servers",
-                        bootstrap,
+                bootstrap.with(Map.of(
                         "client.id",
                         "chaos-" + process,
                         "isolation.level",
-                        readCommitted ? "read_committed" : "read_uncommitted"),
+                        readCommitted ? "read_committed" : "read_uncommitted")),
                 new ByteArrayDeserializer(),
                 new ByteArrayDeserializer());
         history.event(new HistoryEvent.Assigned(

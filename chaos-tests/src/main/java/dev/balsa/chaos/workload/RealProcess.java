@@ -1,5 +1,7 @@
 package dev.balsa.chaos.workload;
 
+import dev.balsa.client.net.ClientSecurity;
+import dev.balsa.common.net.ChannelSecurity;
 import dev.balsa.common.net.GrpcChannels;
 import dev.balsa.simulation.engine.Randomness;
 import io.grpc.CallOptions;
@@ -44,11 +46,11 @@ final class RealProcess implements ClientProcess, Client {
     private final RawClient client;
     private boolean isInTurn;
 
-    /** @param bootstrap the brokers to use, as {@code host:port,...} */
-    RealProcess(int number, String bootstrap, Function<ClientProcess, RawClient> factory) {
+    RealProcess(int number, Bootstrap bootstrap, Function<ClientProcess, RawClient> factory) {
         this.number = number;
-        for (String endpoint : bootstrap.split(",", -1)) {
-            channels.add(GrpcChannels.builder(endpoint)
+        ChannelSecurity security = ClientSecurity.of(bootstrap.security());
+        for (String endpoint : bootstrap.servers().split(",", -1)) {
+            channels.add(GrpcChannels.builder(endpoint, security)
                     .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MS)
                     .build());
         }

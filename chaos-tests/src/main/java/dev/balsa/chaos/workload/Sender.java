@@ -41,7 +41,7 @@ final class Sender implements Client {
     Sender(
             int process,
             HistoryWriter history,
-            String bootstrap,
+            Bootstrap bootstrap,
             List<TopicPartition> partitions,
             Style style,
             AtomicLong values) {
@@ -54,11 +54,9 @@ final class Sender implements Client {
         this.turn = process;
     }
 
-    private static BalsaProducer<byte[], byte[]> open(int process, String bootstrap, Style style) {
+    private static BalsaProducer<byte[], byte[]> open(int process, Bootstrap bootstrap, Style style) {
         return new BalsaProducer<>(
-                Map.of(
-                        "bootstrap.servers",
-                        bootstrap,
+                bootstrap.with(Map.of(
                         "acks",
                         style.acks.text(),
                         "enable.idempotence",
@@ -70,7 +68,7 @@ final class Sender implements Client {
                         "max.block.ms",
                         "5000",
                         "client.id",
-                        "chaos-" + process),
+                        "chaos-" + process)),
                 new ByteArraySerializer(),
                 new ByteArraySerializer());
     }

@@ -40,14 +40,12 @@ final class Transactor implements Client {
 
     private record Sending(PendingOperation operation, Future<RecordMetadata> result) {}
 
-    Transactor(int process, WorkloadContext context, String bootstrap, String id) {
+    Transactor(int process, WorkloadContext context, Bootstrap bootstrap, String id) {
         this.process = process;
         this.context = context;
         this.id = id;
         this.producer = new BalsaProducer<>(
-                Map.of(
-                        "bootstrap.servers",
-                        bootstrap,
+                bootstrap.with(Map.of(
                         "transactional.id",
                         id,
                         "transaction.timeout.ms",
@@ -59,7 +57,7 @@ final class Transactor implements Client {
                         "max.block.ms",
                         "5000",
                         "client.id",
-                        "chaos-" + process),
+                        "chaos-" + process)),
                 new ByteArraySerializer(),
                 new ByteArraySerializer());
     }

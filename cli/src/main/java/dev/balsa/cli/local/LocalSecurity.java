@@ -37,21 +37,15 @@ public final class LocalSecurity {
      * @param hosts the brokers' DNS names and IP addresses
      */
     public void create(List<String> hosts, String bootstrap) throws IOException {
-        issueBrokerCertificate(hosts);
-        CertificateAuthority.openOrCreate(directory)
-                .issue(ADMIN, List.of(), Instant.now().plus(VALIDITY));
+        CertificateAuthority authority = CertificateAuthority.openOrCreate(directory);
+        authority.issue(BROKER_NAME, hosts, Instant.now().plus(VALIDITY), files(BROKER_FILES));
+        authority.issue(ADMIN, List.of(), Instant.now().plus(VALIDITY));
         Properties options = new Properties();
         options.putAll(adminOptions());
         options.setProperty("bootstrap.servers", bootstrap);
         StringWriter text = new StringWriter();
         options.store(text, "Client options of User:" + ADMIN);
         DurableFile.write(directory.resolve(ADMIN + ".properties"), text.toString());
-    }
-
-    /** Replaces the brokers' certificate and key, which running brokers pick up. */
-    public void issueBrokerCertificate(List<String> hosts) throws IOException {
-        CertificateAuthority.openOrCreate(directory)
-                .issue(BROKER_NAME, hosts, Instant.now().plus(VALIDITY), files(BROKER_FILES));
     }
 
     public Map<String, String> brokerOptions() {

@@ -185,7 +185,7 @@ public final class MetadataRefresher {
     private @Nullable String choose() {
         Set<String> candidates = brokers();
         candidates.removeAll(inFlight);
-        if (rejection != null) {
+        if (rejection != null && !failedSinceResponse.containsAll(brokers())) {
             candidates.removeAll(failedSinceResponse);
         }
         List<String> best = new ArrayList<>();
